@@ -28,10 +28,10 @@ static uint32_t ring_size(const struct engine *e)
     return (uint32_t)params_ring_size(&e->params);
 }
 
-// --- Updating the ring ---------------------------------------------------------------------------
+// --- Updating the turn order ---------------------------------------------------------------------
 
-// Adds the history's names to the node table before the history becomes a ring. Adding a name may
-// evict another name of the history and reuse its id, so all names are then looked up again.
+// Adds the received names of recent leaders to the node table. Adding one name may evict another
+// and reuse its id, so all names are looked up again afterwards.
 static void intern_history(struct engine *e, struct received_turn *h)
 {
     bool has_new = ring_find(&h->history, NODE_UNKNOWN) >= 0;
@@ -54,14 +54,15 @@ static void move_to_front(struct engine *e, node_id id)
     ring_move_to_front(&e->turn.ring, id, ring_size(e));
 }
 
-// F2: undoes the head's turn, which has lost a collision.
+// Undoes the current turn, because its beacon has lost against a simultaneous one (rule F2).
 static void undo_turn(struct engine *e)
 {
     e->turn.ring = e->turn.before;
     order_restore_entry(e);
 }
 
-// Without `is_new`, the new head replaces the loser of a collision in the current slot.
+// Starts a turn. If `is_new` is false, the winner of a collision replaces the loser, and the turn
+// counter does not advance.
 static void start_turn(struct engine *e, bool is_new, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
@@ -91,7 +92,8 @@ static void record_head(struct engine *e, const struct message *m)
     e->turn.pending_end_ns = e->now_ns + e->params.gap_ns;
 }
 
-// Adopts the history as the ring, padded with nodes from the previous ring.
+// Rebuilds the turn order from the received list of recent leaders, followed by the nodes of the
+// previous order.
 static void adopt_history(struct engine *e, const struct received_turn *h)
 {
     struct ring rest = e->turn.ring;
@@ -104,9 +106,9 @@ static void adopt_history(struct engine *e, const struct received_turn *h)
            e->turn.before.count * sizeof *e->turn.before.ids);
 }
 
-// F3: the message's history overrides local knowledge. If the history contains the local head, the
-// newer entries are replayed as turns, oldest first. A history of only the sender counts as one
-// turn.
+// Updates the turn order from the received list of recent leaders, which overrides local knowledge
+// (rule F3). If the list contains the holder known here, the newer entries are replayed as turns,
+// oldest first. A list of only the sender counts as one turn.
 static void follow_history(struct engine *e, struct received_turn *h, bool is_new,
                            struct effects *fx)
 {
@@ -126,7 +128,7 @@ static void follow_history(struct engine *e, struct received_turn *h, bool is_ne
     start_turn(e, is_new, fx);
 }
 
-// Replaces the ring with the sender's, discarding the local ring.
+// Discards the local turn order and adopts the sender's.
 static void replace_ring(struct engine *e, struct received_turn *h, struct effects *fx)
 {
     intern_history(e, h);
@@ -136,8 +138,8 @@ static void replace_ring(struct engine *e, struct received_turn *h, struct effec
     start_turn(e, true, fx);
 }
 
-// F6: records the data for judging the sender's next beacon. A duplicate within a gap changes
-// nothing.
+// Records this beacon's timing, which helps to detect a sender that cannot receive (rule F6). A
+// duplicate within a gap (the maximum latency) changes nothing.
 static void note_beacon(struct engine *e, const struct received_turn *h,
                         const struct conflict_result *result)
 {
@@ -154,7 +156,8 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
     struct received_turn h;
     conflict_read_history(e, m, &h);
     if (!h.by_beacon) {
-        order_self_joined(e, e->turn.slot + 1); // no node can expect this one yet in mid-turn
+        // Other nodes consider this newcomer only from the next turn on.
+        order_self_joined(e, e->turn.slot + 1);
     }
     replace_ring(e, &h, fx);
     if (h.by_beacon) {
@@ -191,7 +194,8 @@ static const enum note notes[] = {
 
 static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
-    bool is_first = !e->turn.head.by_beacon; // a hist overtook the beacon
+    // The turn was known only from a history message that arrived before the beacon.
+    bool is_first = !e->turn.head.by_beacon;
     e->turn.head.heard_ns = e->now_ns;
     e->turn.head.by_beacon = true;
     if (is_first) {
@@ -201,7 +205,7 @@ static void handle_duplicate(struct engine *e, const struct received_turn *h, st
     e->turn.head.contents = message_content_hash(h->m);
 }
 
-// F4: the head takes another turn. The rest of its history is already known here.
+// The same node takes another turn (rule F4). Its list of earlier leaders is already known here.
 static void repeat_turn(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     move_to_front(e, h->sender);
@@ -210,7 +214,8 @@ static void repeat_turn(struct engine *e, const struct received_turn *h, struct 
     start_turn(e, true, fx);
 }
 
-// F6: a send-only head counts as gone.
+// Marks a node as able to send but not to receive. If that node holds the turn, it counts as gone
+// (rule F6).
 static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
 {
     failure_detector_send_only(e, id, fx);
@@ -228,7 +233,7 @@ static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-// Y1: ends this node's tag or turn as the result requires.
+// Gives up this node's running or pending turn if the other node's beacon requires that (rule Y1).
 static void yield_turn(struct engine *e, const struct received_turn *h,
                        const struct conflict_result *result, struct effects *fx)
 {
@@ -247,8 +252,8 @@ static void yield_turn(struct engine *e, const struct received_turn *h,
     }
 }
 
-// F3: a partition has healed. Both sides may report the event. The side whose head was replaced
-// sends its old ring to the other side.
+// Reports that a network partition has healed (rule F3). Both sides may report the event. The side
+// whose turn holder was replaced sends its old turn order to the other side.
 static void report_merge(struct engine *e, const struct received_turn *h, const struct ring *local,
                          const struct stored_value *value, struct effects *fx)
 {
@@ -357,8 +362,8 @@ void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
     nodes_get(&e->nodes, id)->is_early = false;
 }
 
-// A send-only node that has stopped taking turns cannot show by a beacon that it receives again. It
-// cannot become a second leader either, so its state is cleared.
+// Clears the send-only mark of a node that has stopped taking turns. Such a node sends no beacon
+// that could show that it receives again, and it cannot become a second leader.
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
     if (e->now_ns - nodes_get(&e->nodes, id)->send_only_ns > cycle_max_ns(e)) {

@@ -14,8 +14,8 @@
 #include "params_sync.h"
 #include "roster.h"
 
-// Lower bound on `splits`. With fewer names, a node that missed a beacon could not connect the next
-// one to its ring (F3).
+// A beacon names at least this many recent leaders, whatever the parameter `splits` says. With
+// fewer, a node that missed a beacon could not match the next one to its turn order (rule F3).
 enum { BEACON_NAMES_MIN = 4 };
 
 void beacon_send_init(struct engine *e)
@@ -40,20 +40,23 @@ void beacon_send_schedule(struct engine *e)
     int64_t due_ns =
         e->turn.ring.count == 0 ? e->now_ns : e->turn.head.heard_ns + order_delay_ns(e, spread);
     due_ns = earlier(due_ns, handover_due_ns(e, spread));
-    due_ns = later(due_ns, e->beacons.last.at_ns + e->params.gap_ns); // W1
-    due_ns = later(due_ns, holdoff_end_ns(e));                        // W1
+    // Space this node's own beacons apart (rule W1).
+    due_ns = later(due_ns, e->beacons.last.at_ns + e->params.gap_ns);
+    due_ns = later(due_ns, holdoff_end_ns(e)); // wait after other nodes' beacons (rule W1)
     if (is_ready(e)) {
-        due_ns = later(due_ns, e->vers.last_end_ns + e->params.gap_ns); // W1
+        // Wait after announcing the end of a turn (rule W1).
+        due_ns = later(due_ns, e->vers.last_end_ns + e->params.gap_ns);
     }
     due_ns = later(due_ns, e->suspend.quiet_until_ns);
     if (e->turn_lease.pending_end_ns != NEVER) {
-        due_ns = later(due_ns, e->turn_lease.pending_end_ns); // the cycle may have become shorter
+        // A shortened cycle must not schedule a beacon while the last one is still pending.
+        due_ns = later(due_ns, e->turn_lease.pending_end_ns);
     }
     e->beacons.due_ns = later(due_ns, e->now_ns);
 }
 
-// D2: whether no other node that could lead has been seen recently. Python nodes count as able to
-// lead, because their readiness is unknown.
+// Whether no other node that could lead has been seen recently (rule D2). Python nodes count as
+// able to lead, because their readiness is unknown.
 static bool leads_alone(const struct engine *e)
 {
     int64_t since_ns = e->now_ns - 2 * cycle_max_ns(e);
@@ -61,8 +64,8 @@ static bool leads_alone(const struct engine *e)
         const struct node *node = nodes_get(&e->nodes, id);
         bool may_lead = !node->is_actord || node->ready != READY_NO;
         bool counts = id != SELF && !is_out_of_rotation(node) && may_lead;
-        // The list is not strictly sorted by time: old nodes that cannot be evicted are requeued
-        // (H4).
+        // The list is not strictly sorted by time, because old nodes that cannot be evicted are
+        // moved to its newest end (rule H4).
         if (counts && node->seen_ns > since_ns) {
             return false;
         }
@@ -86,8 +89,8 @@ static void send_beacon(struct engine *e, struct effects *fx)
     e->beacons.alone = leads_alone(e);
 }
 
-// W2: whether this beacon cuts the head's turn short, because the head is considered gone or can no
-// longer lead.
+// Whether this node's beacon cuts the current turn short, because its holder is considered gone or
+// can no longer lead (rule W2).
 static bool is_early(const struct engine *e)
 {
     int64_t next_ns = e->turn.head.heard_ns + e->params.cycle_ns - e->params.gap_ns;
@@ -100,7 +103,7 @@ static void take_turn(struct engine *e, struct effects *fx)
     if (is_early(e)) {
         vers_send_follows(e, fx);
     } else if (e->vers.introduce) {
-        vers_send(e, fx); // first, so that receivers know the beacon's sender
+        vers_send(e, fx); // sent before the beacon, so that receivers already know this node
     }
     bool may_inherit = handover_may_inherit(e), is_successor = e->handover.successor == SELF;
     beacon_recv_begin_own_turn(e, fx);
@@ -114,7 +117,8 @@ static void take_turn(struct engine *e, struct effects *fx)
     roster_beacon_sent(e, fx);
 }
 
-// Whether an effect of this step borrows the head's value, which a new turn would overwrite.
+// Whether an output of this step still points to the turn holder's value, which starting a new turn
+// would overwrite.
 static bool head_value_is_borrowed(const struct engine *e, const struct effects *fx)
 {
     const uint8_t *value = e->turn.head.value.cbor;
@@ -130,7 +134,8 @@ static bool head_value_is_borrowed(const struct engine *e, const struct effects 
 
 void beacon_send_due(struct engine *e, struct effects *fx)
 {
-    // If the head's value is borrowed, the beacon goes out in an immediate next step.
+    // Starting a turn overwrites the holder's value. If an output still points to that value, the
+    // beacon waits for the next step, which follows at once.
     if (e->now_ns >= e->beacons.due_ns && !head_value_is_borrowed(e, fx)) {
         take_turn(e, fx);
         beacon_send_schedule(e);

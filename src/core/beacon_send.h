@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Schedules and sends this node's beacons (D1, D2, W1, H2).
+// Schedules and sends this node's beacons (rules D1, D2, W1, H2).
 #ifndef CORE_BEACON_SEND_H
 #define CORE_BEACON_SEND_H
 

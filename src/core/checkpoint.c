@@ -13,7 +13,8 @@
 // How a field is encoded and validated.
 enum encoding {
     AS_NUMBER, // unsigned; at most `most`, unless `most` is 0
-    AS_SIGNED, // small enough for arithmetic without overflow, or equal to `other`
+    // A signed number, either small enough for arithmetic without overflow or equal to `other`.
+    AS_SIGNED,
     AS_FLAG,
     AS_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
     AS_TEXT, // raw bytes
@@ -64,8 +65,9 @@ struct field {
 
 _Static_assert(LEASE_WAITS_MAX == 8, "the table below lists each wait");
 
-// Omits the initial settings (config.params, config.value, config.enabled). The node table and the
-// view's ranks have separate memory and are serialized separately below.
+// The engine fields that a checkpoint stores. The initial settings (config.params, config.value,
+// config.enabled) are omitted. The node table and the members' positions have separate memory and
+// are serialized separately below.
 static const struct field engine_fields[] = {
     NUMBER(config.nonce, NONCE_MAX),
     FLAG(config.locked),
@@ -268,7 +270,7 @@ static const struct field engine_fields[] = {
 #define PAST(path) ONE(struct node, path, AS_SIGNED, 0, INT64_MIN)
 #define FLAG(path) ONE(struct node, path, AS_FLAG, 1, 0)
 
-// Omits the fields that nodes_restore() recomputes.
+// The node fields that a checkpoint stores. nodes_restore() recomputes the others.
 static const struct field node_fields[] = {
     TIME(seen_ns),
     NUMBER(ready, READY_NO),
@@ -324,8 +326,9 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
     return hash;
 }
 
-// Cancels the effect of renamed fields on the hash, so that existing records stay readable. Adjust
-// this constant after a pure rename; leave it alone when fields are added, removed or reordered.
+// Corrects the format hash for fields that were only renamed, so that existing records stay
+// readable. Adjust this constant after a pure rename; leave it alone when fields are added, removed
+// or reordered.
 #define RENAME_CORRECTION UINT64_C(0x2fe158a9b526c6e5)
 
 uint64_t checkpoint_format_hash(void)
@@ -559,7 +562,7 @@ static void get_nodes(struct in *in, struct nodes *nodes, void *memory)
     in->is_bad |= nodes->free == SELF || nodes->used == SELF;
 }
 
-// --- Ranks of the view ---------------------------------------------------------------------------
+// --- Ranks of the member list --------------------------------------------------------------------
 
 static const struct field rank_field = {
     .name = "rank", .encoding = AS_NODE, .size = sizeof(node_id)};
@@ -590,7 +593,7 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
     return out.is_full ? 0 : (size_t)(out.at - bytes);
 }
 
-// Checks that each node's rank and the view's array of ids refer to each other.
+// Checks that each node's rank and the member list's array of ids refer to each other.
 static bool ranks_are_consistent(const struct engine *e)
 {
     uint32_t ranked = 0;

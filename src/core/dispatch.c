@@ -33,11 +33,11 @@ void dispatch_new_params(struct engine *e, struct effects *fx)
     beacon_recv_truncate_ring(e);
     turn_lease_shorten(e);
     steady_params_changed(e);
-    index_invalidate(e, fx); // other nodes may still use the old parameters
+    index_invalidate(e, fx); // give up the work index: other nodes may still use the old parameters
 }
 
-// H2: a notification that the sender is gone may have arrived first, in which case this node has
-// already started the next turn.
+// Handles a message that names the sender's successor (rule H2). This node may already have started
+// the next turn, if a notification that the sender is gone arrived first.
 static void handle_successor(struct engine *e, const struct message *m)
 {
     if (handover_received(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
@@ -54,7 +54,8 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         dispatch_new_params(e, fx);
     }
     if (is_python_params(m)) {
-        join_python_received(e); // uses the cycle just adopted
+        // Must come after the parameters are adopted, because it uses the new cycle.
+        join_python_received(e);
         return;
     }
     roster_init_or_vers_received(e, m);

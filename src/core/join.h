@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Joining a group without disturbing the current turn (J1), and detecting duplicate node names
-// (J5).
+// Joining a group without disturbing the current turn (rule J1), and detecting duplicate node names
+// (rule J5).
 #ifndef CORE_JOIN_H
 #define CORE_JOIN_H
 
@@ -20,7 +20,7 @@ void join_beacon_sent(struct engine *e);
 // Ends the listening phase if it has timed out without a turn.
 void join_listen_due(struct engine *e, struct effects *fx);
 
-// J4: extends the listening phase after a suspend.
+// Extends the listening phase after a suspend (rule J4).
 void join_after_suspend(struct engine *e);
 
 // Extends the listening phase because a Python node has sent its parameters.
@@ -28,7 +28,7 @@ void join_python_received(struct engine *e);
 
 void join_init_received(struct engine *e);
 
-// M5: sends the delayed `init` if it is due.
+// Sends the delayed `init` join message if it is due (rule M5).
 void join_init_due(struct engine *e, struct effects *fx);
 
 // Cancels the probe for Python nodes because another node has sent one.
@@ -39,12 +39,13 @@ void join_probe_due(struct engine *e, struct effects *fx);
 
 void join_cancel_timers(struct engine *e);
 
-// J5: the result of checking a message for this node's own name.
+// The result of checking a message for this node's own name (rule J5).
 enum join_own_name {
-    OWN_NAME_NO,       // the message has another name
-    OWN_NAME_SEEN,     // own name; the message has been handled
-    OWN_NAME_BACK_OFF, // handled; the duplicate takes turns, so send nothing for 2 gap
-    OWN_NAME_STOP,     // handled; this node must stop permanently
+    OWN_NAME_NO,   // the message is not from a node with this name
+    OWN_NAME_SEEN, // the message has this node's name, and has been handled
+    // Another node with this name takes turns, so send nothing for 2 gaps (maximum latencies).
+    OWN_NAME_BACK_OFF,
+    OWN_NAME_STOP, // the name is taken, and this node must stop permanently
 };
 enum join_own_name join_own_name(struct engine *e, const struct message *m, struct effects *fx);
 

@@ -26,8 +26,8 @@ static void adopt(struct engine *e, const struct params *params, struct name by,
     params_sync_report(e, by, fx);
 }
 
-// Parameters set by an application count as a group's at once. Of two sets given at the same time,
-// the greater then wins everywhere.
+// Parameters set by an application count at once as used by the whole group. If two sets are given
+// at the same time, the same one then wins everywhere.
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx)
 {
     e->params_sync.is_running = e->params_sync.is_shared = true;
@@ -55,13 +55,15 @@ void params_sync_turn_received(struct engine *e, const struct message *m)
     }
 }
 
-// A Python node does not report whether it has just joined.
+// How many nodes use the sender's parameters. A Python node does not report that, not even whether
+// it has just joined.
 static enum params_usage sender_usage(const struct message *m)
 {
     return is_python_params(m) ? USE_LONE : m->use;
 }
 
-// V1: returns <0 if the received parameters win, >0 if the local ones win, and 0 if they are equal.
+// Returns <0 if the received parameters win, >0 if the local ones win, and 0 if they are equal
+// (rule V1).
 static int compare_with(const struct engine *e, const struct message *m)
 {
     int order = params_compare(&e->params, &m->params);
@@ -84,8 +86,8 @@ static void note_shared(struct engine *e, const struct message *m, bool shares)
     e->params_sync.is_running |= shares && sender_usage(m) != USE_NONE;
 }
 
-// V1: the turn leader answers at once. Other nodes wait gap * (1 - 1/2^position) and cancel if they
-// receive an answer.
+// The turn holder answers at once (rule V1). Other nodes wait gap * (1 - 1/2^position) and cancel
+// if they receive an answer.
 static void schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);
@@ -102,7 +104,7 @@ static void handle_same(struct engine *e, const struct message *m)
 {
     note_shared(e, m, true);
     if (sender_usage(m) <= current_params_usage(e)) {
-        vers_cancel_params(e); // the sender's `vers` carries at least the same weight
+        vers_cancel_params(e); // the sender has already broadcast what this node would send
     }
 }
 
@@ -124,9 +126,9 @@ static void refuse(struct engine *e, const struct message *m, struct effects *fx
     emit_drop(fx, DROP_LOCKED);
 }
 
-// Parameters adopted at the same version are rebroadcast. Their only user so far learns that they
-// are now shared, and an older node, for which the greater set always wins, learns that it must
-// answer.
+// Parameters that are adopted without a version change are broadcast again. Their only user so far
+// thus learns that they are shared. A node of an older release, which always prefers the greater
+// set, learns that it must answer.
 static void handle_newer(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool same_version = e->params.version == m->params.version;

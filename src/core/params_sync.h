@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Agreement on the group's parameters (V1).
+// Agreement on the group's parameters (rule V1).
 #ifndef CORE_PARAMS_SYNC_H
 #define CORE_PARAMS_SYNC_H
 
@@ -8,20 +8,20 @@
 void params_sync_init(struct engine *e);
 void params_sync_report(struct engine *e, struct name by, struct effects *fx);
 
-// Adopts the application's parameters. The caller must then adapt the ring, the tag and the index.
+// Adopts the application's parameters. The caller must then call dispatch_new_params().
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx);
 
 // Makes a newcomer resend its parameters if it has seen a turn but no other node's parameters. Its
-// first `vers` may have been missed.
+// first `vers` status message may have been missed.
 void params_sync_joined(struct engine *e);
 
 // Marks the parameters as in use, because this node sends a beacon.
 void params_sync_beacon_sent(struct engine *e);
 
-// Marks the parameters as in use if the head of this turn shares them.
+// Marks the parameters as in use if the holder of this turn shares them.
 void params_sync_turn_received(struct engine *e, const struct message *m);
 
-// Handles a `vers`. Returns true if its parameters were adopted.
+// Handles a `vers` status message. Returns true if its parameters were adopted.
 bool params_sync_received(struct engine *e, const struct message *m, struct effects *fx);
 
 #endif

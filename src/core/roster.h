@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Membership views (S1): numbered member lists, published by the turn leader.
+// Builds, sends and receives the numbered member lists (`view` messages) that the turn holder
+// publishes (rule S1).
 #ifndef CORE_ROSTER_H
 #define CORE_ROSTER_H
 
@@ -7,19 +8,20 @@
 
 void roster_view_received(struct engine *e, const struct message *m, struct effects *fx);
 
-// Handles an `init` or a `vers`.
+// Handles an `init` join message or a `vers` status message.
 void roster_init_or_vers_received(struct engine *e, const struct message *m);
 
-// S4: call after a drain confirmation, which may let the view settle sooner.
+// Call when a member confirms that its old work has stopped, which may let the member list become
+// stable sooner (rule S4).
 void roster_drained(struct engine *e);
 
 // Call after this node has sent its beacon.
 void roster_beacon_sent(struct engine *e, struct effects *fx);
 
-// Publishes the view if that is due.
+// Publishes the member list if that is due.
 void roster_due(struct engine *e, struct effects *fx);
 
-// Sends the scheduled answer to an outdated view if it is due.
+// Sends the scheduled answer to an outdated member list if it is due.
 void roster_response_due(struct engine *e, struct effects *fx);
 
 #endif

@@ -30,8 +30,8 @@ bool suspend_may_send(const struct engine *e)
     return e->now_ns >= e->suspend.quiet_until_ns;
 }
 
-// J4: send nothing for one gap. Other nodes have taken turns meanwhile, and their messages may
-// still be queued.
+// After a suspend, sends nothing for one gap (rule J4). Other nodes have taken turns meanwhile, and
+// their messages may still be queued.
 static void handle_late_timer(struct engine *e, struct effects *fx)
 {
     emit_note(fx, NOTE_SUSPENDED, NAME_NONE);
@@ -46,8 +46,8 @@ static void handle_late_timer(struct engine *e, struct effects *fx)
     join_after_suspend(e);
 }
 
-// J4: even a slightly late timer may have overtaken queued messages. This node then allows a tenth
-// of a gap for reading them before it sends or leads.
+// Even a slightly late timer may fire before queued messages are read (rule J4). This node then
+// allows a tenth of a gap (the maximum latency) for reading them before it sends or leads.
 void suspend_detect(struct engine *e, struct effects *fx)
 {
     int64_t late_ns = e->suspend.armed_ns != NEVER ? e->now_ns - e->suspend.armed_ns : 0;

@@ -126,7 +126,8 @@ cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *t
     }
     unsigned major = source[0] >> 5, info = source[0] & 31;
     size_t bytes = info < 24 ? 0 : (size_t)1 << (info - 24);
-    if (info == 31 && major != 0 && major != 1 && major != 6) { // indefinite length, or a break
+    // CBOR marks an indefinite length, or its end, with 31.
+    if (info == 31 && major != 0 && major != 1 && major != 6) {
         to->undefined(context);
         return (struct cbor_decoder_result){1, CBOR_DECODER_FINISHED};
     }
@@ -206,7 +207,8 @@ static inline size_t cbor_encode_double(double real, unsigned char *to, size_t s
     return cbor_write(0xfb, bits, 8, to, size);
 }
 
-// Only for zero and for numbers of magnitude 2^-14 or more that a half float represents exactly.
+// Encodes a 16-bit float. Works only for zero and for numbers of magnitude 2^-14 or more that the
+// format represents exactly.
 static inline size_t cbor_encode_half(float real, unsigned char *to, size_t size)
 {
     int exponent;

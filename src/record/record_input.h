@@ -26,7 +26,8 @@ struct record_input_keys {
 
 const struct record_input_keys *record_input_keys(enum input_type type);
 
-// The raw packet of a received message, and whether the packet arrived on the view channel.
+// The raw packet of a received message, and whether the packet arrived on the side channel
+// (GROUP/@).
 struct received_packet {
     const uint8_t *packet;
     size_t len;

@@ -114,8 +114,9 @@ int record_reader_next(struct record_reader *reader, struct step *step, struct i
 
 // --- Printing without an engine ------------------------------------------------------------------
 
-// This part relies only on the keys that every release writes: at_ns, input, hears and did. It must
-// not use the tables of input and message types, which change between releases.
+// This part must read records of any release. It relies only on the JSON keys that all of them
+// write (at_ns, input, hears and did), and must not use the tables of input and message types,
+// which change.
 
 static void print_arguments(json_t *line, FILE *out)
 {

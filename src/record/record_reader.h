@@ -17,9 +17,9 @@ struct record_reader {
     int64_t now_ns;
     void *memory;
     struct engine *engine; // owned by the reader; NULL if this build cannot load the recorded state
-    char version[41];      // of the actord that wrote the record
-    bool is_foreign;       // that version, or the layout of its state, differs from this build's
-    bool has_refused_line; // record_reader_next() has refused `line`
+    char version[41];      // version of the actord that wrote the record
+    bool is_foreign;       // the record's version or state layout differs from this build's
+    bool has_refused_line; // record_reader_next() could not parse the current line
     char node[NAME_MAX_BYTES + 1], group[NAME_MAX_BYTES + 1];
     struct step_buffer buffer;
     char why[STEP_ERROR_MAX + 128];

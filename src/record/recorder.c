@@ -44,7 +44,8 @@ struct recorder *recorder_new(void)
     struct recorder *recorder = calloc(1, sizeof *recorder);
     if (recorder != NULL) {
         recorder->segments[0].steps =
-            RECORDER_SEGMENT_STEPS; // makes the first step start a new segment
+            // Marks the segment as full, so that the first step starts a new one.
+            RECORDER_SEGMENT_STEPS;
     }
     return recorder;
 }

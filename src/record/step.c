@@ -149,8 +149,8 @@ static int read_input(const json_t *line, struct step_buffer *buffer, struct rec
     return keys->bytes != NULL ? read_bytes(line, keys, buffer, recorded, error) : 0;
 }
 
-// Replay uses only the packet, so an edit to "hears" would silently have no effect. Rejects a line
-// in which the two disagree.
+// Rejects a line whose readable form of the packet ("hears") disagrees with the raw bytes. Replay
+// uses only the bytes, so an edit to the readable form would silently have no effect.
 static int check_decoded(const json_t *line, const struct message *message, char *error)
 {
     char text[TRACE_TEXT_MAX];

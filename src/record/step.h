@@ -6,7 +6,7 @@
 #include "record_input.h"
 #include "trace_text.h"
 
-// STEP_RANDOMS_MAX exceeds the count of random numbers that any step consumes.
+// STEP_RANDOMS_MAX is more than the number of random draws in any step.
 enum { STEP_RANDOMS_MAX = 16, STEP_ERROR_MAX = 256 };
 
 struct step {
@@ -14,7 +14,8 @@ struct step {
     size_t random_count;
     uint32_t draws[STEP_RANDOMS_MAX];
     int64_t next_ns; // the engine's next deadline
-    const char *did; // output of trace_text_effects(); not necessarily NUL-terminated
+    // The step's outputs as text, from trace_text_effects(); not necessarily NUL-terminated.
+    const char *did;
     size_t effects_len;
 };
 

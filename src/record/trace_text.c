@@ -85,7 +85,8 @@ static void put_preference(struct out *out, const struct preference *wish)
     put(out, wish->preempt ? " preempt" : "");
 }
 
-// Epochs and sequence numbers follow the clocks, and would only clutter a trace.
+// Formats a lease message. Epochs and sequence numbers are derived from the clocks, and are left
+// out because they would only clutter a trace.
 static void put_lease(struct out *out, const struct message *m)
 {
     put_name(out, m->type == MESSAGE_WAIT ? " for " : "",
@@ -244,7 +245,8 @@ size_t trace_text_effect(char text[TRACE_TEXT_MAX], const struct effect *effect)
     case EFFECT_EVENT:
         put_event(&out, &effect->event);
         break;
-    case EFFECT_NOTE: // only the rule number, because the wording may change
+    // A log note is traced by its rule number only, because its wording may change.
+    case EFFECT_NOTE:
         put(&out, "  ");
         put_bytes(&out, note_text(effect->noted.note), 2);
         if (effect->noted.who.len > 0) {

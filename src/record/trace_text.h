@@ -6,7 +6,7 @@
 
 #include "core/engine.h"
 
-enum { TRACE_TEXT_MAX = 10240 }; // fits the longest line: a recover event with two rings
+enum { TRACE_TEXT_MAX = 10240 }; // fits the longest line: a recover event with two turn orders
 
 // Writes a NUL-terminated line and returns its length.
 size_t trace_text_effect(char text[TRACE_TEXT_MAX], const struct effect *effect);
@@ -18,7 +18,7 @@ enum {
     TRACE_TEXT_EFFECTS_MAX = EFFECTS_MAX * (TRACE_TEXT_STORED + 24) + 1
 };
 
-// Formats a received message as "SENDER TYPE NAMES". A hist message has no sender.
+// Formats a received message as "SENDER TYPE NAMES". A history message has no sender.
 size_t trace_text_received(char text[TRACE_TEXT_MAX], const struct message *message);
 
 // Formats all effects of a step, one newline-terminated line each.

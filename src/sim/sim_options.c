@@ -11,9 +11,9 @@
 // Every JSON parser represents integers up to this limit exactly.
 #define SEED_MAX (UINT64_C(1) << 53)
 
-enum { SPLIT_MAX = 9999999 }; // cycles
+enum { SPLIT_MAX = 9999999 }; // latest start and greatest length of a partition, in cycles
 
-enum { SETTLE_MAX_S = 604800, DRAIN_MAX_S = 86400 }; // as for actord
+enum { SETTLE_MAX_S = 604800, DRAIN_MAX_S = 86400 }; // the same limits as in actord
 
 // Sets an option from its argument. Returns an error message, or NULL.
 typedef const char *set_fn(struct sim_options *options, const char *text);
@@ -174,7 +174,7 @@ static const char *set_kill_steady(struct sim_options *options, const char *text
 static const char *set_split(struct sim_options *options, const char *text)
 {
     struct plan *plan = &options->plan;
-    char at[8] = ""; // up to SPLIT_MAX
+    char at[8] = ""; // holds the digits of a number up to SPLIT_MAX
     size_t len = strcspn(text, ":");
     if (len < sizeof at && text[len] == ':') {
         memcpy(at, text, len);
@@ -258,7 +258,7 @@ struct spec {
     const char *argument; // placeholder in the help text; NULL for a flag
     set_fn *set;
     const char *help; // description, range and default
-    bool plans;       // cannot be combined with --scenario
+    bool plans;       // the option describes a generated run, so it conflicts with --scenario
 };
 
 static const struct spec specs[] = {
@@ -366,7 +366,8 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
     if (plan->latency.max_ns < 0) {
         plan->latency.max_ns = plan->params.gap_ns / 20;
     }
-    plan->hints.silence_ns = plan->params.cycle_ns; // as for a scenario without a lease
+    // A silent node is detected after one cycle, as in a scenario without a keepalive.
+    plan->hints.silence_ns = plan->params.cycle_ns;
     if (plan->drain_ns > 0 && !plan->has_roster) {
         return fail(options, "--drain", "requires --settle");
     }

@@ -7,7 +7,7 @@
 
 struct sim_options {
     struct plan plan;
-    uint64_t seed; // of the first run
+    uint64_t seed; // random seed of the first run
     uint64_t runs;
     bool seeded; // the command line gave a seed
     bool json, trace, plot, help, version;

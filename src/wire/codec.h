@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Converts between CBOR packets and messages (M1, M2) with libcbor's stream decoder and encoders.
-// Allocates nothing.
+// Converts between CBOR packets and messages (rules M1, M2) with libcbor's stream decoder and
+// encoders. Allocates nothing.
 #ifndef WIRE_CODEC_H
 #define WIRE_CODEC_H
 
@@ -10,7 +10,7 @@
 // only if the result is DROP_NONE.
 enum drop codec_decode(const uint8_t *bytes, size_t len, struct message *message);
 
-// Like codec_decode(), for the view channel (GROUP/@); drops messages of the main channel. The
+// Like codec_decode(), for the side channel (GROUP/@); drops messages of the main channel. The
 // message also borrows from `buffer`.
 enum drop codec_decode_view(const uint8_t *bytes, size_t len, struct members_buffer *buffer,
                             struct message *message);

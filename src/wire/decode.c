@@ -13,8 +13,8 @@ struct reader {
     struct cbor_token item; // the last item read
 };
 
-// Reads the next item. Rejects what no packet may contain (M2): indefinite lengths, tags and
-// invalid UTF-8.
+// Reads the next item. Rejects what no packet may contain (rule M2): indefinite lengths, CBOR tags
+// and invalid UTF-8.
 static enum drop read_item(struct reader *r)
 {
     size_t used;
@@ -62,7 +62,7 @@ static enum drop skip_item(struct reader *r, int depth)
 
 // --- Values --------------------------------------------------------------------------------------
 
-// Reads one item and checks that it is a valid node value (M2).
+// Reads one item and checks that it is a valid node value (rule M2).
 static enum drop read_value(struct reader *r, int depth, struct value *value)
 {
     const uint8_t *start = r->at;
@@ -105,7 +105,7 @@ enum drop codec_check_value(const uint8_t *bytes, size_t len)
 // Limit on the keys in a message, which bounds the search for duplicates.
 enum { KEYS_MAX = 64 };
 
-// S3: the largest encoded preference.
+// The largest encoded preference (rule S3).
 enum { PREFERENCE_MAX = UINT8_MAX };
 
 #if CORE_HAS_LEASE
@@ -364,8 +364,8 @@ static enum drop read_data(struct reader *r, struct message *m)
     return drop;
 }
 
-// Reads a key of the view channel. In the main channel (`buffer` is NULL) these keys are skipped as
-// unknown, except `steady`.
+// Reads a key that belongs to the side channel (GROUP/@). On the main channel, where `buffer` is
+// NULL, these keys are skipped as unknown, except `steady`.
 static enum drop read_view_channel_key(struct reader *r, enum key key,
                                        struct members_buffer *buffer, struct message *m)
 {
@@ -396,7 +396,7 @@ static enum drop read_prefer(struct reader *r, uint8_t *prefer)
     return drop;
 }
 
-// V1: the number of nodes that use the parameters; 2 means two or more.
+// The number of nodes that use the parameters; 2 means two or more (rule V1).
 static enum drop read_used(struct reader *r, enum params_usage *use)
 {
     int64_t integer = 0;
@@ -550,7 +550,7 @@ static enum drop read_map(struct reader *r, struct members_buffer *buffer, struc
     return DROP_NONE;
 }
 
-// Whether a rank or a per-member number refers to a position beyond the view's members.
+// Whether a position or a per-member number refers to an entry beyond the end of the member list.
 static bool has_stray_number(const struct message *m)
 {
     const struct members *members = &m->members;
@@ -587,8 +587,8 @@ static enum drop check_message(const struct message *m, key_set seen)
     return has_stray_number(m) ? DROP_MEMBERS : DROP_NONE;
 }
 
-// With `buffer`, accepts only messages of the view channel; with NULL, only those of the main
-// channel.
+// With `buffer`, accepts only messages of the side channel (GROUP/@); with NULL, only those of the
+// main channel.
 static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer *buffer,
                         struct message *message)
 {

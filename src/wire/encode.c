@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Encodes messages as CBOR packets (M1).
+// Encodes messages as CBOR packets (rule M1).
 #include "codec.h"
 #include "schema.h"
 
@@ -116,11 +116,11 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
     }
 }
 
-// Writes `steady` or `away`, which have a different meaning in a view.
+// Writes `steady` or `away` for a status message; both keys mean something else in a member list.
 static void write_vers_value(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {
-        write_bool(w, false); // O2: a resignation
+        write_bool(w, false); // false means that the sender resigns as steady leader (rule O2)
     } else {
         write_int(w, m->away_s);
     }
@@ -233,8 +233,8 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     }
 }
 
-// M1: a Python node exits when it receives shorter times than these, unless the message overrides
-// its bounds.
+// Whether the timing parameters are so short that a Python node would exit on receiving them,
+// unless the message sets `override` (rule M1).
 static bool needs_override(const struct params *p)
 {
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;

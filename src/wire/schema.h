@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The keys and types of messages on the wire (M1), shared by the decoder and the encoder.
+// The keys and types of messages on the wire (rule M1), shared by the decoder and the encoder.
 #ifndef WIRE_SCHEMA_H
 #define WIRE_SCHEMA_H
 
@@ -49,13 +49,15 @@ enum key {
     KEY_COUNT
 };
 
-// The types and keys that this build knows. Those of the lease come last in their enums.
+// How many message types and keys this build knows. Those of the lease come last in their enums, so
+// that a build can leave them out.
 enum {
     TYPES = CORE_HAS_LEASE ? MESSAGE_WAIT + 1 : MESSAGE_CLAIM,
     KEYS_NAMED = CORE_HAS_LEASE ? KEY_COUNT : KEY_EPOCH,
 };
 
-// J1: the version of the probe for Python nodes, older than any real parameter set.
+// The parameter version in a probe for Python nodes. It is older than any real version, which makes
+// them answer (rule J1).
 enum { VERSION_PROBE = -1 };
 
 extern const struct name schema_key_names[KEYS_NAMED];

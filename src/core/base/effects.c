@@ -9,7 +9,8 @@ enum { FRAME_BYTES = 36, NAME_HEAD_BYTES = 2 };
 static struct effect *emit(struct effects *fx, enum effect_type type)
 {
     assert(fx->count < EFFECTS_MAX);
-    fx->count -= fx->count == EFFECTS_MAX; // with NDEBUG, overwrite the last effect
+    // If the array is full (and assertions are off), overwrite the last effect.
+    fx->count -= fx->count == EFFECTS_MAX;
     struct effect *effect = &fx->items[fx->count++];
     effect->type = type;
     return effect;
@@ -63,7 +64,8 @@ void emit_ring(const struct engine *e, struct history *to, const struct ring *fr
 
 bool beacon_fits_packet(const struct engine *e, node_id predecessor)
 {
-    size_t mine = 2 * (size_t)nodes_name(&e->nodes, SELF).len; // in `node` and in the history
+    // This node's name appears twice: as sender and in the history.
+    size_t mine = 2 * (size_t)nodes_name(&e->nodes, SELF).len;
     size_t other = nodes_name(&e->nodes, predecessor).len;
     return FRAME_BYTES + e->self.value.len + mine + other + 2 * NAME_HEAD_BYTES <=
            e->config.packet_max;

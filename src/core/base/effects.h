@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Builds the effects of a step. Each emit function that takes `fx` appends one effect; `fx` is
-// large enough for any step. The caller fills in the remaining fields of a returned message or
-// event.
+// Builds the outputs ("effects") of one engine step: messages to send and events to report. Each
+// emit function that takes `fx` appends one effect; `fx` is large enough for any step. The caller
+// fills in the remaining fields of a returned message or event.
 #ifndef CORE_BASE_EFFECTS_H
 #define CORE_BASE_EFFECTS_H
 
@@ -13,17 +13,17 @@ struct event *emit_event(struct effects *fx, enum event_type type);
 void emit_note(struct effects *fx, enum note note, struct name who);
 void emit_drop(struct effects *fx, enum drop reason);
 
-// J3: asks the transport for an acknowledgement that shows that the link works.
+// Asks the transport for an acknowledgement that shows that the link works (rule J3).
 void emit_ack_request(struct effects *fx);
 
-// Converts a ring of node ids to names, which are borrowed from the node table.
+// Converts a list of node ids to their names, which are borrowed from the node table.
 void emit_ring(const struct engine *e, struct history *to, const struct ring *from);
 
-// Whether this node's beacon fits into a packet when it includes the predecessor's name.
+// Whether this node's beacon still fits into a packet if it also names the previous turn holder.
 bool beacon_fits_packet(const struct engine *e, node_id predecessor);
 
-// Fills in the history of a beacon or hist with at most `limit` names from the ring. The oldest
-// names are left out if the packet would be too large.
+// Fills in a message's list of recent leaders with at most `limit` names from the turn order. The
+// oldest names are left out if the packet would be too large.
 void fill_beacon_history(const struct engine *e, struct message *m, const struct ring *ring,
                          uint32_t limit);
 

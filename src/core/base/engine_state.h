@@ -13,17 +13,20 @@
 #define LONG_AGO_NS (INT64_MIN / 4)
 
 enum phase {
-    PHASE_DOWN,      // no link
-    PHASE_LISTENING, // J1: no beacons until a ring is received or listening times out
+    PHASE_DOWN, // no link
+    // Just joined; sends no beacon until it learns the turn order or times out (rule J1).
+    PHASE_LISTENING,
     PHASE_RUNNING,
-    PHASE_SILENT, // permanent: stopped, or duplicate name (J5)
+    PHASE_SILENT, // sends nothing ever again: it has stopped, or its name is taken (rule J5)
 };
 
 enum turn_lease_state {
     TURN_LEASE_NONE,
-    TURN_LEASE_PENDING,  // for one gap after this node's beacon
-    TURN_LEASE_TAGGED,   // this node is the turn leader
-    TURN_LEASE_RENEWING, // turn leader, and pending for the next turn (D2)
+    // Has sent its beacon, and waits one gap (the maximum latency) for a competing beacon.
+    TURN_LEASE_PENDING,
+    TURN_LEASE_TAGGED, // this node holds the turn
+    // Holds the turn, and has already sent the beacon for its next turn (rule D2).
+    TURN_LEASE_RENEWING,
 };
 
 struct stored_value {
@@ -38,32 +41,33 @@ struct self {
     struct stored_value value;
 };
 
-// J4: late timers.
+// State for detecting that the process was suspended, which shows as a late timer (rule J4).
 struct suspend_state {
     int64_t armed_ns;         // the deadline set by the last step
-    int64_t quiet_until_ns;   // no scheduled message is sent before this time (also J5)
+    int64_t quiet_until_ns;   // no scheduled message is sent before this time (rules J4, J5)
     int64_t backlog_until_ns; // messages read before this time may have been queued
 };
 
-// Joining (J1) and duplicate names (J5).
+// Joining (rule J1) and duplicate names (rule J5).
 struct join {
     enum phase phase;
-    bool sent_init;         // an `init` was sent or scheduled at the last join
-    bool sent_beacon;       // a beacon has been sent since the last join
-    bool waits_for_pythons; // listening has been extended for Python nodes
-    bool rival_starts;      // another node with this name has sent `init` since the join
-    int init_echoes;        // own `init` messages that may still be echoed
+    bool sent_init;         // this node announced its last join, or has scheduled that
+    bool sent_beacon;       // this node has sent a beacon since it last joined
+    bool waits_for_pythons; // the listening phase was extended to wait for Python nodes
+    bool rival_starts;      // another node with the same name has started since this node joined
+    int init_echoes;        // how many of this node's `init` messages the transport may still echo
     int64_t listen_start_ns;
     int64_t listen_end_ns;
-    int64_t init_ns;  // M5: when to send `init`, unless another node does
+    // When to send the delayed `init` join message, unless another node does (rule M5).
+    int64_t init_ns;
     int64_t probe_ns; // when to probe for Python nodes
-    int64_t rival_ns; // last beacon from another node with this name
+    int64_t rival_ns; // when another node with the same name last sent a beacon
 };
 
 // A beacon of this node, as it was sent.
 struct sent_beacon {
     int64_t at_ns;
-    bool lone; // the beacon named no other node
+    bool lone; // the beacon's list of recent leaders contained only this node
     struct stored_value value;
 };
 
@@ -71,12 +75,13 @@ struct sent_beacon {
 struct own_beacons {
     int64_t due_ns; // when the next beacon is due
     struct sent_beacon last, previous;
-    uint64_t contents; // hash of the last beacon, to recognize its echo (J5)
-    uint64_t slot;     // slot of the last beacon
-    bool alone;        // D2: this node was alone at its last beacon
+    uint64_t contents; // hash of the last beacon, to recognize its echo (rule J5)
+    uint64_t slot;     // number of the turn that the last beacon started
+    bool alone;        // this node knew of no other possible leader at its last beacon (rule D2)
 };
 
-// V1: usage of the current parameter set.
+// Tracks how widely the current parameter set is used, which decides between conflicting sets (rule
+// V1).
 struct params_sync {
     uint32_t number;    // generation of the set: starts at 1, grows with each change
     bool is_running;    // this node, or a node that shares the set, has taken a turn with it
@@ -84,76 +89,85 @@ struct params_sync {
     bool logged_locked; // a conflict with the locked set has been logged
 };
 
-// Scheduled `vers` messages.
+// Timers for the `vers` status messages, which announce this node and its parameters.
 struct vers_schedule {
-    int64_t vers_ns;      // V1: when to send this node's parameters
-    int64_t introduce_ns; // M1: when to send an introduction
-    bool introduce;       // M1: introduce this node with its next beacon or hist
-    bool resigns;         // O2: resign in the next introduction
+    int64_t vers_ns;      // when to send this node's parameters (rule V1)
+    int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
+    bool introduce;       // announce this node before its next beacon or history message (rule M1)
+    bool resigns; // the next announcement says that this node gave up the steady role (rule O2)
     int64_t last_vers_ns;
-    int64_t last_end_ns; // last `vers` that reported not ready or handed the turn over
+    // When this node last announced that it is not ready or hands its turn over.
+    int64_t last_end_ns;
 };
 
 struct reported_events {
-    uint64_t slot;       // hash of the last `slot` event
-    uint64_t good_nodes; // hash of the last `good-node` event
-    int64_t recover_ns;  // start of the rate limit window for `recover` events
-    int recovers;        // `recover` events in that window
+    uint64_t slot;       // hash of the last `slot` event, to suppress a duplicate
+    uint64_t good_nodes; // hash of the last `good-node` event, to suppress a duplicate
+    int64_t recover_ns;  // start of the current window for rate-limiting `recover` events
+    int recovers;        // number of `recover` events in the current rate limit window
 };
 
 // --- Turns ---------------------------------------------------------------------------------------
 
-// The current turn, as known here. The head's id is the first entry of the ring.
+// What this node knows about the current turn. The turn holder's id is the first entry of the turn
+// order.
 struct head {
     int64_t heard_ns;
-    bool by_beacon;    // learned from the beacon, not from a hist
-    bool lone;         // the beacon named only its sender (P1)
+    bool by_beacon;    // learned from the holder's own beacon, not from a history message
+    bool lone;         // the beacon named only its sender (rule P1)
     bool in_time;      // the beacon was read promptly, not after a suspend
-    bool again;        // the head also had the previous turn
-    node_id follower;  // W2: the node that has announced an early takeover
-    uint64_t contents; // hash of the beacon (F4)
+    bool again;        // the same node also held the previous turn
+    node_id follower;  // the node that has announced an early takeover (rule W2)
+    uint64_t contents; // hash of the beacon, to recognize a duplicate (rule F4)
     struct stored_value value;
 };
 
 struct turn {
     struct ring ring;
-    struct ring before; // the ring before the head's beacon (F2)
+    // The turn order before this turn, restored if the turn loses a collision (rule F2).
+    struct ring before;
     struct head head;
-    uint64_t slot;          // number of turns that this node has seen begin
-    int64_t pending_end_ns; // end of the pending gap of another node's turn
+    uint64_t slot; // number of turns that this node has seen begin
+    // When another node's turn takes effect, one gap (the maximum latency) after its beacon.
+    int64_t pending_end_ns;
 };
 
-// E1: the node that entered the ring last, and how many turns ago.
+// Which node most recently entered the turn order, and how many turns ago (rule E1).
 struct ring_entry {
     node_id who;
     uint64_t turns_since;
-    bool seen; // observed, not assumed; after an assumption other nodes may disagree
+    bool seen; // this node saw the entry happen; if it only assumed it, other nodes may disagree
 };
 
-// The election order (E1, X1).
+// State for choosing the next node that enters the turn order (rules E1, X1).
 struct election_order {
-    struct ring_entry entry, entry_before; // `entry_before`: before the head's beacon (F2)
-    node_id expected;                      // the node that may enter in this slot, or NODE_ABSENT
-    bool is_certain;                       // `expected` is based on an observed entry
+    // `entry_before` is the value before the current turn, restored after a lost collision (rule
+    // F2).
+    struct ring_entry entry, entry_before;
+    node_id expected; // the node that may enter the turn order next, or NODE_ABSENT
+    bool is_certain;  // `expected` was computed from an entry that this node saw, not from a guess
     int64_t expected_by_ns;
-    bool lost_draw; // X1: this node is expected, but lost the random draw
+    // This node is next to enter, but lost the draw used with Python nodes (rule X1).
+    bool lost_draw;
 };
 
 struct turn_lease {
     enum turn_lease_state state;
     uint64_t tag_slot;
     int64_t tag_end_ns, pending_end_ns;
-    int64_t acked_ns;       // J3: send time of the last acknowledged packet
-    int64_t sent_ns;        // J6: time of the last send that needs an acknowledgement
-    bool is_late;           // J6: the last acknowledgement took longer than a gap
-    int64_t request_ack_ns; // J3: when to request an acknowledgement
-    int64_t awake_ns;       // Y1: when to check that this node is awake
-    bool is_awake;          // Y1: the check passed, so the tag may outlast the next beacon
-    bool may_inherit;       // H2: while pending, this node may inherit the previous turn
-    bool is_successor;      // H2: the previous leader has named this node as successor
+    int64_t acked_ns; // send time of the last acknowledged packet (rule J3)
+    int64_t sent_ns;  // time of the last send that needs an acknowledgement (rule J6)
+    bool is_late; // the last acknowledgement took longer than a gap (the maximum latency; rule J6)
+    int64_t request_ack_ns; // when to request an acknowledgement (rule J3)
+    int64_t awake_ns;       // when a timer checks that this process is not suspended (rule Y1)
+    bool is_awake; // that timer was punctual, so the turn may go on after the next beacon (rule Y1)
+    // This node may take over the rest of the previous turn without waiting (rule H2).
+    bool may_inherit;
+    bool is_successor; // the previous leader has named this node as successor (rule H2)
 };
 
-// W1: the latest beacons from the two most recent other senders.
+// The latest beacons of the two most recent other senders, which delay this node's next beacon
+// (rule W1).
 struct holdoff {
     int64_t joined_ns; // when this node began to listen
     struct {
@@ -162,74 +176,79 @@ struct holdoff {
     } last, before;
 };
 
-// Early hand-over (H2).
+// State for taking over early from a turn holder that has stopped or is gone (rule H2).
 struct handover {
     int64_t since_ns;  // when the hand-over may start; NEVER: no hand-over
-    node_id successor; // the successor named by the head, or NODE_ABSENT
+    node_id successor; // the successor named by the current turn holder, or NODE_ABSENT
 };
 
-// A scheduled hist (J1, F3).
+// A scheduled history message, which tells other nodes the turn order (rules J1, F3).
 struct hist_schedule {
     int64_t at_ns;
-    bool old; // F3: send `ring`, from before a partition healed, not the current ring
+    // Send the saved turn order from before a partition healed, not the current one (rule F3).
+    bool old;
     struct ring ring;
     struct stored_value value;
-    int64_t sent_ns; // the last hist sent with this node as head
+    int64_t sent_ns; // when this node last sent a history message about its own turn
 };
 
-// --- Membership views ----------------------------------------------------------------------------
+// --- Member lists ---------
 
-// The current view (S1).
+// The current member list: a numbered list of the group's members (rule S1).
 struct view {
-    int64_t number; // 0: no view yet
+    int64_t number; // 0: no member list yet
     char publisher[NAME_MAX_BYTES];
     size_t publisher_len;
-    bool announced, announced_settled; // the view was sent or received; its last `settled` flag
-    int64_t settled_ns;                // when another node last reported the view as settled
-    bool logged_no_view;               // S1, S3: the reason for having no view has been logged
-    bool is_wrong;                     // S1: the view lists a departed node and must be replaced
+    // Whether the member list was sent or received, and whether it was then marked as settled.
+    bool announced, announced_settled;
+    int64_t settled_ns;  // when another node last reported the member list as settled
+    bool logged_no_view; // this node has logged why no member list can be built (rules S1, S3)
+    bool is_wrong;       // the member list names a departed node and must be replaced (rule S1)
 };
 
-// The ranks of the current view, and member counts (S1).
+// The members' positions (ranks) in the current member list, and member counts (rule S1).
 struct ranks {
     uint32_t count;
-    PART(ranks) node_id *ids; // in rank order; NODE_ABSENT: evicted
-    uint32_t seen;            // members that this node sees, including itself
-    uint32_t named;           // how many of those members the view lists
+    // Node ids in list order; NODE_ABSENT for a node evicted from the table.
+    PART(ranks) node_id *ids;
+    uint32_t seen;  // number of members that this node knows to be present, including itself
+    uint32_t named; // how many of the present members are also in the member list
 };
 
-// S2: this node's index.
+// This node's index: its position in the member list, by which applications divide work (rule S2).
 struct index {
-    int64_t end_ns;         // expiry; NEVER: no index
-    int64_t usable_ns;      // when all indexes of the previous view have expired
-    int64_t changed_ns;     // last change of the view or the observed membership
+    int64_t end_ns;         // when the index expires; NEVER if this node has none
+    int64_t usable_ns;      // when all indexes of the previous member list have expired
+    int64_t changed_ns;     // last change of the member list or the observed membership
     int64_t gave_up_ns;     // when this node gave up its last index
     int64_t heard_ns;       // last message from any node
-    int64_t stale_until_ns; // messages read before this time may have been queued in the link
-    int64_t view_due_ns;    // deadline for the current turn's view
-    node_id view_of;        // the node that should send that view
+    int64_t stale_until_ns; // messages read before this time may be a stale backlog
+    int64_t view_due_ns;    // deadline for the current turn's member list
+    node_id view_of;        // the node that should publish the current turn's member list
     bool reported_settling;
 };
 
-// Timers for sending views (S1).
+// Timers for sending member lists (rule S1).
 struct view_timer {
-    int64_t sent_ns;     // when this node last sent a view
-    int64_t due_ns;      // next publication; only while tagged
-    int64_t response_ns; // when to answer a lower view with the current one
+    int64_t sent_ns; // when this node last sent a member list
+    int64_t due_ns; // when to publish the member list next; set only while this node holds the turn
+    int64_t response_ns; // when to answer an outdated member list with the current one
 };
 
-// Draining (S4).
+// Draining: members confirm that their old work has stopped before indexes are reassigned (rule
+// S4).
 struct drain {
-    bool was_settled;     // the current view has been reported as settled
-    int64_t settled_view; // the last view reported as settled
-    bool awaits_unlisted; // an unknown node outside the view has yet to confirm
-    bool undrained;       // the application has not yet stopped the work of an index
-    bool has_stale_work;  // that work belongs to a view other than the current one
-    int64_t due_ns;       // when to send `drained`; NEVER: not scheduled
-    int64_t sent_ns;      // when `drained` was last sent
+    bool was_settled;     // the current member list has been reported as settled
+    int64_t settled_view; // the last member list reported as settled
+    // A node outside the member list has yet to confirm that its work has stopped.
+    bool awaits_unlisted;
+    bool undrained;      // the application has not yet stopped the work for its last index
+    bool has_stale_work; // the unfinished work was assigned under an earlier member list
+    int64_t due_ns;      // when to confirm that the old work has stopped, or NEVER
+    int64_t sent_ns;     // when that confirmation (`drained`) was last sent
 };
 
-// Announced absence (S5).
+// State for members that have announced a planned absence (rule S5).
 struct absence {
     int64_t next_ns; // earliest time at which an absence may expire
 };
@@ -238,93 +257,100 @@ struct absence {
 
 enum lease_state {
     LEASE_IDLE,
-    LEASE_CLAIMING, // L2
+    LEASE_CLAIMING, // this node has announced that it wants to lead, and waits (rule L2)
     LEASE_LEADING,
-    LEASE_STOPPING, // L7: the role has ended, and the lease is renewed while the service stops
+    LEASE_STOPPING, // no longer the leader, but renews the lease while its service stops (rule L7)
 };
 
-// A claim or heartbeat sent by this node (L3).
+// A claim or heartbeat that this node sent to extend its lease (rule L3).
 struct renewal {
-    int64_t sent_ns; // NEVER: no renewal
-    int64_t end_ns;  // the resulting `until`, once the renewal counts
+    int64_t sent_ns; // NEVER if this entry is unused
+    int64_t end_ns;  // the new end of the lease, if this renewal takes effect
     int64_t seq, epoch;
     node_id deputy;
-    bool is_late; // counts only when the deputy confirms it
+    bool is_late; // sent late, so it takes effect only if the deputy (next in line) confirms it
 };
 
 struct lease {
     enum lease_state state;
-    int64_t seq;                   // of the last lease message
-    int64_t epoch, first_epoch;    // current epoch, and epoch at the start of the claim
-    int64_t claimed_ns;            // when the first claim was sent
-    bool is_forced, is_successor;  // forced claim (L6); claim as named successor (L5)
-    int64_t sent_ns, send_ns;      // last lease message; next claim or heartbeat
-    struct renewal counted;        // the renewal on which `until` is based
-    struct renewal oldest, newest; // renewals not yet counted; `newest` is kept afterwards
-    node_id confirmed_by;          // the last deputy that answered
-    int64_t confirmed_seq;         // the newest heartbeat that this deputy has confirmed
+    int64_t seq;                // sequence number of the last lease message sent
+    int64_t epoch, first_epoch; // current epoch, and epoch at the start of the claim
+    int64_t claimed_ns;         // when the first claim was sent
+    // Whether the claim is forced because the leader is reported gone (rule L6), and whether the
+    // leader named this node as its successor (rule L5).
+    bool is_forced, is_successor;
+    int64_t sent_ns, send_ns; // when the last lease message was sent, and when the next is due
+    struct renewal counted;   // the renewal that determines the current end of the lease
+    // Renewals that have not taken effect yet. `newest` keeps its value after it has.
+    struct renewal oldest, newest;
+    node_id confirmed_by;  // the deputy (next in line to lead) that last confirmed a heartbeat
+    int64_t confirmed_seq; // the newest heartbeat that the deputy has confirmed
     int64_t reported_ns, reported_epoch;
-    node_id successor;     // L5: gets the role; NODE_ABSENT: no hand-over is planned
-    int64_t confirm_by_ns; // NEVER: the successor has confirmed, or there is none
-    bool retains;          // L7: keep the lease after the role ends
+    // The node that gets the role in a planned hand-over, or NODE_ABSENT (rule L5).
+    node_id successor;
+    int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
+    bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
 };
 
-// L1: this node must not begin to lead before `end_ns`, because of one other process.
+// Another process may hold a lease until `end_ns`, so this node must not begin to lead before then
+// (rule L1).
 struct lease_wait {
     node_id who;
-    uint64_t nonce;     // 0: any process of a named successor (L5)
-    int64_t seq, epoch; // of the last message, or of the release that named the successor
+    uint64_t nonce; // identifies the process; 0 matches any process of a named successor (rule L5)
+    int64_t seq, epoch; // from the process's last message, or from the release that named it
     int64_t end_ns;
-    int64_t gone_ns; // L6: when the process was reported as gone, or NEVER
-    bool is_leader;  // the last message was a heartbeat whose timeout is not yet handled
+    int64_t gone_ns; // when the process was reported as gone, or NEVER (rule L6)
+    bool is_leader;  // the process leads, and the expiry of its lease has not been handled yet
 };
 
-// Enough for one leader and the claimants of a large collision.
+// Number of other processes' leases that are tracked: enough for one leader and many simultaneous
+// claimants.
 enum { LEASE_WAITS_MAX = 8 };
 
 struct lease_waits {
     struct lease_wait items[LEASE_WAITS_MAX];
-    int64_t overflow_ns;      // latest end of the waits evicted from `items`
-    int64_t resumed_ns;       // the last link-up or queue overrun
-    int64_t missed_length_ns; // length of a lease that may have begun before `resumed_ns`
+    int64_t overflow_ns; // latest expiry among the entries that were evicted from the full array
+    int64_t resumed_ns;  // when the link last came up or the receive queue last overflowed
+    int64_t missed_length_ns; // assumed length of a lease that began while messages were missed
     int64_t length_ns;        // length of the last lease that this node saw or held
     node_id leader;           // sender of the last heartbeat; NODE_ABSENT: none, or this node
     uint64_t leader_nonce;
     int64_t leader_epoch;
-    node_id deputy;  // the leader's deputy or named successor
-    node_id resumer; // L9: the leader when the link went down
+    node_id deputy;  // the node that the leader has named to take over first
+    node_id resumer; // the leader when the link went down; it may claim first afterwards (rule L9)
 };
 
 struct standby {
-    int64_t blocked_ns;    // when this node last could not claim
-    int64_t spread_ns;     // M5: random part of the claim delay; NEVER: not chosen yet
-    int64_t timer_ns;      // the last timer at which no message was queued
-    int64_t inherit_by_ns; // L5: deadline for claiming as the named successor
+    int64_t blocked_ns;    // the last time at which this node was not allowed to claim leadership
+    int64_t spread_ns;     // random part of the delay before claiming; NEVER until chosen (rule M5)
+    int64_t timer_ns;      // when a timer last fired, which shows that the receive queue was empty
+    int64_t inherit_by_ns; // deadline for claiming as the named successor (rule L5)
     int64_t wake_ns, offer_ns, relay_ns;
-    int64_t response_seq, response_epoch; // of the message that an answer refers to
+    int64_t response_seq, response_epoch; // sequence number and epoch of the message being answered
     bool owes_response;
 };
 
-// The fencing token (L8).
+// The fencing token (rule L8).
 struct epoch {
-    int64_t highest;       // highest of any heartbeat, received or reported
-    int64_t of_heartbeats; // highest of the heartbeats that this node received or sent
-    int64_t claimed;       // highest of all lease messages
+    int64_t highest; // highest epoch of any leader, whether seen directly or reported by others
+    int64_t of_heartbeats; // highest epoch in the heartbeats that this node received or sent
+    int64_t claimed;       // highest epoch in any lease message, including claims that lost
     int64_t clock_offset_us;
 };
 
-// Compatibility with older nodes (O1 to O3).
+// State for groups with nodes of older releases, in which the turn holder nominates the steady
+// leader in its member list (rules O1 to O3).
 struct legacy_steady {
-    bool all_use_lease;    // the group is not mixed
-    int64_t vers_ns;       // the last `vers` of older rules
-    node_id named;         // leader named by the last view with `turn`, or NODE_ABSENT
-    bool is_sure;          // this node is named, and no later view can have named another
-    int64_t since_ns;      // when that name was first received
-    int64_t last_named_ns; // when that name was last received
-    int64_t other_ns;      // when a different name was last received
-    int64_t report_ns;     // when to report an older node as the leader
-    int64_t limit_ns;      // O2: upper bound on this node's `until`
-    int64_t waits_end_ns;  // O3: no older node leads after this time
+    bool all_use_lease; // no member runs an older release without leases
+    int64_t vers_ns;    // when a node of an older release last sent its status
+    node_id named;      // the leader that the turn holder last nominated, or NODE_ABSENT
+    bool is_sure;     // this node is nominated, and no later member list can have nominated another
+    int64_t since_ns; // when the current nomination was first received
+    int64_t last_named_ns; // when the current nomination was last received
+    int64_t other_ns;      // when a nomination of a different node was last received
+    int64_t report_ns;     // when to report a node of an older release as the leader
+    int64_t limit_ns;      // this node's lease must not extend beyond this time (rule O2)
+    int64_t waits_end_ns;  // no node of an older release leads after this time (rule O3)
 };
 
 // --- The engine ----------------------------------------------------------------------------------
@@ -333,7 +359,8 @@ struct engine {
     PART(engine) struct engine_config config; // `value` and `params` are the initial ones
     PART(engine) int64_t now_ns;
     PART(engine) struct self self;
-    PART(node_cache) struct nodes nodes; // other files own some fields of each node
+    // The table of known nodes; other files write some fields of each node.
+    PART(node_cache) struct nodes nodes;
     PART(params_sync) struct params params;
     PART(params_sync) struct params_sync params_sync;
     PART(suspend) struct suspend_state suspend;

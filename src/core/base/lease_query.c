@@ -49,7 +49,8 @@ int64_t steady_until_ns(const struct engine *e)
     return e->lease.state == LEASE_LEADING ? lease_until_ns(e) : 0;
 }
 
-// O2: a node of older rules waits 2 cycle + 2 gap at most.
+// In a mixed-version group the lease is capped, because a node of an older release waits for the
+// leader only up to 2 * (cycle + gap), where gap is the maximum latency (rule O2).
 int64_t lease_length_ns(const struct engine *e)
 {
     int64_t length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);

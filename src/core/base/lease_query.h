@@ -5,11 +5,11 @@
 
 #include "engine_state.h"
 
-// Whether this node renews a lease: as the steady leader, or while its service stops (L7).
+// Whether this node renews a lease: as the steady leader, or while its service stops (rule L7).
 bool holds_lease(const struct engine *e);
 
-// Whether this node must still look ready: a node of older rules stops waiting for a leader that
-// reports `ready`: false (L7).
+// Whether this node must hide that it is no longer ready. A node of an older release would
+// otherwise stop waiting for this leader while its service is still stopping (rule L7).
 bool lease_hides_unready(const struct engine *e);
 
 // The highest epoch of any heartbeat that this node knows of; 0 if none.
@@ -18,7 +18,8 @@ int64_t highest_epoch(const struct engine *e);
 // Whether the lease state refers to the node, which must then stay in the node table.
 bool lease_refers_to(const struct engine *e, node_id id);
 
-// The end of this node's lease, or the expiry of the keepalive (J3) if that comes first.
+// The end of this node's lease, or the time when the keepalive (rule J3) expires if that comes
+// first.
 int64_t lease_until_ns(const struct engine *e);
 
 // Like lease_until_ns(), but 0 unless this node is the steady leader.
@@ -27,7 +28,7 @@ int64_t steady_until_ns(const struct engine *e);
 // The length of this node's lease under the parameters in force.
 int64_t lease_length_ns(const struct engine *e);
 
-// O1: whether a member may follow older rules.
+// Whether any member may run an older release that has no leases (rule O1).
 bool group_is_mixed(const struct engine *e);
 
 #endif

@@ -8,7 +8,7 @@
 #define CORE_RING_MAX 64 // upper bound of `nodes` and `splits`
 #endif
 #ifndef CORE_MEMBERS_MAX
-#define CORE_MEMBERS_MAX 512 // members in a view
+#define CORE_MEMBERS_MAX 512 // members in a member list
 #endif
 #ifndef CORE_VALUE_MAX
 #define CORE_VALUE_MAX 256 // bytes in a value
@@ -17,19 +17,20 @@
 #define CORE_PACKET_MAX 4096
 #endif
 #ifndef CORE_NODES_MIN
-#define CORE_NODES_MIN 256 // minimum node table capacity; must exceed three rings
+#define CORE_NODES_MIN 256 // minimum node table capacity; must exceed 3 * CORE_RING_MAX
 #endif
 #ifndef CORE_NAME_MAX
 #define CORE_NAME_MAX 64 // bytes in a node name
 #endif
 #ifndef CORE_EFFECTS_MAX
-#define CORE_EFFECTS_MAX 26 // exceeds the effects of any step; 8 without views and notes
+// More than any step can emit; 8 suffices without member lists and log notes.
+#define CORE_EFFECTS_MAX 26
 #endif
 #ifndef CORE_HAS_LEASE
 #define CORE_HAS_LEASE 1 // 0 leaves the steady leader's state and messages out
 #endif
 #ifndef CORE_HAS_PRESENCE
-#define CORE_HAS_PRESENCE true // a transport may announce members at link-up
+#define CORE_HAS_PRESENCE true // whether a transport may list the present members when it connects
 #endif
 #ifndef CORE_HAS_NOTES
 #define CORE_HAS_NOTES true // emit protocol decisions for the log

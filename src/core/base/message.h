@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Decoded wire messages (M1, S1). A message borrows all its data, from the received packet or from
-// the sending engine.
+// Decoded wire messages (rules M1, S1). A message borrows all its data, from the received packet or
+// from the sending engine.
 #ifndef CORE_BASE_MESSAGE_H
 #define CORE_BASE_MESSAGE_H
 
@@ -8,7 +8,7 @@
 #include "params.h"
 #include "value.h"
 
-// M2: limits that are checked before anything is stored.
+// Limits that are checked before anything is stored (rule M2).
 enum {
     MESSAGE_MAX_BYTES = CORE_PACKET_MAX,
     MESSAGE_MAX_DEPTH = 8,
@@ -19,7 +19,7 @@ enum {
 // The highest nonce: a double represents all integers up to this value exactly.
 #define NONCE_MAX ((UINT64_C(1) << 53) - 1)
 
-// The highest view number.
+// The highest member list number.
 #define VIEW_MAX (INT64_C(1) << 53)
 
 enum message_type {
@@ -27,17 +27,19 @@ enum message_type {
     MESSAGE_VERS,
     MESSAGE_PING,
     MESSAGE_HIST,
-    // The remaining types use a separate channel, because they would make a Python node exit.
-    MESSAGE_VIEW,    // S1
-    MESSAGE_DRAINED, // S4
-    MESSAGE_TELL,    // S6: application data, not handled by the engine
-    MESSAGE_CLAIM,   // L2: the sender wants to lead
-    MESSAGE_BEAT,    // L3: the leader's heartbeat
+    // The following types travel on a separate channel, because a Python node would exit on
+    // receiving them.
+    MESSAGE_VIEW,    // the member list (rule S1)
+    MESSAGE_DRAINED, // confirms that the sender's old work has stopped (rule S4)
+    MESSAGE_TELL,    // application data, not handled by the engine (rule S6)
+    MESSAGE_CLAIM,   // the sender wants to lead (rule L2)
+    MESSAGE_BEAT,    // the leader's heartbeat (rule L3)
     MESSAGE_RELEASE, // the sender neither leads nor claims
-    MESSAGE_WAIT,    // L1: the remainder of a member's wait for `node`, for newcomers
+    MESSAGE_WAIT,    // tells newcomers how long the lease of the leader `node` still runs (rule L1)
 };
 
-// Whether the type travels in the view channel, GROUP/@.
+// Whether the message type travels on the group's second channel, GROUP/@, which Python nodes do
+// not read.
 static inline bool message_uses_view_channel(enum message_type type)
 {
     return type >= MESSAGE_VIEW;
@@ -51,18 +53,19 @@ static inline bool message_is_lease_type(enum message_type type)
 // The highest epoch and sequence number: a double holds all integers up to it.
 #define EPOCH_MAX (INT64_C(1) << 53)
 
-// The longest `for`: 2 cycle + 3 gap at their upper bounds, rounded up.
+// The longest lease duration in a message: twice the largest cycle plus three times the largest
+// latency bound, rounded up.
 enum { LEASE_MAX_MS = 200000000 };
 
 // Fields specific to `claim`, `beat`, `release` and `wait`.
 struct lease_fields {
-    int64_t seq;        // grows with each lease message of a process
-    int64_t heard;      // release: the `seq` being answered; 0: none
-    uint32_t for_ms;    // lease duration; in a release only together with `heir`
-    bool forced;        // claim: L6, the leader is reported as gone
-    bool confirm;       // beat: the deputy must answer
-    bool offer;         // release: the sender asks for the role (L5)
-    struct name deputy; // beat: first node to take over, or none
+    int64_t seq;     // grows with each lease message of a process
+    int64_t heard;   // in a release: the sequence number being answered, or 0
+    uint32_t for_ms; // lease duration; a release has one only if it names a successor
+    bool forced;  // in a claim: the leader is reported as gone, so its lease is ignored (rule L6)
+    bool confirm; // in a heartbeat: the deputy must confirm it
+    bool offer;   // in a release: the sender asks the leader to hand over (rule L5)
+    struct name deputy; // in a heartbeat: the first node to take over, or none
 };
 
 struct history {
@@ -70,7 +73,8 @@ struct history {
     struct name names[HISTORY_MAX]; // newest first
 };
 
-// S3: a node's preference for index 1 and the steady role. `never` overrides the other fields.
+// How much a node wants to be first in the member list and to be the steady leader (rule S3).
+// `never` overrides the other fields.
 struct preference {
     uint8_t prefer; // 0 to PREFER_MAX
     bool never;
@@ -79,29 +83,29 @@ struct preference {
 
 enum { PREFER_MAX = 100 };
 
-// The members of a view in rank order, with per-member arrays. A NULL array means all zeros.
+// The nodes of a member list in order, with per-member arrays. A NULL array means all zeros.
 struct members {
     size_t count;
     const struct name *names;
-    const uint32_t *wishes; // S3: encoded preferences
-    // S4: 1 if the member's drain confirmation is outstanding. An extra first element covers all
-    // nodes outside the view.
+    const uint32_t *wishes; // encoded preferences (rule S3)
+    // Per member: 1 if the member has yet to confirm that its old work has stopped (rule S4). An
+    // extra first element covers all nodes outside the member list.
     const uint32_t *waits;
-    const uint32_t *away_s; // S5: remaining announced absence
+    const uint32_t *away_s; // seconds left of each member's announced absence (rule S5)
 };
 
 enum { AWAY_MAX_S = 604800 }; // a week
 
-// Protocol revisions of actord nodes: 3 makes the turn provably safe, 4 adds the lease. A node that
-// sends no revision follows the oldest rules.
+// Protocol versions: version 3 made the turn provably safe, and version 4 added leases. A node that
+// sends no version is treated as the oldest.
 enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_CURRENT = RULES_LEASE, RULES_MAX = 1000000 };
 
-// V1: how many nodes use a parameter set. A `vers` without this information, as older actord nodes
-// send it, counts as USE_GROUP.
+// How many nodes use a parameter set (rule V1). Older releases do not send this information, and
+// count as USE_GROUP.
 enum params_usage {
     USE_GROUP, // several nodes
     USE_LONE,  // only the sender
-    USE_NONE,  // no node yet: the sender is still listening
+    USE_NONE,  // no node yet, because the sender has only just joined
 };
 
 // Storage for the arrays of a struct members.
@@ -114,56 +118,69 @@ struct members_buffer {
 
 struct message {
     enum message_type type;
-    struct name node;       // all types but hist; view: the original publisher
-    struct params params;   // vers
-    enum params_usage use;  // vers (actord): how many nodes use `params`
-    uint64_t nonce;         // vers (actord), tell, lease messages: 1 to NONCE_MAX; 0: none
-    bool unready;           // vers (actord): the sender cannot lead now
-    bool asks;              // vers (actord): probe for Python nodes (J1); the version is 0
-    bool left;              // vers (actord): the sender leaves the group
-    bool resigns;           // vers (actord): the sender has ended its steady role (O2)
-    struct name heir;       // successor; vers (actord): for the turn (H2); release: L5
-    struct name follows;    // vers (actord): head whose turn the sender ends (W2), or none
-    struct preference wish; // vers (actord)
-    uint32_t away_s;        // vers (actord): announced absence (S5); 0: none
-    uint32_t rules;         // vers (actord): protocol revision, or 0; view: see O1
-    struct value value;     // ping, hist
-    struct history history; // ping, hist: at least one name
-    int64_t view;           // view: number, 1 to VIEW_MAX; drained: last view covered
-    bool settled;           // view
-    bool shared;            // view: was settled earlier (S4)
-    uint32_t turn;          // view: the sender's rank if it has the turn, else 0
-    uint32_t steady;        // view: rank of the steady leader (O1); 0: none
-    struct members members; // view: at least one member
-    const uint8_t *data;    // tell: payload
+    // The sender; unset in a history message; in a member list, the original publisher.
+    struct name node;
+    // Parameters; these and the next fields are set in `vers` status messages, unless noted.
+    struct params params;
+    enum params_usage use; // how many nodes use `params`
+    // Random id of the sending process, 1 to NONCE_MAX, or 0; also in `tell` and lease messages.
+    uint64_t nonce;
+    bool unready; // the sender cannot lead now
+    bool asks;    // a probe that makes Python nodes answer; the version is 0 (rule J1)
+    bool left;    // the sender leaves the group
+    bool resigns; // the sender has ended its role as steady leader (rule O2)
+    // The successor for the turn (rule H2) or, in a release, for the lease (rule L5).
+    struct name heir;
+    struct name follows;    // the turn holder whose turn the sender ends early, or none (rule W2)
+    struct preference wish; // the sender's leadership preference
+    uint32_t away_s;        // seconds for which the sender may be absent, or 0 (rule S5)
+    // The sender's protocol version, or 0; in a member list, that of all candidates (rule O1).
+    uint32_t rules;
+    struct value value;     // in a beacon or history message: the turn holder's tie-breaking value
+    struct history history; // in a beacon or history message: the recent leaders, at least one
+    // The member list's number, 1 to VIEW_MAX; in `drained`, the last list that is confirmed.
+    int64_t view;
+    bool settled; // the member list is stable, so members may take their indexes
+    // The member list has been stable before, so members may have work from it (rule S4).
+    bool shared;
+    uint32_t turn;          // the sender's position in the member list if it holds the turn, else 0
+    uint32_t steady;        // the steady leader's position in the member list, or 0 (rule O1)
+    struct members members; // the member list's nodes, at least one
+    const uint8_t *data;    // payload of an application (`tell`) message
     size_t data_len;
 #if CORE_HAS_LEASE
-    int64_t epoch; // L8. Lease messages: the sender's; vers, view: the highest known; 0: none
-    struct lease_fields lease; // unset in other types
+    // The fencing token, or 0 (rule L8). Lease messages carry the sender's own; status messages and
+    // member lists carry the highest known.
+    int64_t epoch;
+    struct lease_fields lease; // set only in lease messages
 #endif
 };
 
 // Resets the optional fields. Cheaper than zeroing the message, which contains the history array.
 void message_clear(struct message *m);
 
-// M2: why a packet was dropped.
+// Why a packet was dropped (rule M2).
 enum drop {
     DROP_NONE,
     DROP_TOO_LONG,  // over 4 KiB
-    DROP_MALFORMED, // not one whole item of the encoding
+    DROP_MALFORMED, // not exactly one complete CBOR or MessagePack item
     DROP_TRAILING,  // bytes after the map
     DROP_NOT_A_MAP,
-    DROP_KEY,            // a non-text or duplicate key, or over 64 keys
-    DROP_ENCODING,       // indefinite length, a CBOR tag, or invalid UTF-8
-    DROP_TOO_DEEP,       // nested deeper than 8
-    DROP_TYPE,           // `t` missing or unknown, or in the wrong channel
-    DROP_MISSING,        // a required key is missing
-    DROP_VALUE_TYPE,     // a value has the wrong type for its key
-    DROP_BOUNDS,         // a number or a set of parameters out of bounds
-    DROP_NAME,           // invalid node name
-    DROP_VALUE,          // over 256 bytes, a map, or not finite
-    DROP_HISTORY,        // empty, over 64 names, a duplicate, or the sender is not first
-    DROP_MEMBERS,        // empty, over 512 names, a duplicate, or more numbers than names
+    DROP_KEY,        // a non-text or duplicate key, or over 64 keys
+    DROP_ENCODING,   // indefinite length, a CBOR tag, or invalid UTF-8
+    DROP_TOO_DEEP,   // nested deeper than 8
+    DROP_TYPE,       // the type key `t` is missing or unknown, or the type is on the wrong channel
+    DROP_MISSING,    // a required key is missing
+    DROP_VALUE_TYPE, // a value has the wrong type for its key
+    DROP_BOUNDS,     // a number or a set of parameters out of bounds
+    DROP_NAME,       // invalid node name
+    DROP_VALUE,      // the node's value is over 256 bytes, a map, or not finite
+    // The list of recent leaders is empty, has over 64 names or a duplicate, or does not begin with
+    // the sender.
+    DROP_HISTORY,
+    // The member list is empty, has over 512 names or a duplicate, or has more per-member numbers
+    // than names.
+    DROP_MEMBERS,
     DROP_LOCKED,         // new parameters, but the local set is locked
     DROP_OWN_NAME,       // from another node with this node's name
     DROP_OVERRUN,        // the receive queue overflowed

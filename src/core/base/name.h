@@ -39,8 +39,8 @@ inline bool name_equal(struct name a, struct name b)
                                              memcmp(a.text, b.text, a.len) == 0));
 }
 
-// The hash of E1: 64-bit FNV-1a, then the MurmurHash3 finaliser, so that names that differ only in
-// their last digit are also well distributed.
+// Hashes a name with 64-bit FNV-1a, then the MurmurHash3 finalizer, so that names that differ only
+// in their last digit are also well distributed (rule E1).
 uint64_t name_hash(struct name name);
 uint64_t hash_mix(uint64_t bits);
 

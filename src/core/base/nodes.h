@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The node table: a bounded table of all known nodes, ordered for least-recently-seen eviction
-// (H4).
+// (rule H4).
 #ifndef CORE_BASE_NODES_H
 #define CORE_BASE_NODES_H
 
@@ -16,8 +16,8 @@ typedef uint32_t node_id;
 
 enum readiness { READY_UNKNOWN, READY_YES, READY_NO };
 
-// O1: whether a node uses the lease. SUPPORT_NO and SUPPORT_YES come from the node itself or from a
-// view of rules 4.
+// Whether a node's release supports leases (rule O1). SUPPORT_NO and SUPPORT_YES are certain: they
+// come from the node itself, or from a member list of protocol version 4.
 enum lease_support { SUPPORT_UNKNOWN, SUPPORT_DOUBTFUL, SUPPORT_NO, SUPPORT_YES };
 
 enum { VIEWLESS_MAX = 3 };
@@ -38,72 +38,84 @@ struct node {
     };
     PART(failure_detector) struct {
         enum readiness ready;
-        uint64_t incarnation; // H1: process id; 0: unknown
+        uint64_t incarnation; // id of the node's current process, or 0 if unknown (rule H1)
         int64_t gone_ns;
         int64_t last_message_ns; // time of the node's last own message
         bool is_actord;          // known to be an actord node
         bool heard;              // the node's current process has sent a message
-        bool is_legacy;          // an actord node with rules before RULES_SAFE_TURN
-        bool gone;               // H1: left or reported as gone, and silent since
+        bool is_legacy; // runs an actord release with a protocol version before RULES_SAFE_TURN
+        bool gone;      // has left or was reported as gone, and has been silent since (rule H1)
         bool
-            stays_in_rotation; // gone only by a lease timeout, which does not affect the turn order
-        bool has_left;         // gone by its own leave message
-        bool present;          // H1: reported as present by the transport
-        bool member, was_member; // as reported in join and leave events
-        bool timed_out;          // L1: lease timed out, and no lease message or view came since
+            // Counts as gone only because its lease timed out, so it still gets turns.
+            stays_in_rotation;
+        bool has_left; // has announced its own departure
+        bool present;  // reported as present by the transport (rule H1)
+        // Whether the node is a member, and ever was, as reported in events.
+        bool member, was_member;
+        // Its lease timed out, and it has sent no lease message or member list since (rule L1).
+        bool timed_out;
     };
     PART(order) struct {
-        uint64_t known_slot; // slot of the node's first message
-        uint64_t sent_slot;  // slot of the node's last beacon
-        uint8_t missed;      // expected turns missed since the node's last message
+        uint64_t known_slot; // number of the turn in which the node's first message arrived
+        uint64_t sent_slot;  // number of the turn that the node's last beacon started
+        uint8_t missed;      // how many turns the node has missed since its last message
     };
     PART(beacon_recv) struct {
-        int64_t joined_ns; // time of the node's last `init`
-        // F6: `beacon_ns` is the time of the node's last beacon, or 0. `vers_sent_ns` is when the
-        // local node, being ready, last sent `vers` before that beacon. `is_early`: that beacon
-        // came ahead of the regular schedule.
+        int64_t joined_ns; // time of the node's last `init` join message
+        // Evidence for detecting a node that can send but not receive (rule F6). `beacon_ns` is the
+        // time of the node's last beacon, or 0. `vers_sent_ns` is when the local node, while ready,
+        // last sent its status before that beacon. `is_early` means that the beacon came ahead of
+        // schedule.
         int64_t beacon_ns, vers_sent_ns;
         bool is_early;
-        int64_t send_only_ns; // F6: when the node last proved send-only; 0: not send-only
+        int64_t send_only_ns; // when the node last proved unable to receive, or 0 (rule F6)
     };
     PART(params_sync) struct {
         uint32_t
-            params_number; // V1: `params_sync.number` when the node last sent the same parameters
+            // Generation of the local parameters that the node last confirmed to share (rule V1).
+            params_number;
     };
-    PART(absence) bool is_away; // S5: in an announced absence; placed here to fill padding
+    // Absent as announced (rule S5); the field is placed here to fill padding.
+    PART(absence) bool is_away;
     PART(history) struct {
-        int64_t hist_ns; // when a hist with this node as head was last received or sent
+        int64_t hist_ns; // when a history message about this node's turn was last received or sent
     };
     PART(ranks) struct {
-        uint16_t rank; // rank in the current view (S1), from 1; 0: not in the view
-        bool seen;     // counts as a member for the roster
-        bool excluded; // missing from a received view, and silent since
+        uint16_t rank; // position in the current member list, from 1; 0 if not listed (rule S1)
+        bool seen;     // counts as present when a member list is built or checked
+        bool excluded; // missing from a received member list, and silent since
     };
     PART(index) struct {
-        uint8_t viewless; // S2: consecutive turns without a view, at most VIEWLESS_MAX
+        // How many of its turns in a row brought no member list; at most VIEWLESS_MAX (rule S2).
+        uint8_t viewless;
     };
     PART(preference) struct {
-        struct preference wish; // S3: last received preference
+        struct preference wish; // last received preference (rule S3)
     };
     PART(absence) struct {
-        int64_t back_by_ns; // S5: announced return time; 0: none
+        int64_t back_by_ns; // when the node has announced that it will be back, or 0 (rule S5)
     };
 #if CORE_HAS_LEASE
     PART(legacy_steady) struct {
         enum lease_support lease_support;
-        int64_t silent_ns;    // when views stopped naming the node as leader for its silence
-        int64_t named_end_ns; // O3: until when the node may lead because a view named it; 0: ended
+        int64_t silent_ns; // when the node was passed over as leader because it had gone silent
+        // Until when the node may lead after being nominated in a member list; 0 if its role has
+        // ended (rule O3).
+        int64_t named_end_ns;
     };
 #endif
     PART(drain) struct {
-        int64_t drained_view; // S4: last view that the node has drained
-        int64_t owned_view;   // S4: last view in which the node may have had a share; 0: none known
+        // Number of the last member list for which the node has stopped its work (rule S4).
+        int64_t drained_view;
+        // Number of the last member list that may have given the node work, or 0 (rule S4).
+        int64_t owned_view;
     };
 };
 
 struct nodes {
     struct node *entries;
-    node_id *order;     // sorted by (hash, name), for look-ups and E1
+    // Node ids sorted by (hash, name), for look-ups and for choosing the next newcomer (rule E1).
+    node_id *order;
     uint32_t allocated; // allocated entries
     uint32_t capacity;
     uint32_t count;

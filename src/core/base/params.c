@@ -90,7 +90,8 @@ int params_compare(const struct params *a, const struct params *b)
 
 int params_ring_size(const struct params *p)
 {
-    // A ring of one could not name the head's predecessor.
+    // The turn order needs at least two entries, because a beacon also names the previous turn
+    // holder.
     return p->nodes < 0 ? RING_MAX : p->nodes < 2 ? 2 : p->nodes;
 }
 
@@ -126,8 +127,8 @@ int64_t failover_bound_notified_turn_ns(const struct params *params)
     return 3 * params->gap_ns + params_slack_ns(params);
 }
 
-// The next candidate in order claims when the notification arrives. A rival that claimed before it
-// read that claim costs one round trip more.
+// The first candidate claims as soon as it is notified. A competing claim, sent before that claim
+// was received, adds one round trip.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns)
 {
     int64_t claim_ns = latency_ns + params->gap_ns / 4;
@@ -135,7 +136,8 @@ int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// Without a deputy the candidates claim one lease after they read the last heartbeat.
+// Without a deputy (a designated successor), the candidates claim one lease after they received the
+// last heartbeat.
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
     return lease_ns + failover_bound_killed_ns(params, latency_ns);

@@ -15,7 +15,7 @@ struct params {
     int64_t version; // 0 to 2^53
     int64_t cycle_ns;
     int64_t gap_ns;
-    int32_t nodes; // ring size; -1: RING_MAX
+    int32_t nodes; // size of the turn order; -1 means RING_MAX
     int32_t splits;
     int32_t n_hosts;
     bool force_in;
@@ -26,7 +26,7 @@ extern const struct params params_default;
 // Returns NULL if the parameters are valid, else a static message that states the allowed range.
 const char *params_validate(const struct params *params);
 
-// V1: returns <0 if b takes precedence, >0 if a does, and 0 if the sets are equal. The higher
+// Returns <0 if b takes precedence, >0 if a does, and 0 if the sets are equal (rule V1). The higher
 // version wins; at equal versions, the set whose CBOR encoding sorts higher bytewise.
 int params_compare(const struct params *a, const struct params *b);
 
@@ -35,27 +35,30 @@ int params_float_bytes(double seconds);
 
 int params_ring_size(const struct params *params); // 2 to RING_MAX
 
-// Margin for late timers and clock drift: a tag ends this long before its cycle does.
+// Safety margin for late timers and clock drift: a turn ends this long before its cycle does.
 int64_t params_slack_ns(const struct params *params);
 
-// L1: clamps `wanted_ns` to the range from 2 gap to 2 cycle + 2 gap. 0 selects the longest lease.
+// Clamps a requested lease to the range from 2 * gap to 2 * (cycle + gap), where gap is the maximum
+// latency (rule L1). 0 selects the longest lease.
 int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
 
-// L3: the heartbeat interval of a leader with this lease.
+// The heartbeat interval of a leader with this lease (rule L3).
 int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns);
 
 // Upper bounds on failover time, assuming latencies of at most one gap and no packet loss. The
 // simulator checks its runs against the same bounds.
 
-// I2: from one tag to the next, with latencies of at most `latency_ns`.
+// The longest time from the start of one turn to the start of the next, with latencies of at most
+// `latency_ns` (invariant I2).
 int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns);
 
-// I15: from the death of a turn leader to the next tag, if the other nodes are notified at once.
+// The longest time from a turn holder's death to the next turn, if the other nodes are notified at
+// once (invariant I15).
 int64_t failover_bound_notified_turn_ns(const struct params *params);
 
-// I19: from the end of a steady leader to the start of its successor. failover_bound_killed_ns()
-// applies if the others are notified at once or the leader releases the role;
-// failover_bound_silent_ns() applies if the leader only falls silent.
+// The longest time from the end of a steady leader to the start of its successor (invariant I19).
+// failover_bound_killed_ns() applies if the others are notified at once or the leader releases the
+// role; failover_bound_silent_ns() applies if the leader only falls silent.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns);
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns);
 

@@ -111,11 +111,12 @@ int64_t random_up_to_ns(const struct engine *e, int64_t most_ns)
     return (int64_t)((double)most_ns * (bits / 4294967296.0));
 }
 
-// M5: random delays grow by one gap for every LARGE_GROUP nodes, counting at most COUNTED_NODES_MAX
-// nodes.
+// Random delays grow by one gap (the maximum latency) for every LARGE_GROUP nodes, counting at most
+// COUNTED_NODES_MAX nodes (rule M5).
 enum { LARGE_GROUP = 32, COUNTED_NODES_MAX = 1024 };
 
-// Names known only from beacon histories do not count, or forged names could silence this node.
+// Counts the other nodes. Names known only from other nodes' beacons do not count, because forged
+// names could otherwise inflate the delays and silence this node.
 static int count_others(const struct engine *e, bool left_out_only, int most)
 {
     int count = 0;
@@ -128,7 +129,8 @@ static int count_others(const struct engine *e, bool left_out_only, int most)
     return count;
 }
 
-// A newcomer has received no messages yet, so it uses the transport's count until it has a ring.
+// A newcomer has received no messages yet, so it uses the transport's node count until it has
+// learned the turn order.
 static int estimate_group_size(const struct engine *e, int most)
 {
     int known = count_others(e, false, most);

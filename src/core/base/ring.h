@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The ring: the most recent beacon senders, newest first. The first node is the head.
+// The turn order ("ring"): the most recent beacon senders, newest first. The first node, the
+// "head", is the current turn holder.
 #ifndef CORE_BASE_RING_H
 #define CORE_BASE_RING_H
 
@@ -17,11 +18,12 @@ node_id ring_at(const struct ring *ring, uint32_t position);
 // Returns the position of a node, or -1.
 int ring_find(const struct ring *ring, node_id id);
 
-// Moves a node that has taken a turn to the front of a ring of at most `size` nodes. If the node
-// was on the ring but not last, the last node is dropped, so that dead nodes age out (F1).
+// Moves a node that has taken a turn to the front of the list, which holds at most `size` nodes. If
+// the node was already listed but not last, the last node is dropped, so that dead nodes age out
+// (rule F1).
 void ring_move_to_front(struct ring *ring, node_id id, uint32_t size);
 
-// Appends the nodes of `from` that are not yet on the ring, in order, up to `size` nodes.
+// Appends the nodes of `from` that are not yet in `ring`, in order, up to `size` nodes.
 void ring_fill(struct ring *ring, const struct ring *from, uint32_t size);
 
 void ring_truncate(struct ring *ring, uint32_t size);

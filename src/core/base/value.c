@@ -6,7 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-// The decoded head of a CBOR item (RFC 8949).
+// The decoded header of a CBOR item (RFC 8949).
 struct item {
     uint8_t major;     // 0 unsigned, 1 negative, 2 bytes, 3 text, 4 array, 7 simple or float
     uint8_t info;      // the low five bits of the first byte
@@ -18,7 +18,7 @@ struct item {
 enum { MAJOR_UINT, MAJOR_NINT, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_SIMPLE = 7 };
 enum { SIMPLE_FALSE = 20, SIMPLE_TRUE, SIMPLE_NULL, FLOAT_HALF = 25, FLOAT_SINGLE, FLOAT_DOUBLE };
 
-// Value types in ascending order (P1).
+// Value types in ascending order (rule P1).
 enum type { TYPE_NULL, TYPE_FALSE, TYPE_TRUE, TYPE_NUMBER, TYPE_BYTES, TYPE_TEXT, TYPE_ARRAY };
 
 // Malformed bytes count as null, so the order is total for any input.
@@ -111,7 +111,7 @@ static struct number number_of(const struct item *item)
         n.magnitude = item->argument;
         return n;
     }
-    if (item->major == MAJOR_NINT) { // -1 - argument
+    if (item->major == MAJOR_NINT) { // CBOR encodes a negative integer n as -1 - n
         n.negative = true;
         n.over = item->argument == UINT64_MAX;
         n.magnitude = n.over ? 0 : item->argument + 1;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The values that nodes attach to their beacons, and their order, which decides collisions (P1).
+// The values that nodes attach to their beacons, and their order, which decides collisions (rule
+// P1).
 #ifndef CORE_BASE_VALUE_H
 #define CORE_BASE_VALUE_H
 
@@ -9,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// M2: limits on a value's encoded size and array nesting. The message's map adds one level.
+// Limits on a value's encoded size and array nesting (rule M2). The message's map adds one level.
 enum { VALUE_MAX_BYTES = CORE_VALUE_MAX, VALUE_MAX_DEPTH = 7 };
 
 // A borrowed CBOR item (RFC 8949) that a codec has checked: definite lengths, no tags, no maps,
@@ -23,8 +24,8 @@ struct value {
 
 bool value_is_null(struct value value); // a null value means "not ready"
 
-// P1: a total order; returns <0, 0 or >0. null < false < true < numbers < byte strings < text <
-// arrays. Numbers compare by numeric value whatever their encoding, arrays element by element.
+// A total order; returns <0, 0 or >0 (rule P1). null < false < true < numbers < byte strings < text
+// < arrays. Numbers compare by numeric value whatever their encoding, arrays element by element.
 int value_compare(struct value a, struct value b);
 
 #endif

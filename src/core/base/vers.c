@@ -25,7 +25,8 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->unready = !is_ready(e) && !lease_hides_unready(e);
 #if CORE_HAS_LEASE
     m->epoch = highest_epoch(e);
-    int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns; // S5
+    // Time left of this node's announced absence (rule S5).
+    int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns;
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
     m->wish = e->config.wish;
@@ -113,8 +114,9 @@ void vers_introduce_soon(struct engine *e)
     }
 }
 
-// M1: a newcomer must learn which nodes are actord nodes. Only nodes that will get no turn, or are
-// themselves listening, send a separate introduction. More would cause a message storm.
+// A newcomer must learn which nodes run actord (rule M1). Most nodes announce themselves with their
+// next turn. Only nodes that will get no turn, or have just joined, send a separate message, which
+// avoids a message storm.
 void vers_introduce_to_newcomer(struct engine *e)
 {
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Builds and schedules `vers` messages, which describe this node and its parameters (M1, V1).
+// Builds and schedules `vers` messages, which describe this node and its parameters (rules M1, V1).
 #ifndef CORE_BASE_VERS_H
 #define CORE_BASE_VERS_H
 
@@ -7,53 +7,56 @@
 
 void vers_init(struct engine *e);
 
-// Sends a `vers` now, which replaces any scheduled `vers`.
+// Sends this node's status message now, and cancels any scheduled one.
 void vers_send(struct engine *e, struct effects *fx);
 
-// J2: sends the leave message. `successor`, if set, takes over the turn (H2).
+// Sends the leave message (rule J2). `successor`, if set, takes over the turn (rule H2).
 void vers_send_leave(struct engine *e, struct name successor, struct effects *fx);
 
-// H2: names the successor for the turn.
+// Names the successor for the turn (rule H2).
 void vers_send_successor(struct engine *e, struct name successor, struct effects *fx);
 
-// W2: announces that the following beacon ends the head's turn early.
+// Announces that this node's next beacon will end the current turn early (rule W2).
 void vers_send_follows(struct engine *e, struct effects *fx);
 
-// O2: announces as soon as possible that this node is no longer the steady leader.
+// Announces as soon as possible that this node is no longer the steady leader (rule O2).
 void vers_schedule_resignation(struct engine *e);
 
-// J1: sends the probe for Python nodes.
+// Sends a status message with an outdated version, which makes Python nodes answer (rule J1).
 void vers_send_probe(struct engine *e, struct effects *fx);
 
-// V1: schedules a `vers` with this node's parameters, unless one is due earlier.
+// Schedules a `vers` status message with this node's parameters, unless one is due earlier (rule
+// V1).
 void vers_schedule_params(struct engine *e, int64_t at_ns);
 
-// Cancels that `vers`, as when another node has answered.
+// Cancels the scheduled broadcast of this node's parameters, for example because another node has
+// answered.
 void vers_cancel_params(struct engine *e);
 
-// M1: introduces this node to a newcomer, before the next beacon or hist. A ring member that is not
-// ready, or a node that is itself listening, does so within a gap.
+// Announces this node to a newcomer, just before its next beacon or history message (rule M1). A
+// node that is in the turn order but not ready, or has itself just joined, does so within a gap
+// (the maximum latency) instead.
 void vers_introduce_to_newcomer(struct engine *e);
 
-// Schedules an introduction after a random delay (M5).
+// Schedules a status message that announces this node, after a random delay (rule M5).
 void vers_introduce_soon(struct engine *e);
 
-// Like vers_introduce_soon(), but at most once in 2 gap. For nodes that may not know this node, or
-// may have evicted it.
+// Like vers_introduce_soon(), but at most once in 2 gaps (maximum latencies). Used when other nodes
+// may not know this node, or may have forgotten it.
 void vers_introduce_again(struct engine *e);
 
-// Plans an introduction after a view that leaves this node out, at most once in 2 gap. The delay
-// grows with the number of nodes that are left out (M5).
+// Schedules an announcement of this node after a member list has omitted it, at most once in 2 gaps
+// (maximum latencies). The delay grows with the number of omitted nodes (rule M5).
 void vers_introduce_if_unlisted(struct engine *e);
 
-// Schedules an introduction to a head that believes it is alone and would otherwise renew forever
-// (D2).
+// Schedules an announcement of this node to a turn holder that believes it is alone, and would
+// otherwise keep renewing its turn (rule D2).
 void vers_introduce_to_lone_head(struct engine *e);
 
 // Cancels all scheduled `vers` messages.
 void vers_cancel_all(struct engine *e);
 
-// Sends the scheduled `vers` if it is due.
+// Sends the scheduled `vers` status message if it is due.
 void vers_send_due(struct engine *e, struct effects *fx);
 
 int64_t vers_due_ns(const struct engine *e);

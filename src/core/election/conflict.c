@@ -24,7 +24,7 @@ static int64_t since_head_ns(const struct engine *e)
     return e->now_ns - e->turn.head.heard_ns;
 }
 
-// --- Which of two beacons is better (P1) ---------------------------------------------------------
+// --- Which of two beacons is better (rule P1) ----------------------------------------------------
 
 struct beacon {
     struct value value;
@@ -53,7 +53,8 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
 
 // Whether a beacon collides with an earlier one: it arrives so soon that neither sender had
 // received the other's beacon. A beacon that names the earlier sender is no collision if it comes
-// on schedule, or early and announced (W2; nodes with older rules do not announce).
+// on schedule, or was announced as an early takeover (rule W2). Older releases need no
+// announcement.
 static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
                      bool names_sender, int64_t next_ns)
 {
@@ -63,16 +64,17 @@ static bool collides(const struct engine *e, const struct received_turn *h, int6
     return since_ns < collision_window_ns(e) && !has_followed;
 }
 
-// X1: whether the head's predecessor is a Python node that sends again after it has received the
-// head's beacon. That node has chosen a different head and will not yield.
+// Whether the previous turn holder is a Python node that sends again although it has received the
+// current holder's beacon. Such a node has chosen a different leader and will not yield (rule X1).
 static bool has_refused_head(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
 }
 
-// X1: a Python node starts without listening, and other Python nodes compare its beacon by value
-// and name only. actord nodes must do the same, or there would be two heads.
+// Whether the beacon comes from a Python node that has just started (rule X1). Other Python nodes
+// rank such a beacon by value and name only. actord nodes must do the same, or there would be two
+// leaders.
 static bool is_lone_python(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->history.count == 1;
@@ -86,9 +88,9 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
     return compare_beacons(&beacon, &other) > 0;
 }
 
-// --- Y1: whether this node yields its turn -------------------------------------------------------
+// --- Whether this node yields its turn (rule Y1) -------------------------------------------------
 
-// F2: whether the beacons collided and this node's beacon wins.
+// Whether the beacons collided and this node's beacon wins (rule F2).
 static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
                         const struct received_turn *h)
 {
@@ -98,8 +100,9 @@ static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
     return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
 }
 
-// During a renewal, the new turn is judged by the new beacon, and the tag by both beacons. An
-// inherited tag (H2) has no beacon of its own, so any other node's beacon ends it.
+// Decides whether this node gives up its turn. A node that is renewing has sent two beacons: the
+// new turn is judged by the new one, and the running turn by both. A turn inherited in a hand-over
+// (rule H2) has no beacon of its own, so any other node's beacon ends it.
 static void decide_yield(const struct engine *e, const struct received_turn *h,
                          struct conflict_result *result)
 {
@@ -119,7 +122,7 @@ static void decide_yield(const struct engine *e, const struct received_turn *h,
     }
 }
 
-// --- F1 to F6: the effect on the head ------------------------------------------------------------
+// --- The effect on the current turn (rules F1 to F6) ---------------------------------------------
 
 static bool is_ring_prefix(const struct engine *e, const struct received_turn *h)
 {
@@ -128,8 +131,9 @@ static bool is_ring_prefix(const struct engine *e, const struct received_turn *h
                0;
 }
 
-// F4: whether the head's beacon is a duplicate, or arrives after a hist that overtook it. A head
-// that has named a successor has ended that turn.
+// Whether the beacon belongs to a turn that is already known, from an identical beacon or from a
+// history message that arrived first (rule F4). After the holder has named a successor, its beacon
+// starts a new turn instead.
 static bool is_duplicate(const struct engine *e, const struct received_turn *h)
 {
     bool is_same = e->turn.head.by_beacon ? message_content_hash(h->m) == e->turn.head.contents
@@ -137,8 +141,8 @@ static bool is_duplicate(const struct engine *e, const struct received_turn *h)
     return is_same && e->handover.successor == NODE_ABSENT && since_head_ns(e) < e->params.gap_ns;
 }
 
-// F3: whether the message comes from another partition: the local head is not among the
-// predecessors of its sender, and the second node of the local ring is not in its history.
+// Whether the message comes from another network partition: its list of earlier leaders contains
+// neither of the last two turn holders known here (rule F3).
 static bool is_merge(const struct engine *e, const struct received_turn *h)
 {
     node_id head = e->turn.ring.ids[0], second = ring_at(&e->turn.ring, 1);
@@ -150,7 +154,8 @@ static bool is_merge(const struct engine *e, const struct received_turn *h)
     return h->sender != second;
 }
 
-// A third node may see the regular next turn begin up to two latencies before the end of the cycle.
+// Whether the beacon collides with the current turn's. To a node that sent neither, the regular
+// next turn may seem to begin up to two latencies before the cycle ends.
 static bool collides_with_head(const struct engine *e, const struct received_turn *h)
 {
     int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
@@ -164,7 +169,8 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
-    bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon; // a hist does not show `lone`
+    // A history message does not show whether the original beacon named other nodes.
+    bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon;
     bool is_lone = head.lone && !nodes_get(&e->nodes, id)->is_actord && h->before != id;
     if (is_indirect || is_lone) {
         head.lone = h->history.count == 1;
@@ -172,14 +178,16 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
     return is_better(e, head, h);
 }
 
-// Whether a starting Python node loses to the head. The head's hist will inform that node.
+// Whether the beacon of a Python node that has just started loses to the turn holder's. The holder
+// then tells that node in a history message.
 static bool is_worse_python(const struct engine *e, const struct received_turn *h)
 {
     return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
 }
 
-// F1: a node that cannot lead becomes the head only by following the head, or when no node leads.
-// It does not displace a pending node.
+// Whether to ignore a beacon from a node that cannot lead (rule F1). Such a node gets the turn only
+// as the regular next node, or when nobody leads. It never displaces a node whose turn is about to
+// start.
 static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
     bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
@@ -188,7 +196,7 @@ static bool is_ignored(const struct engine *e, const struct received_turn *h)
 }
 
 // Whether the sender repeats its turn ahead of the regular schedule, as a node does that believes
-// it is alone (D2).
+// it is alone (rule D2).
 static bool is_early(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -196,10 +204,10 @@ static bool is_early(const struct engine *e, const struct received_turn *h)
            e->now_ns - node->beacon_ns < e->params.cycle_ns - e->params.gap_ns / 2;
 }
 
-// F6: a sender is send-only if its beacon names no other node and its previous turn was also early,
-// although this node had sent a `vers`. Had the `vers` arrived, the sender would not believe it is
-// alone (D2). A `vers` from before this node's link-up does not count, because the sender may have
-// restarted unnoticed. A beacon within a gap of the last may be a duplicate.
+// Whether the sender can send but not receive (rule F6). The evidence: it keeps taking turns early
+// and names no other node, as if it were alone (rule D2), although this node has announced itself.
+// An announcement from before this node's last connect does not count, because the sender may have
+// restarted unnoticed. A beacon within a gap (the maximum latency) of the last may be a duplicate.
 static bool is_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -212,8 +220,9 @@ static bool is_send_only(const struct engine *e, const struct received_turn *h)
     return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
 }
 
-// F6: the sender still names no other node and still sends early; a head that is not alone waits
-// cycle + 2.7 gap. The threshold allows for a send-only node that is slightly late on a busy host.
+// Whether a send-only node still acts as if it were alone: it names no other node and sends early
+// (rule F6). A holder that knows of other nodes waits cycle + 2.7 gaps (maximum latencies). The
+// threshold allows for a sender that is slightly late on a busy host.
 static bool is_still_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -268,8 +277,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     }
     if (!is_head) {
         result.type = classify_new_sender(e, h, &result);
-        // A pending node without a value cannot lead, so it also yields to a beacon without a
-        // value.
+        // A node that sent a beacon without a value cannot lead, so it yields even to another
+        // beacon without a value.
         bool is_moved = result.type == CONFLICT_NEXT_TURN || result.type == CONFLICT_MERGE ||
                         result.type == CONFLICT_COLLISION_LOST;
         result.yields |= is_moved && turn_is_pending(e);
@@ -279,8 +288,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     return result;
 }
 
-// F5: whether the hist reveals a collision that this node missed and lost: a better turn with the
-// same predecessor as this node's pending turn.
+// Whether the history message shows that this node lost a collision without noticing: a
+// higher-ranked node followed the same previous holder as this node did (rule F5).
 static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
 {
     bool follows_the_same =

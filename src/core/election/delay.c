@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "delay.h"
 
-// D1: offsets from the end of the cycle, in thousandths of a gap. Each node starts its timer when
-// it receives the last beacon, so the second candidate must wait two latencies longer than the
-// first to rule out a collision.
+// When each candidate sends its beacon: offsets from the end of the cycle, in thousandths of the
+// maximum latency (rule D1). Each node starts its timer when it receives the last beacon, so the
+// second candidate must wait two latencies longer than the first to rule out a collision.
 static const int offsets[] = {0, 1500, 2000, 2250, 2350};
-// A Python node on the ring sends at an offset between 7/8 gap and 1 gap.
+// Offsets for groups with Python nodes. They avoid the range from 875 to 1000, in which a Python
+// node sends.
 static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
 
 enum {
@@ -14,11 +15,11 @@ enum {
     FALLBACK = 2400,
     FALLBACK_SPREAD = 200,
     REPEAT_TURN = 2700,
-    // Between the latest beacon of position 0 and the earliest of position 1, allowing one latency
-    // for each.
+    // Offsets after which the first candidate has missed its turn. They lie between its latest
+    // beacon and the second candidate's earliest, allowing one latency for each.
     MISSED_TURN = 250,
     MISSED_TURN_PYTHON = 1000,
-    NOT_READY = 4600, // two latencies after the fallback delay
+    NOT_READY = 4600, // extra delay of a node that cannot lead: two latencies after all other nodes
 };
 
 static int64_t after_cycle(const struct params *params, int64_t thousandths)

@@ -7,29 +7,31 @@
 #include "core/base/params.h"
 
 struct delay_position {
-    uint32_t position;    // position in the election order, from 0
-    bool head_yields;     // the head is an actord node, whose tag ends before the cycle does
-    bool python_in_order; // a Python node is on the ring or expected: avoid its send times
+    uint32_t position; // position among the candidates for the next turn, from 0
+    bool head_yields;  // the turn holder runs actord, so its turn ends before the cycle does
+    // A Python node is among the candidates, so its send times must be avoided.
+    bool python_in_order;
 };
 
-// Delay of a node that has a position in the election order.
+// Delay of a node that is a scheduled candidate for the next turn.
 int64_t delay_in_order(const struct params *params, const struct delay_position *order);
 
-// Fallback delay of all other nodes. `spread` is a uniformly distributed number that supplies
-// jitter. `ring_is_alive`, set while two or more ring members are believed alive, adds one cycle.
+// Delay of a node that has no position in the election order. `spread` is a uniformly distributed
+// number that supplies jitter. `ring_is_alive`, set while two or more nodes in the turn order are
+// believed alive, adds one cycle.
 int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_is_alive);
 
 // Delay of the last beacon's sender, for the case that no other node takes over.
 int64_t delay_repeat_turn(const struct params *params);
 
-// Delay of the last beacon's sender when it is alone: short enough that the new turn takes effect
-// before the old tag ends (D2).
+// Delay before a node that is alone sends its next beacon: short enough that the new turn takes
+// effect before the old one ends (rule D2).
 int64_t delay_renewal(const struct params *params);
 
 // Extends `delay_ns` for a node that is not ready, so that all ready nodes send first.
 int64_t delay_not_ready(const struct params *params, int64_t delay_ns);
 
-// Delay after which the node at position 0 counts as having missed its turn (E1).
+// Delay after which the node at position 0 counts as having missed its turn (rule E1).
 int64_t delay_missed_turn(const struct params *params, bool head_is_actord);
 
 #endif

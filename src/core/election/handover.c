@@ -11,14 +11,15 @@ void handover_init(struct engine *e)
     e->handover.successor = NODE_ABSENT;
 }
 
-// H2: one gap per position, which leaves time for a latency and the next presence notification.
+// Candidates take over one gap (the maximum latency) apart, which leaves time for a message and the
+// next presence notification to arrive (rule H2).
 static int64_t position_delay_ns(const struct engine *e, int positions)
 {
     return positions * e->params.gap_ns;
 }
 
-// H2: a head that announces its end has stopped. A head that is only reported as gone may lead
-// until its keepalive expires.
+// A turn holder that announced its end has already stopped. One that is only reported as gone may
+// go on leading until its keepalive expires (rule H2).
 void handover_start(struct engine *e, bool is_announced)
 {
     int64_t wait_ns = 0;
@@ -31,7 +32,7 @@ void handover_start(struct engine *e, bool is_announced)
     case TAKEOVER_SLOT:
         return;
     }
-    // While this node is still listening, its ring may be stale.
+    // A node that has just joined does not take over, because its turn order may be stale.
     bool follows = e->join.phase == PHASE_RUNNING && !head_is_me(e);
     if (follows && e->now_ns + wait_ns < e->handover.since_ns) {
         e->handover.since_ns = e->now_ns + wait_ns;
@@ -43,7 +44,7 @@ void handover_stop(struct engine *e)
     e->handover.since_ns = NEVER;
 }
 
-// H1: the head of the new turn may already have been reported as gone.
+// The holder of the new turn may already have been reported as gone (rule H1).
 void handover_new_turn(struct engine *e)
 {
     e->handover.since_ns = NEVER;
@@ -73,7 +74,7 @@ bool handover_may_go_to(const struct engine *e, struct name successor)
            order_can_lead(e, id);
 }
 
-// Only an actord node understands `heir`.
+// Only an actord node is named as successor, because Python nodes ignore the `heir` field.
 struct name handover_successor(const struct engine *e)
 {
     node_id id = holds_tag(e) ? order_first(e) : NODE_ABSENT;
@@ -81,24 +82,25 @@ struct name handover_successor(const struct engine *e)
     return is_actord ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
 
-// The head holds the tag until it hands over. Any other node that could be leading now would have
-// sent a beacon that this node received.
+// Inheriting is safe if only the current turn holder has sent beacons lately. That node leads until
+// it hands over, and any other leader would have sent a beacon that this node received.
 bool handover_may_inherit(const struct engine *e)
 {
     return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
            e->turn.head.in_time && holdoff_only_head_sent(e);
 }
 
-// When position 0 may send. Within a gap of the head's beacon, some nodes may not have received
-// that beacon yet.
+// When the first candidate may send its beacon. It waits a gap (the maximum latency) after the turn
+// holder's beacon, so that all nodes have received that one.
 static int64_t first_due_ns(const struct engine *e)
 {
     int64_t delivered_ns = e->turn.head.heard_ns + e->params.gap_ns;
     return e->handover.since_ns > delivered_ns ? e->handover.since_ns : delivered_ns;
 }
 
-// A head that does not understand `follows` may mistake a beacon near the end of its turn for the
-// regular next turn, and keep its tag. The regular schedule applies in that case.
+// Whether it is too late in the turn for an early takeover. A holder that ignores takeover
+// announcements may mistake a late beacon for the regular next turn, and go on leading. The regular
+// schedule applies in that case.
 static bool is_too_late(const struct engine *e)
 {
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
@@ -108,8 +110,8 @@ static bool is_too_late(const struct engine *e)
     return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
 
-// H2: position k of the election order sends after k gaps. All other nodes send after the last
-// position, spread over one more gap.
+// Position k of the election order sends after k gaps (maximum latencies; rule H2). All other nodes
+// send after the last position, spread over one more gap.
 int64_t handover_due_ns(const struct engine *e, uint64_t spread)
 {
     if (e->handover.since_ns == NEVER || !is_ready(e) || head_is_me(e) || is_too_late(e)) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Early hand-over of the turn (H2): the head is gone, or has announced the end of its turn.
+// Early hand-over of the turn (rule H2): the current turn holder is gone, or has announced the end
+// of its turn.
 #ifndef CORE_ELECTION_HANDOVER_H
 #define CORE_ELECTION_HANDOVER_H
 
@@ -7,8 +8,8 @@
 
 void handover_init(struct engine *e);
 
-// Starts a hand-over. `is_announced`: the head announced the end itself, rather than being reported
-// as gone.
+// Starts a hand-over. `is_announced` means that the current turn holder announced the end itself,
+// rather than being reported as gone.
 void handover_start(struct engine *e, bool is_announced);
 
 // Cancels the hand-over.
@@ -16,14 +17,14 @@ void handover_stop(struct engine *e);
 
 void handover_new_turn(struct engine *e);
 
-// H2: handles a message that names a successor (`heir`). Returns whether the successor is this
+// Handles a message that names a successor (`heir`; rule H2). Returns whether the successor is this
 // node.
 bool handover_received(struct engine *e, const struct message *m);
 
-// The successor that this node names when it stops as turn leader, or NAME_NONE.
+// The successor that this node names when it stops as turn holder, or NAME_NONE.
 struct name handover_successor(const struct engine *e);
 
-// Whether this node may lead for the rest of the head's turn if the head names it as successor.
+// Whether this node may lead for the rest of the current turn if the holder names it as successor.
 bool handover_may_inherit(const struct engine *e);
 bool handover_may_go_to(const struct engine *e, struct name successor);
 

@@ -34,9 +34,9 @@ void history_schedule_for_newcomer(struct engine *e, int position)
     if (e->hist.at_ns != NEVER) {
         return;
     }
-    // A hist sent before the newcomer began to listen does not help the newcomer, but a storm of
-    // `init` messages gets only one hist per gap. The head counts only its own hists, because
-    // another node's hist may also have been in flight before the newcomer listened.
+    // Answer at most once per gap (the maximum latency), even in a storm of join messages; an
+    // earlier answer does not help a newcomer that was not yet listening. The turn holder counts
+    // only its own answers, because another node's may have been sent before the newcomer listened.
     int64_t at_ns = e->now_ns + stagger_ns(e, position);
     int64_t hist_ns =
         head_is_me(e) ? e->hist.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
@@ -78,7 +78,7 @@ void history_send_due(struct engine *e, struct effects *fx)
         send_hist(e, &e->hist.ring, stored_value(&e->hist.value), fx);
     } else {
         if (e->vers.introduce) {
-            vers_send(e, fx); // M1: introduce this node to the newcomer first
+            vers_send(e, fx); // introduce this node to the newcomer first (rule M1)
         }
         send_hist(e, &e->turn.ring, head_value(e), fx);
     }
@@ -93,8 +93,8 @@ void history_received(struct engine *e, const struct message *m)
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
     const struct ring *ring = e->hist.old ? &e->hist.ring : &e->turn.ring;
-    // The head still answers a newcomer: the other hist may have been sent before the newcomer
-    // listened.
+    // Another node's history message cancels the scheduled one. Only the turn holder still answers
+    // a newcomer, who may have missed the other message.
     bool keeps = !e->hist.old && head_is_me(e);
     if (e->hist.at_ns != NEVER && ring_at(ring, 0) == head && !keeps) {
         history_cancel(e);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Sends `hist` messages, which carry the ring: to a newcomer (J1), to the other side of a healed
-// partition (F3), and after winning a collision (F2). The group sends at most one hist about a head
-// in 2 gap; answers to newcomers are limited to one per gap.
+// Sends history (`hist`) messages, which carry the turn order: to a newcomer (rule J1), to the
+// other side of a healed partition (rule F3), and after winning a collision (rule F2). The group
+// sends at most one about the same turn holder in 2 gaps (maximum latencies); answers to newcomers
+// are limited to one per gap.
 #ifndef CORE_ELECTION_HISTORY_H
 #define CORE_ELECTION_HISTORY_H
 
@@ -9,20 +10,20 @@
 
 void history_init(struct engine *e);
 
-// J1: schedules a hist of the current ring. `position`, this node's position on the ring, sets the
-// delay.
+// Schedules a history message that tells a newcomer the turn order (rule J1). `position`, this
+// node's place in that order, sets the delay.
 void history_schedule_for_newcomer(struct engine *e, int position);
 
 void history_schedule_after_merge(struct engine *e, const struct ring *ring,
                                   const struct stored_value *value);
 void history_send_now(struct engine *e, struct effects *fx);
 
-// Notes another node's hist, which may make the scheduled hist unnecessary.
+// Notes another node's history message, which may make this node's scheduled one unnecessary.
 void history_received(struct engine *e, const struct message *m);
 
 void history_cancel(struct engine *e);
 
-// Sends the scheduled hist if it is due.
+// Sends the scheduled history message if it is due.
 void history_send_due(struct engine *e, struct effects *fx);
 
 #endif

@@ -15,7 +15,8 @@ void holdoff_start(struct engine *e)
     e->holdoff.joined_ns = e->now_ns;
 }
 
-// A beacon without a value never leads to a tag, so it causes no hold-off.
+// A beacon without a value never makes its sender the leader, so it does not delay this node's
+// beacon.
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h)
 {
     bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
@@ -35,15 +36,16 @@ static int64_t other_beacon_ns(const struct engine *e, node_id except)
     return e->holdoff.last.who == except ? e->holdoff.before.heard_ns : e->holdoff.last.heard_ns;
 }
 
-// A beacon that arrived earlier was sent at least a gap before the head's, so its sender has
-// yielded by now.
+// Older beacons do not matter: they were sent at least a gap (the maximum latency) before the turn
+// holder's, so their senders have yielded by now.
 bool holdoff_only_head_sent(const struct engine *e)
 {
     return other_beacon_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
 
-// X1: Python nodes that start together may form two rings. A beacon that lost to the head here may
-// have won in the other ring, so this node's tag begins a quarter gap after that turn ends.
+// Python nodes that start together may form two separate turn orders (rule X1). A beacon that lost
+// here may have won in the other one, so this node's turn begins a quarter gap (the maximum
+// latency) after that rival turn ends.
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
     int64_t after_ns = e->holdoff.last.heard_ns - e->turn.head.heard_ns;
@@ -55,8 +57,8 @@ static int64_t python_rival_ns(const struct engine *e, node_id head)
                         : LONG_AGO_NS;
 }
 
-// The head needs no hold-off if this node's beacon names it, because the head yields on receiving
-// that beacon.
+// When this node may send again after other nodes' beacons. It need not wait for the current turn
+// holder if its beacon names that node, which then yields on receiving it.
 int64_t holdoff_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The hold-off before this node may send a beacon (W1). Delays that depend on the head's turn are
-// in order.h (D1) and handover.h (H2).
+// The minimum wait (hold-off) before this node may send a beacon (rule W1). Delays that depend on
+// the current turn are in order.h (rule D1) and handover.h (rule H2).
 #ifndef CORE_ELECTION_HOLDOFF_H
 #define CORE_ELECTION_HOLDOFF_H
 
@@ -8,12 +8,13 @@
 
 void holdoff_init(struct engine *e);
 
-// J1: notes that this node starts listening.
+// Notes that this node has joined and starts listening before it sends (rule J1).
 void holdoff_start(struct engine *e);
 
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h);
 
-// H2: whether only the head has sent beacons since 2 gap before the head's beacon.
+// Whether no node but the current turn holder has sent a beacon lately, counting from 2 gaps
+// (maximum latencies) before the holder's beacon (rule H2).
 bool holdoff_only_head_sent(const struct engine *e);
 int64_t holdoff_end_ns(const struct engine *e);
 

@@ -4,15 +4,15 @@
 #include "core/base/predicates.h"
 #include "delay.h"
 
-// X1: a Python node decides at random when to enter the ring. After this many rounds of the ring
-// without a turn, it gets a position in the election order.
+// A Python node decides at random when to enter the turn order (rule X1). After this many full
+// rounds without a turn, it is scheduled like any other newcomer.
 enum { PYTHON_WAITS_RINGS = 4 };
 
-// Number of distinct positions in the election order. Nodes further back all send at about the same
-// time.
+// Number of candidates for the next turn that have distinct send times. Nodes further back all send
+// at about the same time.
 enum { ORDER_POSITIONS = 5 };
 
-// Without presence, how often an expected node may stay silent before it counts as gone.
+// Without presence notifications, a node counts as gone after it has missed this many turns.
 enum { MISSES_MAX = 2 };
 
 void order_init(struct engine *e)
@@ -38,7 +38,8 @@ static bool ring_has_leader(const struct engine *e)
     return false;
 }
 
-// A ring on which no node can lead never counts as full.
+// Whether the turn order has no room for a newcomer. There is always room if none of its nodes can
+// lead.
 static bool ring_is_full(const struct engine *e)
 {
     return e->turn.ring.count >= (uint32_t)params_ring_size(&e->params) && ring_has_leader(e);
@@ -61,8 +62,8 @@ static bool is_candidate(const struct engine *e, node_id id)
     return node->is_actord || e->turn.slot - node->sent_slot > PYTHON_WAITS_RINGS * ring_size;
 }
 
-// E1: returns the (skip + 1)-th candidate after the node that entered last, in circular (hash,
-// name) order.
+// Chooses the next node to enter the turn order (rule E1). Candidates are sorted in a circle by
+// (hash, name); the search starts after the node that entered last and passes over `skip` of them.
 static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
@@ -98,8 +99,9 @@ static bool python_in_order(const struct engine *e)
     return e->order.expected != NODE_ABSENT && !nodes_get(&e->nodes, e->order.expected)->is_actord;
 }
 
-// X1: competing Python nodes are unknown, so enter with probability 1 / (n_hosts - nodes). With
-// `force_in`, the probability rises with every slot spent outside the ring.
+// Python nodes that also want to enter the turn order are unknown, so this node enters at random,
+// with probability 1 / (n_hosts - nodes; rule X1). With `force_in`, the probability rises with
+// every turn spent waiting.
 static bool wins_random_entry(const struct engine *e)
 {
     int32_t candidates = e->params.n_hosts - params_ring_size(&e->params);
@@ -113,8 +115,8 @@ static bool wins_random_entry(const struct engine *e)
     return e->config.draw(e->config.draw_context) % (uint32_t)candidates < tickets;
 }
 
-// Turns since the last entry, minus the turns for which a full ring stays closed. Negative while
-// the ring is closed.
+// For how many turns the turn order has been open to a newcomer. A full one stays closed for some
+// turns after each entry, and the result is then negative.
 static int64_t turns_open(const struct engine *e)
 {
     int64_t turns = (int64_t)e->order.entry.turns_since;
@@ -190,8 +192,9 @@ void order_expect_nobody(struct engine *e)
     e->order.expected = NODE_ABSENT;
 }
 
-// E1: the silent node counts as the last entry. The next candidate is then the same here as on
-// nodes that still count the silent node.
+// Skips a candidate that missed its turns, by treating it as the last node that entered the turn
+// order (rule E1). The next candidate is then the same here as on nodes that have not given up on
+// the silent one.
 static void skip_silent(struct engine *e, node_id silent)
 {
     bool entered_now = e->order.entry.turns_since == 0;
@@ -201,8 +204,8 @@ static void skip_silent(struct engine *e, node_id silent)
     }
 }
 
-// X1: a silent Python node is retried later. It may never get to send before then, because actord
-// nodes are always faster.
+// A Python node that missed its turn is tried again later (rule X1). It may get no other chance to
+// send, because actord nodes are always faster.
 node_id order_count_miss(struct engine *e)
 {
     if (!e->order.is_certain || e->order.expected == NODE_ABSENT ||
@@ -221,7 +224,8 @@ node_id order_count_miss(struct engine *e)
     return NODE_ABSENT;
 }
 
-// False if the head cannot lead, because such a node sends only when no other node does.
+// Whether at least two nodes in the turn order can lead. False if the current turn holder cannot
+// lead, because such a node sends only when no other node does.
 static bool two_live_on_ring(const struct engine *e)
 {
     int live = 0;
@@ -234,8 +238,8 @@ static bool two_live_on_ring(const struct engine *e)
     return live >= 2;
 }
 
-// Number of candidates between the expected node and this node; -1 if this node is not among the
-// next candidates.
+// Number of candidates between the newcomer that enters the turn order next and this node; -1 if
+// this node is not among the next candidates.
 static int count_behind_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
@@ -253,9 +257,9 @@ static bool expects_leader(const struct engine *e)
     return e->order.expected != NODE_ABSENT && order_can_lead(e, e->order.expected);
 }
 
-// Counts the nodes ahead of `id` in the election order: the expected newcomer, then the ring from
-// its end, without the head. Counts all of them if `id` is not on the ring. Nodes that cannot lead
-// are skipped, unless no ring member can.
+// Counts the nodes that may send a beacon before `id`: the expected newcomer, then the turn order
+// from its end, without the current holder. Counts all of them if `id` is not in the turn order.
+// Nodes that cannot lead are skipped, unless none can.
 static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 {
     int position = expects_leader(e);
@@ -268,8 +272,9 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
     return position;
 }
 
-// This node's position in the election order, or -1. The expected newcomer comes first, then the
-// ring. With `last_turn`, when the ring may have no live node left, the next candidates follow.
+// This node's position among the candidates for the next turn, or -1. The expected newcomer comes
+// first, then the turn order. With `last_turn`, when all of those may be dead, further newcomers
+// follow.
 static int position_in_order(const struct engine *e, bool last_turn)
 {
     if (e->order.expected == SELF) {
@@ -303,7 +308,7 @@ static int count_ring_positions(const struct engine *e)
     return positions;
 }
 
-// Whether the named successor is ahead of this node in the regular order too.
+// Whether the named successor would send before this node even without the hand-over.
 static bool successor_is_ahead(const struct engine *e, int position)
 {
     bool is_on_ring;
@@ -311,12 +316,12 @@ static bool successor_is_ahead(const struct engine *e, int position)
            (count_ahead(e, e->handover.successor, &is_on_ring) < position && is_on_ring);
 }
 
-// Only nodes that can lead count, and the head's named successor comes first.
+// Only nodes that can lead count, and the turn holder's named successor comes first.
 int order_handover_position(const struct engine *e, int *positions)
 {
     node_id successor = e->handover.successor;
     bool has_successor = successor != NODE_ABSENT && order_can_lead(e, successor);
-    // The count includes the next candidates.
+    // The count includes the newcomers that are next in line.
     *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
     if (has_successor && successor == SELF) {
         return 0;
@@ -325,7 +330,7 @@ int order_handover_position(const struct engine *e, int *positions)
     return position < 0 ? -1 : position + (has_successor && !successor_is_ahead(e, position));
 }
 
-// D2: whether this node is the head and was alone when it sent its beacon.
+// Whether this node is the current turn holder and was alone when it sent its beacon (rule D2).
 static bool is_renewing(const struct engine *e)
 {
     return e->beacons.alone && e->beacons.slot == e->turn.slot;

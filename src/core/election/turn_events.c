@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-// Limit on `recover` events per gap, so that a flood of unknown nodes does not flood the
-// application.
+// Limit on `recover` events per gap (the maximum latency), so that a flood of unknown nodes does
+// not flood the application.
 enum { RECOVERS_MAX = 8 };
 
 void turn_events_init(struct engine *e)
@@ -15,7 +15,8 @@ void turn_events_init(struct engine *e)
     e->reported.recover_ns = LONG_AGO_NS;
 }
 
-// I5: a collision may be decided one way and then reversed, which would repeat the event.
+// Whether the same `slot` event was already reported, as happens when a collision is decided one
+// way and then reversed (invariant I5).
 static bool slot_is_reported(struct engine *e)
 {
     uint64_t hash = hash_mix(e->turn.slot);
@@ -40,7 +41,8 @@ void turn_events_slot(struct engine *e, bool is_led, struct effects *fx)
     event->members = e->nodes.count;
 }
 
-// Reports the ready nodes on the ring, from which an application without a value can fetch data.
+// Reports the ready nodes in the turn order, from which an application without a value can fetch
+// data.
 static void report_good_nodes(struct engine *e, struct effects *fx)
 {
     struct ring good = {0};
@@ -49,7 +51,7 @@ static void report_good_nodes(struct engine *e, struct effects *fx)
         const struct node *node = nodes_get(&e->nodes, e->turn.ring.ids[i]);
         if (node->ready == READY_YES) {
             good.ids[good.count++] = e->turn.ring.ids[i];
-            hash += hash_mix(node->hash); // independent of the order
+            hash += hash_mix(node->hash); // a sum, so that the order of the nodes does not matter
         }
     }
     if (good.count > 0 && hash != e->reported.good_nodes) {

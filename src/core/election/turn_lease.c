@@ -29,14 +29,14 @@ static void set_state(struct engine *e, enum turn_lease_state state)
     }
 }
 
-// J3: a turn needs an acknowledgement of its own beacon or a later packet. An older acknowledgement
-// may predate a link failure.
+// A turn needs an acknowledgement of its own beacon or a later packet (rule J3). An older
+// acknowledgement may predate a link failure.
 static bool beacon_is_acked(const struct engine *e)
 {
     return e->config.lease_ns == 0 || e->turn_lease.acked_ns >= e->turn.head.heard_ns;
 }
 
-// Whether no further acknowledgement is needed: the tag ends within the keepalive, and this node
+// Whether no further acknowledgement is needed: the turn ends within the keepalive, and this node
 // holds no steady lease.
 static bool keepalive_suffices(const struct engine *e)
 {
@@ -45,7 +45,7 @@ static bool keepalive_suffices(const struct engine *e)
 }
 
 // When to request the next acknowledgement: late, because each request wakes a small device several
-// times, but with a gap left for the response.
+// times, but with a gap (the maximum latency) left for the response.
 static int64_t next_ack_request_ns(const struct engine *e)
 {
     int64_t lease_ns = e->config.lease_ns;
@@ -87,7 +87,7 @@ int64_t turn_lease_probe_ns(const struct engine *e)
                                         : e->now_ns;
 }
 
-// J6: probes whether the link has recovered. No other node receives the response.
+// Probes whether the link has recovered (rule J6). No other node receives the response.
 static void probe_slow_link(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= turn_lease_probe_ns(e)) {
@@ -97,8 +97,8 @@ static void probe_slow_link(struct engine *e, struct effects *fx)
     }
 }
 
-// J3: both the turn leader and the steady leader must keep checking that their messages get
-// through.
+// Both the turn holder and the steady leader must keep checking that their messages get through
+// (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
     probe_slow_link(e, fx);
@@ -144,13 +144,14 @@ static void emit_slot_event(struct engine *e, struct effects *fx, enum event_typ
     event->value = head_value(e);
 }
 
-// When a tag for the current turn must end.
+// When this node must stop acting as the holder of the current turn.
 static int64_t turn_end_ns(const struct engine *e)
 {
     return e->turn.head.heard_ns + e->params.cycle_ns - params_slack_ns(&e->params);
 }
 
-// Y1: half a gap before the regular next beacon may arrive, which leaves room for a late timer.
+// When to check that this process is not suspended: half a gap (the maximum latency) before the
+// regular next beacon may arrive, which leaves room for a late timer (rule Y1).
 static int64_t awake_ns(const struct engine *e)
 {
     return e->beacons.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
@@ -175,8 +176,8 @@ bool turn_lease_may_inherit(const struct engine *e)
            !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_acked(e);
 }
 
-// The inherited tag outlasts the pending gap by the slack, so that the renewal follows even if the
-// timer is late.
+// The inherited turn lasts slightly longer than the wait for this node's own turn, so that no break
+// occurs even if the timer is late.
 void turn_lease_inherit(struct engine *e, struct effects *fx)
 {
     if (turn_lease_may_inherit(e) && e->now_ns >= e->suspend.quiet_until_ns) {
@@ -195,13 +196,15 @@ bool turn_lease_resolve(struct engine *e, struct effects *fx)
     }
     assert(head_is_me(e));
     if (e->now_ns < e->suspend.quiet_until_ns) {
-        e->turn_lease.pending_end_ns = e->suspend.quiet_until_ns; // J4: read queued messages first
+        // Postpone the turn until queued messages are read (rule J4).
+        e->turn_lease.pending_end_ns = e->suspend.quiet_until_ns;
         return false;
     }
     if (value_is_null(head_value(e))) {
         turn_lease_give_up(e, UNTAG_DISABLED, fx);
     } else if (e->now_ns >= turn_end_ns(e)) {
-        turn_lease_give_up(e, UNTAG_END, fx); // repeated late timers, or a shorter cycle
+        // The turn is over before it began, because of late timers or a shorter cycle.
+        turn_lease_give_up(e, UNTAG_END, fx);
     } else if (ack_is_stale(e) || !beacon_is_acked(e)) {
         emit_note(fx, NOTE_NO_ACK, NAME_NONE);
         turn_lease_give_up(e, UNTAG_LEASE, fx);
@@ -213,7 +216,8 @@ bool turn_lease_resolve(struct engine *e, struct effects *fx)
     return tagged;
 }
 
-// A pending renewal that succeeds afterwards is reported as a new tag.
+// Ends only the running turn. If a renewal is under way and succeeds later, it is reported as a new
+// turn.
 void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     bool is_pending = turn_is_pending(e);
@@ -233,7 +237,8 @@ void turn_lease_expire(struct engine *e, struct effects *fx)
     if (ack_is_stale(e)) {
         turn_lease_give_up(e, UNTAG_LEASE, fx);
     } else if (e->now_ns >= e->turn_lease.tag_end_ns) {
-        // Beyond the slack another node may already lead, so the end is not orderly.
+        // If the timer is later than the safety margin allows, another node may already lead, so
+        // the end is reported as a suspend.
         bool overslept = e->now_ns - e->turn_lease.tag_end_ns > params_slack_ns(&e->params);
         turn_lease_end_tag(e, overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
     }
@@ -267,8 +272,8 @@ void turn_lease_lose(struct engine *e, struct name by, struct effects *fx)
     set_state(e, TURN_LEASE_NONE);
 }
 
-// Late in the turn, the beacon may overtake its `follows` message. The tag was then kept (Y1) and
-// must end now.
+// Late in a turn, another node's beacon may arrive before its takeover announcement. This node then
+// took the beacon for the regular next one and kept its turn (rule Y1), which must end now.
 void turn_lease_superseded(struct engine *e, struct effects *fx)
 {
     if (holds_tag(e)) {
@@ -289,7 +294,7 @@ void turn_lease_forget_pending(struct engine *e, struct effects *fx)
     }
 }
 
-// Other nodes measure the new cycle from the same beacon.
+// Shortens the running turn to the new cycle, which the other nodes measure from the same beacon.
 void turn_lease_shorten(struct engine *e)
 {
     if (holds_tag(e)) {

@@ -3,7 +3,7 @@
 
 #include "core/base/predicates.h"
 
-// A node that starts disabled sends nothing (J1), so only a presence notification reports it.
+// A node that starts disabled sends nothing (rule J1), so only a presence notification reports it.
 bool is_lease_candidate(const struct engine *e, node_id id)
 {
     if (id == SELF) {
@@ -56,7 +56,8 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// Of any seven turns, four belong to one side of a partitioned channel. They fit into six periods.
+// Missed member lists are remembered for at least this many turns. If the channel is split in two,
+// four of any seven turns belong to one side, and those four lie within six periods.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
@@ -65,12 +66,12 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
            e->now_ns - node->last_message_ns <= periods * cycle_max_ns(e);
 }
 
-// Whether a live member's last `turns` turns brought no view, or all members together missed more
-// than VIEWLESS_MAX views. One turn is enough for a leader whose lease timed out here: its beacons
-// arrive and its heartbeats do not.
+// Whether a live member published no member list in its last `turns` turns, or all members together
+// missed more than VIEWLESS_MAX. One miss is enough for a leader whose lease timed out here,
+// because its beacons arrive and its heartbeats do not.
 //
 // A member that has stopped taking turns can no longer clear its count, so the count expires: after
-// a round of the ring, or after one turn for a single miss.
+// one round of all turns, or after one turn for a single miss.
 static bool has_missed_views(const struct engine *e, int turns)
 {
     int64_t round = params_ring_size(&e->params) + 1;
@@ -92,15 +93,16 @@ static bool has_missed_views(const struct engine *e, int turns)
     return has_missed || total > VIEWLESS_MAX;
 }
 
-// One missed view may come from a turn leader that died, and must not delay a failover. Before the
-// first steady leader nothing shows that the channel works, so a single miss then blocks claims for
-// one turn.
+// A single missing member list normally proves nothing: its publisher may have died, and failover
+// must not wait. Before the first steady leader, however, nothing shows that the channel works, so
+// one miss then blocks claims for a turn.
 bool partition_is_likely(const struct engine *e)
 {
     return has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
-// At 5 % packet loss two missed views in a row occur about once an hour, too often to end the role.
+// Ending the leader's role takes more than two missed member lists in a row, because at 5 % packet
+// loss that happens about once an hour.
 bool partition_is_certain(const struct engine *e)
 {
     return has_missed_views(e, VIEWLESS_MAX);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Which members may become the steady leader, and in which order (L2).
+// Which members may become the steady leader, and in which order (rule L2).
 #ifndef CORE_LEASE_CANDIDATES_H
 #define CORE_LEASE_CANDIDATES_H
 
@@ -9,14 +9,16 @@
 bool is_lease_candidate(const struct engine *e, node_id id);
 
 // The best candidate other than this node: the highest `prefer`, then the lowest position in the
-// view. NODE_ABSENT if there is none.
+// member list. NODE_ABSENT if there is none.
 node_id best_other_candidate(const struct engine *e);
 
-// How many candidates claim before this node. The deputy is first; the last leader does not count.
+// How many candidates claim leadership before this node. The deputy is first; the last leader does
+// not count.
 uint32_t candidate_rank(const struct engine *e);
 
-// S2: whether the view channel, which also carries lease messages, may be partitioned while beacons
-// still pass. A likely partition forbids a claim; a certain partition ends the role.
+// Whether the side channel (GROUP/@), which carries member lists and lease messages, may be
+// partitioned while beacons still pass (rule S2). A likely partition forbids a claim; a certain
+// partition ends the leader's role.
 bool partition_is_likely(const struct engine *e);
 bool partition_is_certain(const struct engine *e);
 

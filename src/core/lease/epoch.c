@@ -17,7 +17,8 @@ void epoch_raise(struct engine *e, int64_t epoch)
     e->epoch.highest = later(e->epoch.highest, epoch);
 }
 
-// A claim does not raise `highest`: a claim that lost would make the leader change its epoch.
+// Only heartbeats raise the highest known epoch. Otherwise a failed claim would force the leader to
+// take a new epoch.
 void epoch_seen(struct engine *e, const struct message *m)
 {
     e->epoch.claimed = later(e->epoch.claimed, m->epoch);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The epoch (L8): a fencing token that grows with each steady leader.
+// The epoch (rule L8): a fencing token that grows with each steady leader.
 #ifndef CORE_LEASE_EPOCH_H
 #define CORE_LEASE_EPOCH_H
 
@@ -8,7 +8,8 @@
 // Sets the wall clock, as an offset from the engine's clock.
 void epoch_set_clock(struct engine *e, int64_t offset_us);
 
-// Notes an epoch that a leader has used, as reported by a view, a `vers` or the application.
+// Notes an epoch that a leader has used, as reported by a member list, a `vers` status message or
+// the application.
 void epoch_raise(struct engine *e, int64_t epoch);
 
 // Notes the epoch of a lease message that this node sent or received.

@@ -39,8 +39,8 @@ int64_t lease_free_ns(const struct engine *e, bool is_forced)
 
 // --- Sending -----------------------------------------------------------------------------------
 
-// The sequence number follows the clock, since a group that is left and joined again keeps its
-// nonce.
+// The sequence number is derived from the clock, so that it keeps growing when the same process
+// leaves the group and joins again.
 static struct message *send_message(struct engine *e, enum message_type type, struct effects *fx)
 {
     struct message *m = emit_send(e, fx, type);
@@ -63,15 +63,15 @@ static uint32_t length_ms(const struct engine *e)
     return (uint32_t)((lease_length_ns(e) + NS_PER_MS - 1) / NS_PER_MS);
 }
 
-// L3: the margin of 2 % covers clock drift.
+// The end of a lease that is renewed now, less 2 % for clock drift (rule L3).
 static int64_t end_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e);
     return earlier(e->now_ns + length_ns - length_ns / 50, legacy_steady_limit_ns(e));
 }
 
-// Only the oldest and the newest renewal wait to be counted. The oldest is acknowledged first, so
-// the lease advances however many are in flight.
+// Of the unacknowledged renewals, only the oldest and the newest are tracked. The oldest is
+// acknowledged first, so the lease advances however many are in flight.
 static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 {
     struct lease *lease = &e->lease;
@@ -94,12 +94,13 @@ static void send_claim(struct engine *e, struct effects *fx)
 static node_id choose_deputy(const struct engine *e)
 {
     if (group_is_mixed(e)) {
-        return NODE_ABSENT; // O2
+        return NODE_ABSENT; // a group with nodes of older releases has no deputy (rule O2)
     }
     return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
-// L3: the deputy waits a gap less than the others, so a late heartbeat may not reach it in time.
+// Whether a heartbeat sent now may be too late for the deputy, which takes over one gap (the
+// maximum latency) sooner than the other nodes (rule L3).
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
@@ -128,7 +129,7 @@ void lease_schedule_heartbeat(struct engine *e)
     }
 }
 
-// --- Counting and reporting --------------------------------------------------------------------
+// --- Applying and reporting renewals -------------------------------------------------------------
 
 static bool counts(const struct engine *e, const struct renewal *renewal)
 {
@@ -139,7 +140,8 @@ static bool counts(const struct engine *e, const struct renewal *renewal)
     return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
 }
 
-// The deputy that matters is the one named in the renewal on which the lease is based.
+// Extends the lease. From now on, the deputy named in this renewal is the one that must confirm
+// late heartbeats.
 static void apply_renewal(struct engine *e, struct renewal renewal)
 {
     struct lease *lease = &e->lease;
@@ -191,7 +193,7 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
                        lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
     lease->is_successor = is_successor;
     lease->claimed_ns = e->now_ns;
-    lease->counted.end_ns = end_ns(e); // the first claim has one lease to count
+    lease->counted.end_ns = end_ns(e); // the first claim must take effect within one lease period
     emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
     send_claim(e, fx);
 }
@@ -299,8 +301,8 @@ void lease_expire(struct engine *e, struct effects *fx)
 
 // --- Hand-over ---------------------------------------------------------------------------------
 
-// The confirmation shows that the successor is alive before the service stops. It also gives the
-// successor the recent timer that it needs to lead at once (L5).
+// The successor must confirm first, which shows that it is alive before the service stops.
+// Confirming also empties its receive queue, which it needs in order to lead at once (rule L5).
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
@@ -335,7 +337,7 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
     }
 }
 
-// --- L4: other claimants and leaders -----------------------------------------------------------
+// --- Other claimants and leaders (rule L4) -------------------------------------------------------
 
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
@@ -359,7 +361,8 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
     }
 }
 
-// Other nodes shorten their waits to the longest lease of the new parameters.
+// Shortens the lease if needed, because other nodes now wait only for the longest lease that the
+// new parameters allow.
 void lease_params_changed(struct engine *e)
 {
     struct lease *lease = &e->lease;
@@ -372,7 +375,8 @@ void lease_params_changed(struct engine *e)
 
 // --- Time --------------------------------------------------------------------------------------
 
-// A claimant that woke late has not been repeating its claim, so a newcomer may not know of it.
+// A claimant that was suspended gives up: it has not been repeating its claim, so a newcomer may
+// not know of it.
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
@@ -392,7 +396,8 @@ static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     if (highest_epoch(e) > lease->epoch) {
-        lease->epoch = epoch_next(e); // L8
+        // Another leader has used a higher epoch, so move above it (rule L8).
+        lease->epoch = epoch_next(e);
         lease->send_ns = e->now_ns;
     }
     if (choose_deputy(e) != lease->newest.deputy) {
@@ -431,7 +436,7 @@ int64_t lease_due_ns(const struct engine *e)
         return NEVER;
     }
     if (!legacy_steady_allows_lease(e)) {
-        return e->now_ns; // this node's own view has named another leader
+        return e->now_ns; // this node has itself nominated another leader
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {

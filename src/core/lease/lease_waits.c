@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-// The nonce of a wait for a named successor, whose process is not known.
+// Stands in for the process id of a named successor, which is not known.
 enum { SUCCESSOR_NONCE = 0 };
 
 static struct lease_wait no_wait(node_id who, uint64_t nonce)
@@ -32,8 +32,8 @@ static void end_wait(struct engine *e, struct lease_wait *wait)
     wait->is_leader = false;
 }
 
-// When the table is full, the wait that ends first is evicted. That wait still counts, but can no
-// longer end early.
+// When the table is full, the lease that expires first is evicted. This node still waits for its
+// expiry, but a release can no longer shorten that wait.
 static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t nonce)
 {
     struct lease_wait *first = e->lease_waits.items;
@@ -49,7 +49,8 @@ static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t no
     return first;
 }
 
-// The bound keeps one forged message from blocking the group for days.
+// The announced lease duration is capped, so that one forged message cannot block the group for
+// days.
 static int64_t span_ns(const struct engine *e, const struct message *m, int64_t extra_ns)
 {
     return earlier(m->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0) + extra_ns);
@@ -57,8 +58,8 @@ static int64_t span_ns(const struct engine *e, const struct message *m, int64_t 
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// L5: the wait for a successor ends with the next leader's first heartbeat, or when the successor
-// declines or leaves.
+// Stops waiting for a named successor at the next leader's first heartbeat, or when the successor
+// declines or leaves (rule L5).
 static void end_successor_waits(struct engine *e, node_id sender, const struct message *m)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -80,7 +81,7 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     wait->is_leader = m->type == MESSAGE_BEAT;
     e->lease_waits.length_ns = length_ns;
     if (e->now_ns - e->params.gap_ns > wait->gone_ns) {
-        wait->gone_ns = NEVER; // H1: this message cannot have been in flight
+        wait->gone_ns = NEVER; // too late to have been in flight, so the sender is alive (rule H1)
     }
 }
 
@@ -110,7 +111,7 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     struct lease_waits *waits = &e->lease_waits;
     bool is_same = sender == waits->leader && heartbeat->nonce == waits->leader_nonce;
     if (!is_same && heartbeat->epoch < waits->leader_epoch && lease_waits_leader(e) != NULL) {
-        return false; // L4: the sender is about to yield
+        return false; // the sender has lost to another leader and is about to step down (rule L4)
     }
     bool is_new = !is_same || heartbeat->epoch != waits->leader_epoch;
     node_id deputy = nodes_find(&e->nodes, heartbeat->lease.deputy);
@@ -126,7 +127,7 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release)
 {
     if (e->epoch.of_heartbeats > release->epoch) {
-        return; // the successor's heartbeat has overtaken the release
+        return; // the successor's heartbeat arrived before this release
     }
     e->lease_waits.deputy = successor;
     if (successor == SELF) {
@@ -167,8 +168,8 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 
 // --- The link ----------------------------------------------------------------------------------
 
-// A lease that began unnoticed is assumed to be as long as the last lease, but at most the
-// keepalive (J3).
+// A lease may have begun while messages were missed. It is assumed to be as long as the last known
+// lease, but at most the keepalive (rule J3).
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -177,8 +178,9 @@ void lease_waits_resume(struct engine *e)
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
 }
 
-// L9: a broker that shuts down may publish the leader's will just before it disconnects this node.
-// A broker that hangs lets the wait for the leader run out first.
+// Whether the last leader may have been lost only through a broker outage, and so may resume (rule
+// L9). A broker that shuts down may report the leader as gone just before it disconnects this node.
+// With a broker that hangs, the leader's lease expires first.
 static bool leader_may_resume(const struct engine *e)
 {
     node_id leader = e->lease_waits.leader;
@@ -187,7 +189,8 @@ static bool leader_may_resume(const struct engine *e)
            (!node->gone || e->now_ns - node->gone_ns < e->params.gap_ns);
 }
 
-// The waits go on, but silence says nothing about a leader while the link is down.
+// Other nodes' leases keep running, but a leader's silence means nothing while this node's link is
+// down.
 void lease_waits_link_down(struct engine *e, bool was_leader)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -254,8 +257,8 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
     return at_ns;
 }
 
-// On a link with acknowledgements, a node that has received nothing after `since_ns` may itself be
-// disconnected.
+// Whether the link has delivered anything since `since_ns`. If not, and the link uses
+// acknowledgements, this node may itself be the disconnected one.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->turn_lease.acked_ns, e->index.heard_ns);

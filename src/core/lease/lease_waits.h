@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Tracks other processes' leases. Each lease causes a wait, during which this node must not lead
-// (L1, L5, L6).
+// Tracks other processes' leases. This node must not lead while any of them is running (rules L1,
+// L5, L6).
 #ifndef CORE_LEASE_LEASE_WAITS_H
 #define CORE_LEASE_LEASE_WAITS_H
 
@@ -15,16 +15,19 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
 // Notes a current heartbeat. Returns whether it shows a new leader or epoch, to be reported.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat);
 
-// L5: starts a wait for the successor named in a release, including this node's own release.
+// Gives the successor named in a release time to take over, even if this node sent the release
+// (rule L5).
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);
 
-// This node has become the leader.
+// Call when this node has become the leader.
 void lease_waits_lead(struct engine *e);
 
-// L9: records that this node's lease has run out, which precedes the link-down if a broker hangs.
+// Records that this node's own lease has expired. If a broker hangs, that happens before the link
+// is reported as down (rule L9).
 void lease_waits_lapse(struct engine *e);
 
-// L6: a presence notification reports the process as gone. `incarnation` may be 0: any process.
+// A presence notification reports the process as gone (rule L6). `incarnation` may be 0: any
+// process.
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation);
 
 // Messages may have been missed until now: the link came up, or the receive queue overflowed.
@@ -32,20 +35,21 @@ void lease_waits_resume(struct engine *e);
 
 void lease_waits_link_down(struct engine *e, bool was_leader);
 
-// When the last wait ends. A forced claim does not wait for processes that are reported as gone.
+// When the last lease of another process expires. A forced claim ignores processes that are
+// reported as gone.
 int64_t lease_waits_end_ns(const struct engine *e, bool is_forced);
 
-// When the last wait ends, ignoring the wait for the current leader.
+// When the last lease of another process expires, not counting the current leader's.
 int64_t lease_waits_others_end_ns(const struct engine *e);
 
-// The running wait for the current leader, or NULL.
+// The entry for the current leader's unexpired lease, or NULL.
 const struct lease_wait *lease_waits_leader(const struct engine *e);
 
 // When the next leader's lease times out; NEVER if no leader is awaited.
 int64_t lease_waits_timeout_ns(const struct engine *e);
 
-// Handles one lease timeout. Returns the leader if it has also been silent for a gap while this
-// node's link worked, else NODE_ABSENT.
+// Handles one lease timeout. Returns the leader if it has also been silent for a gap (the maximum
+// latency) while this node's link worked, else NODE_ABSENT.
 node_id lease_waits_take_timed_out(struct engine *e);
 
 #endif

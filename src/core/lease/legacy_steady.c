@@ -17,8 +17,9 @@ void legacy_steady_init(struct engine *e)
     legacy->limit_ns = legacy->waits_end_ns = LONG_AGO_NS;
 }
 
-// An older node may join while the link is down, so the next view has to show that none has. The
-// previous leader is exempt (L9): no view comes before the first turn, which would delay its claim.
+// A node of an older release may join while the link is down, so the group counts as mixed until
+// the next member list shows otherwise. The previous leader is exempt (rule L9), because waiting
+// for that list would delay its claim until the first turn.
 void legacy_steady_link_down(struct engine *e)
 {
     e->legacy.all_use_lease &= e->lease_waits.resumer == SELF;
@@ -26,8 +27,9 @@ void legacy_steady_link_down(struct engine *e)
     e->legacy.report_ns = NEVER;
 }
 
-// L9: turns that began without this node may have made an older node the leader. A running claim
-// goes on, because it began when nothing had been received for two gaps.
+// Turns that began without this node may have made a node of an older release the leader (rule L9).
+// A claim that is already running goes on, because nothing had been received for two gaps (maximum
+// latencies) when it began.
 void legacy_steady_turn_received(struct engine *e)
 {
     if (e->legacy.named == NODE_ABSENT && e->lease_waits.resumer == SELF &&
@@ -36,7 +38,7 @@ void legacy_steady_turn_received(struct engine *e)
     }
 }
 
-// How long an older node leads after a view has named it.
+// How long a node of an older release leads after a member list has nominated it.
 static int64_t legacy_lease_ns(const struct engine *e)
 {
     return 2 * (e->params.cycle_ns + e->params.gap_ns);
@@ -53,7 +55,7 @@ static bool has_presence(const struct engine *e)
     return position < e->nodes.count;
 }
 
-// --- O1: which members use the lease -----------------------------------------------------------
+// --- Which members use the lease (rule O1) -------------------------------------------------------
 
 static bool has_legacy_candidate(const struct engine *e)
 {
@@ -67,7 +69,8 @@ static bool has_legacy_candidate(const struct engine *e)
     return found;
 }
 
-// A node's own `vers` outranks what a view implies.
+// Records which members support leases, according to a member list. What a node has said about
+// itself takes precedence.
 static void adopt_support(struct engine *e, const struct message *view, bool all_support)
 {
     for (size_t i = 0; i < view->members.count; i++) {
@@ -79,13 +82,15 @@ static void adopt_support(struct engine *e, const struct message *view, bool all
     }
 }
 
-// The view's sender may not have received an older node's `vers` from the last two gaps.
+// Whether to believe a member list that says that all members support leases. Its sender may not
+// yet know of a node of an older release that appeared in the last two gaps (maximum latencies).
 static bool may_trust_rules(const struct engine *e)
 {
     return e->now_ns - e->legacy.vers_ns >= 2 * e->params.gap_ns;
 }
 
-// The older node's wait for this node starts, at the earliest, when the older node joins.
+// Notes that a node of an older release has joined. That node's wait for the current leader starts
+// no earlier than its join.
 static void become_mixed(struct engine *e)
 {
     if (e->legacy.all_use_lease) {
@@ -109,9 +114,10 @@ void legacy_steady_message_received(struct engine *e, node_id sender, const stru
     }
 }
 
-// --- O3: waiting for an older leader -----------------------------------------------------------
+// --- Waiting for a leader of an older release (rule O3) ------------------------------------------
 
-// The named node may read the view a gap later than this node.
+// The nominated node may receive the member list one gap (the maximum latency) later than this
+// node, and then leads that much longer.
 void legacy_steady_may_lead(struct engine *e, node_id id)
 {
     if (id == NODE_ABSENT || id == NODE_UNKNOWN) {
@@ -124,8 +130,9 @@ void legacy_steady_may_lead(struct engine *e, node_id id)
     }
 }
 
-// A message that arrives 2 gap after a new leader was named was sent after its sender had learned
-// that name. Such a message replaces a lost resignation.
+// Whether a node of an older release has stopped leading. A message that arrives 2 gaps (maximum
+// latencies) after another node's nomination was sent in knowledge of it, and so makes up for a
+// lost resignation.
 static bool has_ended(const struct engine *e, node_id id, const struct node *node)
 {
     bool has_read_name =
@@ -134,8 +141,9 @@ static bool has_ended(const struct engine *e, node_id id, const struct node *nod
            node->ready == READY_NO || has_read_name;
 }
 
-// A node that is reported as gone may still lead; `takeover` says for how long. Without presence a
-// leader answers each view that names it, so its last message shows when it last read its name.
+// When a node of an older release stops leading. One that is reported as gone may still lead, for
+// as long as the `takeover` setting says. Without presence notifications a leader answers each
+// nomination, so its last message shows when it last received one.
 static int64_t role_end_ns(const struct engine *e, const struct node *node, bool uses_presence)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -164,10 +172,10 @@ int64_t legacy_steady_wait_end_ns(const struct engine *e)
     return last_ns;
 }
 
-// --- Choosing the leader to name in a view -----------------------------------------------------
+// --- Choosing the leader to nominate -------------------------------------------------------------
 
-// Without presence the named node answers each view. This node can judge silence only while it
-// receives from other nodes.
+// Whether the nominated leader has gone silent. Without presence notifications it must answer each
+// member list. This node can judge that only while it receives from other nodes.
 static bool is_silent(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -185,8 +193,9 @@ static bool may_be_named(const struct engine *e, node_id id)
     return may_lead && nodes_get(&e->nodes, id)->rank > 0 && !is_silent(e, id);
 }
 
-// In a mixed group the name decides who leads, so it changes only when necessary. Otherwise the
-// name follows the heartbeats, in case an older node joins.
+// Chooses the steady leader to nominate. With nodes of older releases in the group the nomination
+// decides who leads, so it changes only when necessary. Otherwise the lease holder is nominated, in
+// case such a node joins.
 static node_id choose_name(const struct engine *e)
 {
     node_id leader = holds_lease(e)                  ? SELF
@@ -212,7 +221,8 @@ bool legacy_steady_name_is_outdated(const struct engine *e)
     return group_is_mixed(e) && choose_name(e) != e->legacy.named;
 }
 
-// An older node ignores leader names for 2 gap after it starts.
+// The nomination is repeated, because a node of an older release ignores nominations for 2 gaps
+// (maximum latencies) after it starts.
 int64_t legacy_steady_repeat_ns(const struct engine *e)
 {
     if (!group_is_mixed(e) || e->legacy.named == NODE_ABSENT) {
@@ -224,10 +234,11 @@ int64_t legacy_steady_repeat_ns(const struct engine *e)
     return e->now_ns < soon_ns ? soon_ns : e->now_ns < last_ns ? last_ns : NEVER;
 }
 
-// --- O2: the most recently named leader --------------------------------------------------------
+// --- The most recently nominated leader (rule O2) ------------------------------------------------
 
-// A view that may have been queued (J4) arrived after the last beacon that was read promptly.
-// Without presence, older nodes count from this node's last beacon or `vers`.
+// Extends how long this node may lead after a nomination. One that may have waited in a queue (rule
+// J4) is dated to the last beacon that was read promptly. Without presence notifications, nodes of
+// older releases count from this node's last beacon or status message.
 static void extend_limit(struct engine *e)
 {
     int64_t last_message_ns = later(e->beacons.last.at_ns, e->vers.last_vers_ns);
@@ -239,8 +250,8 @@ static void extend_limit(struct engine *e)
         later(e->legacy.limit_ns, named_ns + legacy_lease_ns(e) - params_slack_ns(&e->params));
 }
 
-// A resignation sent within a gap of the view that named this node may overtake that view, so it is
-// repeated at the next view.
+// A resignation sent within a gap (the maximum latency) of this node's nomination may arrive before
+// the nomination, so it is repeated at the next member list.
 static void resign(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
@@ -268,7 +279,8 @@ static void change_name(struct engine *e, node_id who)
     legacy->report_ns = is_legacy && group_is_mixed(e) ? e->now_ns + e->params.gap_ns : NEVER;
 }
 
-// Two names that are read within a gap may have been sent in the other order.
+// Records a nomination. Two nominations that arrive within a gap (the maximum latency) may have
+// been sent in the opposite order.
 static void adopt_name(struct engine *e, node_id who)
 {
     struct legacy_steady *legacy = &e->legacy;
@@ -298,8 +310,8 @@ void legacy_steady_complete_view(struct engine *e, struct message *view)
     adopt_name(e, who);
 }
 
-// Without presence, a `vers` shows that this node is alive. The `vers` must be sent before the
-// limit is extended.
+// Without presence notifications, a nominated node sends a status message to show that it is alive.
+// It must do so before it extends its leadership.
 static void respond_to_naming(struct engine *e, node_id turn_leader, struct effects *fx)
 {
     bool is_reported = turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->present;
@@ -308,7 +320,8 @@ static void respond_to_naming(struct engine *e, node_id turn_leader, struct effe
         return;
     }
     if (e->now_ns < e->suspend.quiet_until_ns || link_is_slow(e)) {
-        vers_introduce_soon(e); // J4, J6
+        // Send later: this node just woke up, or its link is slow (rules J4, J6).
+        vers_introduce_soon(e);
     } else {
         vers_send(e, fx);
     }
@@ -319,7 +332,8 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
     return rank > 0 ? nodes_find(&e->nodes, view->members.names[rank - 1]) : NODE_UNKNOWN;
 }
 
-// A view without `turn` is an older leader's hand-over, which only an older successor acts on.
+// A member list that does not come from the turn holder is a hand-over between nodes of older
+// releases; only such a node acts on it.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx)
 {
@@ -329,7 +343,7 @@ void legacy_steady_view_received(struct engine *e, const struct message *view, b
         return;
     }
     if (turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->send_only_ns != 0) {
-        return; // F6
+        return; // ignore a turn holder that cannot receive (rule F6)
     }
     bool all_support = view->rules >= RULES_LEASE && may_trust_rules(e);
     adopt_support(e, view, all_support);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Compatibility with nodes of rules 3 and earlier, whose steady leader is the member that the turn
-// leader names in its views (O1 to O3). This file can go when those rules are dropped.
+// Compatibility with older releases (protocol version 3 and earlier), which have no leases. There
+// the turn holder nominates the steady leader in its member lists (rules O1 to O3). This file can
+// go when support for those releases ends.
 #ifndef CORE_LEASE_LEGACY_STEADY_H
 #define CORE_LEASE_LEGACY_STEADY_H
 
@@ -8,40 +9,45 @@
 
 void legacy_steady_init(struct engine *e);
 void legacy_steady_link_down(struct engine *e);
-void legacy_steady_turn_received(struct engine *e); // a beacon or `hist`
+void legacy_steady_turn_received(struct engine *e); // call for a beacon or history message
 
-// Notes an `init`, a `vers` or a lease message.
+// Notes a join, status or lease message.
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m);
 
-// Notes a view from another node. `is_lower`: the current view is newer.
+// Notes a member list from another node. `is_lower`: the current list is newer.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx);
 
-// Fills in `steady` and `rules` of the view that this node publishes as the turn leader.
+// Fills in the nominated leader and the protocol version in the member list that this node
+// publishes.
 void legacy_steady_complete_view(struct engine *e, struct message *view);
 
-// Notes that a node may be leading, even if no view naming it was received. `id` may be NODE_ABSENT
-// or NODE_UNKNOWN.
+// Notes that a node may be leading, even if its nomination was not received. `id` may be
+// NODE_ABSENT or NODE_UNKNOWN.
 void legacy_steady_may_lead(struct engine *e, node_id id);
 
-// Whether, in a mixed group, this node would name a different steady leader than the last view did.
+// Whether, in a group with nodes of older releases, this node would nominate a different steady
+// leader than the last member list did.
 bool legacy_steady_name_is_outdated(const struct engine *e);
 
-// When the turn leader repeats a new leader's name, or NEVER. A name counts only a gap after any
-// other name.
+// When the turn holder should repeat a new leader's nomination, or NEVER. A nomination counts only
+// one gap (the maximum latency) after the last different one.
 int64_t legacy_steady_repeat_ns(const struct engine *e);
 
-// O2: whether this node may start a claim, and whether it may continue a claim or the role.
+// Whether the nominations of a group with nodes of older releases let this node start a claim, and
+// whether they let it go on claiming or leading (rule O2).
 bool legacy_steady_allows_claim(const struct engine *e);
 bool legacy_steady_allows_lease(const struct engine *e);
 
-// O2: the latest `until` that a renewal may set; NEVER in a group without older nodes.
+// The latest time to which this node may extend its lease; NEVER in a group without nodes of older
+// releases (rule O2).
 int64_t legacy_steady_limit_ns(const struct engine *e);
 
-// O3: when the role of every older node that a view has named is over.
+// When all nominated nodes of older releases have certainly stopped leading (rule O3).
 int64_t legacy_steady_wait_end_ns(const struct engine *e);
 
-// Reports an older node as the steady leader, a gap after it was named.
+// Reports a node of an older release as the steady leader, one gap (the maximum latency) after its
+// nomination.
 void legacy_steady_due(struct engine *e, struct effects *fx);
 
 #endif

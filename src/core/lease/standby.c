@@ -11,7 +11,8 @@
 
 #include <stddef.h>
 
-// L2: this many candidates after the first claim at fixed times; the rest use random delays.
+// After the best candidate, this many more claim leadership at fixed times; the rest use random
+// delays (rule L2).
 enum { RANKS_IN_ORDER = 4 };
 
 void standby_link_down(struct engine *e)
@@ -29,7 +30,7 @@ void standby_init(struct engine *e)
     e->standby.spread_ns = NEVER;
 }
 
-// --- L2: when to claim -------------------------------------------------------------------------
+// --- When to claim (rule L2) ---------------------------------------------------------------------
 
 static bool is_eligible(const struct engine *e)
 {
@@ -37,7 +38,8 @@ static bool is_eligible(const struct engine *e)
            legacy_steady_allows_claim(e) && !partition_is_likely(e);
 }
 
-// L9: after an outage the previous leader gets two gaps to reconnect and claim first.
+// After an outage the previous leader gets two gaps (maximum latencies) to reconnect and claim
+// first (rule L9).
 static int64_t earliest_claim_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
@@ -50,7 +52,8 @@ static int64_t earliest_claim_ns(const struct engine *e)
     return at_ns;
 }
 
-// Candidates that are unblocked by one event count their delays from that event.
+// Records the last time at which claiming was impossible. Candidates count their delays from then,
+// so they keep their order.
 void standby_note_blocked(struct engine *e)
 {
     if (e->lease.state != LEASE_IDLE || earliest_claim_ns(e) > e->now_ns || !is_eligible(e)) {
@@ -64,8 +67,9 @@ static bool may_inherit(const struct engine *e)
            lease_free_ns(e, false) <= e->now_ns;
 }
 
-// J4, J6: a node that woke late reads its backlog first, and a node with a slow link adds no load.
-// A claim that lost is not retried sooner than its regular repeat.
+// When this node should claim leadership. After a suspend it reads its backlog first (rule J4), and
+// on a slow link it waits so as to add no load (rule J6). A claim that lost is not retried before
+// its regular repeat interval.
 static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -84,7 +88,8 @@ static uint32_t rank_of_claim(const struct engine *e)
     return group_is_mixed(e) ? 0 : candidate_rank(e);
 }
 
-// M5: the remaining candidates choose their random delay once the fixed claim times have passed.
+// Candidates without a fixed claim time choose a random delay once all fixed times have passed
+// (rule M5).
 static void claim_due(struct engine *e, struct effects *fx)
 {
     struct standby *standby = &e->standby;
@@ -119,8 +124,8 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.wish.prefer > nodes_get(&e->nodes, leader)->wish.prefer;
 }
 
-// The deputy sets an immediate timer, which later proves that a release was not delayed in its
-// queue (L5).
+// The deputy sets an immediate timer after each heartbeat. The timer shows that its receive queue
+// was empty, so a later release cannot have waited there long (rule L5).
 static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
@@ -139,8 +144,9 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     }
 }
 
-// L5: the others wait for `for` + gap from when they read the release. It was sent less than a gap
-// before this node's last timer, so a claim that is sent in time reaches them while they wait.
+// The leader has named this node as its successor (rule L5). The other nodes hold back for the
+// announced duration plus one gap (the maximum latency). The release was sent less than a gap
+// before this node's last timer, so a prompt claim reaches them while they still wait.
 static void handle_succession(struct engine *e, const struct message *release)
 {
     struct standby *standby = &e->standby;
@@ -148,7 +154,8 @@ static void handle_succession(struct engine *e, const struct message *release)
     standby->response_seq = release->lease.seq;
     standby->response_epoch = release->epoch;
     standby->wake_ns = e->now_ns;
-    standby->owes_response = !is_eligible(e); // declines, so that the others need not wait
+    // A successor that cannot lead declines, so that the others need not wait.
+    standby->owes_response = !is_eligible(e);
     if (!standby->owes_response && release->epoch >= e->epoch.of_heartbeats) {
         standby->inherit_by_ns = standby->timer_ns + length_ns - length_ns / 50 - e->params.gap_ns;
     }
@@ -168,9 +175,11 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
     }
 }
 
-// --- L1: newcomers -----------------------------------------------------------------------------
+// --- L1: informing newcomers ---------
 
-// A newcomer's own wait covers a lease of 2 gap. A leader that is awake answers first.
+// Tells a newcomer about the leader's lease, unless the leader answers first. That is needed only
+// for a lease above 2 gaps (maximum latencies), which the newcomer's own initial wait does not
+// cover.
 void standby_init_received(struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;

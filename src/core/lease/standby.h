@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The duties of a node that neither leads nor claims: when to claim (L2), answers to the leader
-// (L3, L5), and passing a long wait on to newcomers (L1).
+// The duties of a node that neither leads nor claims: deciding when to claim (rule L2), answering
+// the leader (rules L3, L5), and telling newcomers about a long lease (rule L1).
 #ifndef CORE_LEASE_STANDBY_H
 #define CORE_LEASE_STANDBY_H
 

@@ -48,8 +48,8 @@ void steady_params_changed(struct engine *e)
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// Neither a delayed message from an earlier process nor a relayed `wait` shows that the node is
-// alive.
+// Marks the sender as alive, unless the message is a delayed one from an earlier process, or a
+// `wait` that another node relays on its behalf.
 static void note_sender(struct engine *e, node_id sender, const struct message *m,
                         struct effects *fx)
 {
@@ -71,8 +71,8 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
     }
 }
 
-// F6: a send-only node must not withhold the role from the nodes that can communicate. A node that
-// was wrongly classified as send-only still names a deputy.
+// Whether to ignore a leader that cannot receive, which must not block the nodes that can
+// communicate (rule F6). A leader that names a deputy evidently does receive, and is not ignored.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&
@@ -82,7 +82,7 @@ static bool is_ignored(const struct engine *e, node_id sender, const struct mess
 static void handle_lease_message(struct engine *e, const struct message *m, struct effects *fx)
 {
     if (m->nonce == e->config.nonce && name_equal(m->node, e->config.name)) {
-        return; // an echo
+        return; // this node's own message, echoed by the transport
     }
     node_id sender = node_cache_intern(e, m->node);
     if (is_ignored(e, sender, m)) {
@@ -125,7 +125,8 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
 
 // --- Other inputs ------------------------------------------------------------------------------
 
-// L6: restarts a running claim as a forced claim if that shortens the wait.
+// When a process is reported as gone, restarts this node's claim as a forced one if that shortens
+// the wait (rule L6).
 static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);
@@ -140,7 +141,7 @@ static void note_gone(struct engine *e, const struct peer *peer, struct effects 
     }
 }
 
-// The leader takes a new epoch when it learns of a higher one (L8).
+// The leader takes a new epoch when it learns of a higher one (rule L8).
 static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
 {
     bool is_higher = epoch > highest_epoch(e);
@@ -201,7 +202,8 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
         failure_detector_timed_out(e, silent, fx);
-        index_forget_misses(e, silent); // L2: its outage explains them
+        // The leader's outage explains its missing member lists (rule L2).
+        index_forget_misses(e, silent);
     }
 }
 

@@ -21,7 +21,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
 // Handles the inputs that concern only the steady leader, and INPUT_PEER_GONE.
 void steady_input(struct engine *e, const struct input *input, struct effects *fx);
 
-// V1: the parameters have changed.
+// Call when the group's parameters have changed (rule V1).
 void steady_params_changed(struct engine *e);
 
 // Called before each input: ends an expired lease or hand-over.

@@ -48,9 +48,9 @@ void absence_ends(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->is_away = false;
 }
 
-// Adopts a view's absence entry for a node that is not known to be present or absent. An absence
-// that has just expired here stays expired, although other nodes may count a little longer.
-// Otherwise the node would never drop out of the view.
+// Adopts a member's announced absence from a member list, if nothing is known here about that
+// member. An absence that has just expired here stays expired, although other nodes may count a
+// little longer. Otherwise the member would never drop out of the list.
 static void adopt_entry(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -85,7 +85,8 @@ const uint32_t *absence_list_remaining(const struct engine *e, uint32_t seconds[
     return any != 0 ? seconds : NULL;
 }
 
-// Returns when the next absence may expire. After a suspend, queued messages are read first (J4).
+// Returns when the next absence may expire. After a suspend, queued messages are read first (rule
+// J4).
 int64_t absence_due_ns(const struct engine *e)
 {
     if (!is_linked(e) || e->absence.next_ns == NEVER) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Announced absence (S5): a member that leaves keeps its rank in the view until its announced
-// return time.
+// Announced absence (rule S5): a member that leaves keeps its rank in the member list until its
+// announced return time.
 #ifndef CORE_MEMBERSHIP_ABSENCE_H
 #define CORE_MEMBERSHIP_ABSENCE_H
 
@@ -14,13 +14,13 @@ void absence_announce(struct engine *e, int64_t span_ns);
 // Records the absence that a node has announced; 0 means none.
 void absence_received(struct engine *e, node_id id, uint32_t away_s);
 
-// Call when a node goes. Returns true if the node is within its announced absence.
+// Call when a node disappears. Returns true if the node has announced this absence.
 bool absence_begins(struct engine *e, node_id id);
 
 // Call when a message from the node arrives again.
 void absence_ends(struct engine *e, node_id id);
 
-// Adopts the absences listed in a received view.
+// Adopts the absences listed in a received member list.
 void absence_adopt(struct engine *e, const struct members *members, struct effects *fx);
 
 // Writes each member's remaining absence in rank order and returns `seconds`, or NULL if no member

@@ -17,7 +17,7 @@ void drain_cancel(struct engine *e)
 
 // --- Confirmations awaited from members ----------------------------------------------------------
 
-// Once a view is settled, only its members have shares of the work.
+// Once a member list is stable, only its members can have work assigned.
 void drain_settled(struct engine *e)
 {
     if (e->drain.was_settled) {
@@ -31,8 +31,8 @@ void drain_settled(struct engine *e)
     }
 }
 
-// A lower view counts too: it shows that a partition has healed, and members on the other side had
-// shares in that view.
+// Also called for an outdated member list: it shows that a partition has healed, and that members
+// on the other side had work assigned.
 void drain_new_view(struct engine *e)
 {
     for (uint32_t i = 0; i < e->ranks.count && e->drain.was_settled; i++) {
@@ -52,14 +52,16 @@ bool drain_has_stale_work(const struct engine *e)
            e->now_ns < e->index.gave_up_ns + e->config.drain_ns;
 }
 
-// Whether the node may still be working, judging by the messages received here.
+// Whether the node may still be doing work from an earlier member list, judging by the messages
+// received here.
 static bool has_share(const struct node *node)
 {
     return node->drained_view < node->owned_view;
 }
 
-// A reachable member must confirm every view before the current one, because a view may have
-// settled without this node's knowledge. For other nodes only the shares known here count.
+// Whether the node has yet to confirm that its old work has stopped. A reachable member must
+// confirm every earlier member list, because one may have taken effect without this node's
+// knowledge. Other nodes are awaited only for work that is known here.
 static bool is_waited_for(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -125,7 +127,7 @@ bool drain_received(struct engine *e, const struct message *m)
     return id != NODE_UNKNOWN && id != SELF && note_drained(e, id, m->view);
 }
 
-// J2: a node stops its work before it sends a leave message.
+// A node stops its work before it sends a leave message (rule J2).
 bool drain_left(struct engine *e, node_id id)
 {
     return note_drained(e, id, e->view.number);
@@ -148,7 +150,8 @@ void drain_mark_undrained(struct engine *e)
     e->drain.due_ns = NEVER;
 }
 
-// Ignored while this node has an index, because the index gives the application new work.
+// The application's report is ignored while this node has an index, because the index gives it new
+// work.
 bool drain_done(struct engine *e)
 {
     if (e->index.end_ns != NEVER || !e->drain.undrained) {
@@ -159,7 +162,7 @@ bool drain_done(struct engine *e)
     return true;
 }
 
-// Every awaited member answers the same view, so the answer gets a random delay.
+// All awaited members respond to the same member list, so each adds a random delay.
 void drain_adopt(struct engine *e, const struct members *members)
 {
     uint16_t rank = nodes_get(&e->nodes, SELF)->rank;

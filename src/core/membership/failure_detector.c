@@ -43,7 +43,7 @@ static void leave_member(struct engine *e, node_id id, enum member_reason reason
     node->member = false;
 }
 
-// H1: whether `incarnation` belongs to a different process than the known one.
+// Whether `incarnation` belongs to a different process than the known one (rule H1).
 static bool is_outdated(const struct node *node, uint64_t incarnation)
 {
     return incarnation != 0 && node->incarnation != 0 && node->incarnation != incarnation;
@@ -122,8 +122,8 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
     ranks_update_and_invalidate(e, id, fx);
 }
 
-// H3: a node that returns after more than 2 gap may come from a healed partition, so a pending or
-// tagged node sends its ring.
+// A node that returns after more than 2 gaps (maximum latencies) may come from a healed partition,
+// so the turn holder sends it the turn order (rule H3).
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
@@ -146,7 +146,7 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
     mark_alive(e, id, fx);
 }
 
-// Logs a node with older rules once, and again if the node upgrades and then downgrades.
+// Logs a node of an older release once, and again if the node upgrades and then downgrades.
 static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -158,9 +158,9 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
     node->is_actord = true;
 }
 
-// H1: a message that arrives within a gap after its sender was reported as gone was already in
-// flight, unless it is an `init` or comes from another process. Any other message shows that the
-// sender is alive.
+// A message that arrives within a gap (the maximum latency) after its sender was reported as gone
+// was already in flight, unless it is an `init` join message or comes from another process (rule
+// H1). Any other message shows that the sender is alive.
 static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -198,7 +198,7 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
         node->ready = READY_NO;
     } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->is_actord)) {
         node->ready = READY_UNKNOWN; // restarted, or became ready
-    } // an `init` from an actord node may arrive after its `vers`, and must not override it
+    } // a join message may arrive after the same node's status message, and must not override it
 }
 
 // Ignores a delayed leave message from an earlier process of the same name.
@@ -219,16 +219,17 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
     note_gone(e, id, MEMBER_EXPIRED, fx);
 }
 
-// H1: a node that expires has been silent, so its next message shows that it is alive.
+// Marks a silent node as gone. No message of it can be in flight, so its next one shows that it is
+// alive (rule H1).
 static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 {
     mark_gone(e, id, MEMBER_EXPIRED, fx);
     nodes_get(&e->nodes, id)->gone_ns = e->now_ns - e->params.gap_ns;
 }
 
-// The node keeps its position in the election order. It may only be frozen, while its applications
-// rely on `until`. Also, delayed messages may have timed it out at only some members, which would
-// then disagree on the order.
+// A leader whose lease timed out keeps its place in the turn order. It may only be frozen, while
+// its applications still rely on the end time that they were given. Also, the lease may have timed
+// out at only some members, which would then disagree on the order.
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -246,9 +247,9 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     }
 }
 
-// A node that is alone renews its turn before another node can miss an expected turn (E1), so dead
-// members would stay forever. A live member that can lead would have taken a turn or introduced
-// itself (D2).
+// Expires silent members while this node is the only one that takes turns. It then renews before
+// anyone can miss a turn (rule E1), so dead members would otherwise stay forever. A live member
+// that can lead would have taken a turn or announced itself (rule D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
     if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
@@ -268,7 +269,8 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    // H4: a broker may redeliver the cleared presence of a dead node.
+    // Some brokers redeliver the presence record of a dead node, so there the record counts only if
+    // the node has sent something since it was reported as gone (rule H4).
     bool is_known = node->present && (!e->config.lingers || node->last_message_ns > node->gone_ns);
     if (!is_known && !absence_begins(e, id)) {
         leave_member(e, id, MEMBER_EXPIRED, fx);
@@ -284,7 +286,8 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
         return;
     }
     if (id == e->order.expected && id != SELF) {
-        order_expect_nobody(e); // a lone node renews before a missed turn could count
+        // A node that is alone renews its turn before any other could miss one.
+        order_expect_nobody(e);
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
         failure_detector_silent(e, id, fx); // may begin an announced absence
@@ -305,7 +308,8 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
         return;
     }
     if (gives_up && m->type == MESSAGE_VERS && m->unready) {
-        handover_start(e, true); // J2: the head has given up its tag
+        // A node ends its turn before it announces that it leaves (rule J2).
+        handover_start(e, true);
     }
     note_alive(e, id, m, fx);
     order_note_message(e, id, is_new);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The failure detector: tracks other nodes through presence notifications (H1), leave messages and
-// ordinary traffic.
+// The failure detector: tracks other nodes through presence notifications (rule H1), leave messages
+// and ordinary traffic.
 #ifndef CORE_MEMBERSHIP_FAILURE_DETECTOR_H
 #define CORE_MEMBERSHIP_FAILURE_DETECTOR_H
 
@@ -10,7 +10,7 @@ void failure_detector_init(struct engine *e);
 void failure_detector_gone(struct engine *e, const struct peer *peer, struct effects *fx);
 void failure_detector_present(struct engine *e, const struct peer *peer, struct effects *fx);
 
-// F6: call when a node proves to be send-only, and when it receives again.
+// Call when a node proves to be send-only, and when it receives again (rule F6).
 void failure_detector_send_only(struct engine *e, node_id id, struct effects *fx);
 void failure_detector_receives_again(struct engine *e, node_id id, struct effects *fx);
 
@@ -18,26 +18,27 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
 void failure_detector_refuted(struct engine *e, node_id id, struct effects *fx);
 
 // Handles a leave message. Returns true if the message also counts as a new drain confirmation
-// (S4).
+// (rule S4).
 bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx);
 
-// E1: call when a node has missed its expected turns.
+// Call when a node has missed its expected turns (rule E1).
 void failure_detector_silent(struct engine *e, node_id id, struct effects *fx);
 
-// S5: call when a node has not returned from an announced absence.
+// Call when a node has not returned from an announced absence (rule S5).
 void failure_detector_expired(struct engine *e, node_id id, struct effects *fx);
 
-// L1: the lease of a leader has timed out.
+// The lease of a leader has timed out (rule L1).
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx);
 
-// L2: a view shows that the channel of its sender's heartbeats works.
+// Notes a received member list. It shows that the sender's heartbeats, which use the same channel,
+// can get through (rule L2).
 void failure_detector_view_received(struct engine *e, const struct message *view);
 
-// Records what a message shows about its sender: liveness, readiness and preference. For a hist,
-// records only the readiness of the head that the hist describes.
+// Records what a message shows about its sender: liveness, readiness and preference. A history
+// message shows only the readiness of the turn holder that it describes.
 void failure_detector_note_sender(struct engine *e, const struct message *m, struct effects *fx);
 
-// H4: expires silent members, and evicts at most one long-unseen node per step.
+// Expires silent members, and evicts at most one long-unseen node per step (rule H4).
 void failure_detector_evict_stale(struct engine *e, struct effects *fx);
 
 #endif

@@ -13,7 +13,7 @@ void index_init(struct engine *e)
     e->index.view_due_ns = NEVER;
 }
 
-// --- The current view in effects -----------------------------------------------------------------
+// --- Reporting the current member list -----------------------------------------------------------
 
 struct name view_publisher(const struct engine *e)
 {
@@ -98,20 +98,21 @@ void index_expire(struct engine *e, struct effects *fx)
     }
 }
 
-// --- The view expected from each turn ------------------------------------------------------------
-//
-// A network path may drop only large packets, and a bridge may forward only one channel. Beacons
-// then reach both sides, while each side has its own views.
+// --- The member list expected from each turn -----------------------------------------------------
+// Each turn must bring a member list, because beacons alone do not prove full connectivity. A
+// network path may drop only large packets, and a bridge may forward only one channel. Beacons then
+// reach both sides, while each side has its own lists.
 
-// A turn leader publishes when its tag begins, which under older rules may be 3 gap after its
-// beacon.
+// How long to wait for a turn's member list. The holder publishes it when its turn takes effect,
+// which in older releases may be 3 gaps (maximum latencies) after its beacon.
 static int64_t view_wait_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 2 + 2 * params_slack_ns(&e->params);
 }
 
-// Python nodes and nodes that cannot lead publish no views. The check is made here because a node
-// may be identified as an actord node only after its turn has begun.
+// Counts a turn that brought no member list, unless its holder is a Python node or cannot lead;
+// those publish none. The check is made this late because a node may be recognized as actord only
+// after its turn has begun.
 static void miss_view(struct engine *e, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, e->index.view_of);
@@ -128,8 +129,8 @@ static void miss_view(struct engine *e, struct effects *fx)
     index_invalidate(e, fx);
 }
 
-// One missed view may come from a leader that died or was suspended. Two in a row indicate a
-// partitioned channel.
+// One missing member list may be due to a leader that died or was suspended. Two in a row indicate
+// a partitioned channel.
 bool index_channel_is_partitioned(const struct engine *e)
 {
     bool is_partitioned = false;
@@ -146,9 +147,9 @@ void index_cancel_view_wait(struct engine *e)
     e->index.view_due_ns = NEVER;
 }
 
-// With a short cycle, the next turn begins before the wait for the view times out. A turn that was
-// cut short need not have brought a view. Latency can make a regular turn seem a gap shorter, and
-// its view can take 2 gap to arrive.
+// Whether a full turn has ended without a member list; with a short cycle that happens before the
+// wait times out. A turn that was cut short does not count. Latency can make a regular turn seem a
+// gap (the maximum latency) shorter, and its list can take 2 gaps to arrive.
 static bool has_passed_without_view(const struct engine *e)
 {
     int64_t two_gaps_ns = 2 * e->params.gap_ns;
@@ -173,8 +174,8 @@ void index_forget_misses(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->viewless = 0;
 }
 
-// The previous turn's last view may arrive during this turn. Under older rules a view does not
-// identify its sender.
+// The previous turn's last member list may arrive during this turn. In older releases a list does
+// not identify its sender.
 void index_view_received(struct engine *e, const struct message *m)
 {
     bool is_due = e->index.view_due_ns != NEVER;
@@ -190,7 +191,7 @@ void index_view_received(struct engine *e, const struct message *m)
     }
 }
 
-// A head that is gone or has handed over publishes nothing.
+// A turn holder that is gone or has handed over publishes nothing.
 void index_view_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
@@ -202,8 +203,8 @@ void index_view_due(struct engine *e, struct effects *fx)
 
 // --- Received messages ---------------------------------------------------------------------------
 
-// A stalled link delivers its backlog at once. So does the queue of a node that was suspended with
-// no timer set to detect the suspend.
+// Messages that follow a long silence may be stale: a stalled link delivers its backlog at once,
+// and so does the queue of a process that was suspended unnoticed.
 void index_note_traffic(struct engine *e)
 {
     int64_t alive_ns = e->config.lease_ns > 0 ? e->turn_lease.acked_ns : e->beacons.last.at_ns;
@@ -226,8 +227,8 @@ bool index_may_be_stale(const struct engine *e)
     return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns;
 }
 
-// A view read after a late timer may have been queued, but it arrived after the last beacon that
-// was read promptly. The index is renewed from the time of that beacon.
+// A member list that is read after a suspend may be old, but it arrived after the last beacon that
+// was read promptly. The index is therefore renewed from the time of that beacon.
 static void renew_after_waking(struct engine *e)
 {
     const struct head *head = &e->turn.head;
@@ -236,7 +237,8 @@ static void renew_after_waking(struct engine *e)
     }
 }
 
-// After a partition heals, the view is settled for only one side, so `usable_ns` delays the index.
+// After a partition heals, the other side may still use its old indexes, so the new index waits
+// until `usable_ns`.
 void index_acquire(struct engine *e, struct effects *fx)
 {
     if (!view_matches_members(e) || e->now_ns < e->index.usable_ns ||

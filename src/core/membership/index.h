@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// This node's index (S2): its rank in a settled view, held until membership changes or the view is
-// no longer confirmed.
+// This node's index, by which applications divide work: its position in a stable member list (rule
+// S2). The index lasts until membership changes or the list is no longer confirmed.
 #ifndef CORE_MEMBERSHIP_INDEX_H
 #define CORE_MEMBERSHIP_INDEX_H
 
@@ -12,50 +12,51 @@ void index_link_up(struct engine *e, struct effects *fx);
 // Call for every received message, to detect a backlog after a long silence.
 void index_note_traffic(struct engine *e);
 
-// Starts waiting for the view that the new turn should bring.
+// Starts waiting for the member list that the new turn should bring.
 void index_turn_begins(struct engine *e, struct effects *fx);
 
-// Resets the count of the node's turns that brought no view.
+// Resets the count of the node's turns that brought no member list.
 void index_forget_misses(struct engine *e, node_id id);
 
 void index_view_received(struct engine *e, const struct message *m);
 
-// Counts a missed view if the wait has timed out.
+// Counts a missed member list if the wait has timed out.
 void index_view_due(struct engine *e, struct effects *fx);
 
-// Stops waiting for the turn's view.
+// Stops waiting for the turn's member list.
 void index_cancel_view_wait(struct engine *e);
 
-// Whether the view channel seems partitioned: a member's beacons arrive, but its views do not.
+// Whether the side channel (GROUP/@) seems partitioned: a member's beacons arrive, but its member
+// lists do not.
 bool index_channel_is_partitioned(const struct engine *e);
 
-// Gives up the index and restarts the settle time, after a change of membership or view.
+// Gives up the index and restarts the settle time, after a change of membership or member list.
 void index_invalidate(struct engine *e, struct effects *fx);
 
 // Gives up the index if it has expired.
 void index_expire(struct engine *e, struct effects *fx);
 
-// Whether messages received now may have been queued: after a suspend (J4) or a long silence.
+// Whether messages received now may have been queued: after a suspend (rule J4) or a long silence.
 bool index_may_be_stale(const struct engine *e);
 
-// Call when the view changes: blocks a new index while other nodes may still hold one from the
-// previous view.
+// Call when the member list changes: blocks a new index while other nodes may still hold one from
+// the previous list.
 void index_await_old_indexes(struct engine *e);
 
-// Takes or renews the index, if allowed, when the current view is reported as settled.
+// Takes or renews the index, if allowed, when the current member list is reported as settled.
 void index_acquire(struct engine *e, struct effects *fx);
 
-// S1: how long membership must stay unchanged for a view to settle.
+// How long membership must stay unchanged for a member list to settle (rule S1).
 int64_t index_settle_ns(const struct engine *e);
 
-// Whether the view lists exactly the members that this node sees.
+// Whether the member list contains exactly the members that this node knows to be present.
 bool view_matches_members(const struct engine *e);
 struct name view_publisher(const struct engine *e);
 
-// The view's member names; the result borrows from `e` and `fx`.
+// The names in the current member list; the result borrows from `e` and `fx`.
 struct members view_names(const struct engine *e, struct effects *fx);
 
-// Appends an event with the view's number, publisher and members.
+// Appends an event with the member list's number, publisher and members.
 struct event *emit_view(const struct engine *e, struct effects *fx, enum event_type type);
 
 #endif

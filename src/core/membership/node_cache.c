@@ -5,8 +5,8 @@
 #include "core/base/predicates.h"
 #include "ranks.h"
 
-// H4: caps the number of turns for which an unseen node is kept. Below the cap the limit follows
-// I11: each of N nodes leads within 2 N * `nodes` turns.
+// Upper limit on the number of turns for which an unseen node is remembered (rule H4). Below it, a
+// node is kept for 2 * N * `nodes` turns, within which each of N nodes leads once (invariant I11).
 enum { FORGET_TURNS_MAX = 1000000 };
 
 void node_cache_init(struct engine *e, void *memory, uint32_t allocated, struct name self)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The engine's insertion and eviction policy for the node table (H4).
+// The engine's insertion and eviction policy for the node table (rule H4).
 #ifndef CORE_MEMBERSHIP_NODE_CACHE_H
 #define CORE_MEMBERSHIP_NODE_CACHE_H
 

@@ -3,7 +3,7 @@
 
 #include "view_timer.h"
 
-// Views encode a preference as one number: `prefer`, plus NUMBER_PREEMPT for `preempt`, or
+// Member lists encode a preference as one number: `prefer`, plus NUMBER_PREEMPT for `preempt`, or
 // NUMBER_NEVER.
 enum { NUMBER_PREEMPT = 128, NUMBER_NEVER = 255 };
 

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
-// Chooses index 1 (S3): the incumbent if it may stay, otherwise by the members' preferences.
+// Chooses the first node of the member list (index 1): the incumbent if it may stay, otherwise by
+// the members' preferences (rule S3).
 #ifndef CORE_MEMBERSHIP_PREFERENCE_H
 #define CORE_MEMBERSHIP_PREFERENCE_H
 
 #include "core/base/engine_state.h"
 
-// Records a node's preference, from the node itself or from a view. The latest report wins.
+// Records a node's preference, from the node itself or from a member list. The latest report wins.
 void preference_received(struct engine *e, node_id id, struct preference preference);
 
-// Records the preferences in the current view. Returns true if the view misstates this node's
-// preference.
+// Records the preferences in the current member list. Returns true if the list misstates this
+// node's preference.
 bool preference_adopt(struct engine *e, const struct members *members);
 
 // Writes the members' encoded preferences in rank order. Returns `numbers`, or NULL if all are
@@ -17,8 +18,8 @@ bool preference_adopt(struct engine *e, const struct members *members);
 const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[MEMBERS_MAX]);
 bool preference_is_set(const struct node *node);
 
-// Returns the position in `ids` of the node that should be index 1, or `count` if no node is
-// eligible. `is_led`: ids[0] is the incumbent.
+// Returns the position in `ids` of the node that should be first in the member list, or `count` if
+// no node is eligible. If `is_led` is set, ids[0] is first at present.
 uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uint32_t count,
                                  bool is_led);
 

@@ -25,9 +25,9 @@ void ranks_relocate(struct engine *e, void *memory)
     memcpy(e->ranks.ids, from, e->ranks.count * sizeof *from);
 }
 
-// Python nodes do not use an index. The view decides for nodes that are not known to have left and
-// have been silent since: a newcomer learns of the others only one by one, and a node that was
-// suspended does not know which members died meanwhile.
+// Whether the node counts as a member. Python nodes never do, because they use no index. For a
+// silent node that is not known to have left, the member list decides: a newcomer learns of the
+// others only one by one, and a node that was suspended does not know who died meanwhile.
 static bool is_member(const struct node *node)
 {
     if (node->is_away) {

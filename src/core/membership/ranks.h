@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// Tracks which nodes count as members (S1), and their ranks in the current view.
+// Tracks which nodes count as members (rule S1), and their ranks in the current member list.
 #ifndef CORE_MEMBERSHIP_RANKS_H
 #define CORE_MEMBERSHIP_RANKS_H
 
 #include "core/base/engine_state.h"
 
-// Returns the memory size in bytes for a view's ranks. A received view may add as many nodes as the
-// node table holds; if the table is full, some of them are evicted at once.
+// Returns the memory size in bytes for a member list's ranks. A received list may add as many nodes
+// as the node table holds; if the table is full, some of them are evicted at once.
 size_t ranks_bytes(uint32_t allocated);
 void ranks_init(struct engine *e, void *memory);
 void ranks_relocate(struct engine *e, void *memory);
 
-// Starts a view of `count` members, with all ranks unassigned.
+// Starts a member list of `count` members, with all ranks unassigned.
 void ranks_begin(struct engine *e, uint32_t count);
 
 // Assigns a rank, counted from 1.
@@ -23,13 +23,14 @@ bool ranks_update_member(struct engine *e, node_id id);
 // Like ranks_update_member(), and gives up the index on a change.
 void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx);
 
-// Whether a view exists and all its members are in the node table.
+// Whether a member list exists and all its members are in the node table.
 bool ranks_are_known(const struct engine *e);
 
-// S1: adopts a received view's membership by excluding all nodes that the view does not list.
+// Treats all nodes that a received member list omits as non-members (rule S1).
 void ranks_exclude_unlisted(struct engine *e);
 
-// Lifts that exclusion, because the node has shown that it is alive.
+// Counts a node as a member again although a member list omitted it, because it has shown that it
+// is alive.
 void ranks_readmit(struct engine *e, node_id id);
 
 // Removes a node from the ranks before its eviction from the node table.

@@ -31,8 +31,8 @@ void view_timer_untagged(struct engine *e)
     e->view_timer.due_ns = NEVER;
 }
 
-// The turn leader needs no answer timer, because it publishes anyway. Nodes outside the ring may be
-// numerous, so they add a random delay (M5).
+// The turn holder needs no answer timer, because it publishes anyway. Nodes outside the turn order
+// may be numerous, so they add a random delay (rule M5).
 void view_timer_schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);

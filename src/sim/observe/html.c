@@ -17,7 +17,7 @@ struct html {
     uint64_t count; // events recorded so far
     char *events[HTML_EVENTS_MAX];
     int64_t end_ns;
-    json_t *notes; // by node name: the latest decisions since the node's last event
+    json_t *notes; // for each node name, the protocol decisions since that node's last event
 };
 
 struct html *html_new(void)
@@ -125,7 +125,7 @@ static json_t *details_of(const struct html *html, const struct world_event *wor
     case EVENT_PING:
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
-    case EVENT_JOIN: // too many: every node reports every other node
+    case EVENT_JOIN: // omitted, because every node reports every other node
     case EVENT_LEAVE:
     case EVENT_SEND_ONLY:
     case EVENT_SETTLING:

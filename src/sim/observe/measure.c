@@ -9,33 +9,35 @@
 
 struct node_stats {
     uint64_t turns;
-    uint64_t head; // hash of the ring's head in the node's last slot event
+    uint64_t head; // hash of the name of the turn holder that this node last reported
     bool full;
-    size_t total; // S2: number of members when the node got its index; 0 without an index
+    size_t total; // number of members when the node got its index; 0 without an index (rule S2)
 };
 
 // State of the current run.
 struct run {
     const struct world *world;
     struct params params;
-    struct slots slots; // counted from the start, and reset when the rings are full
+    // Turn counts; restarted once every node's turn order has reached its full size.
+    struct slots slots;
     uint64_t ring_full_slots;
     struct node_stats *nodes;
     int node_count;
-    int64_t healed_ns;  // when a partition healed, until there is one ring; otherwise NEVER
-    int64_t changed_ns; // last membership change, until all have an index; otherwise NEVER
+    int64_t healed_ns;  // when a partition healed; NEVER once all nodes agree on the turn holder
+    int64_t changed_ns; // time of the last membership change; NEVER once all nodes have an index
 };
 
 struct measure {
     struct run run;
     struct role_stats tags, steady;
     uint64_t slots, beacons, collided, bytes, deliveries;
-    uint64_t ring_full_slots; // maximum over all runs; UINT64_MAX if a run never got there
+    // Most turns that any run needed to fill the turn order; UINT64_MAX if one never did.
+    uint64_t ring_full_slots;
     double node_seconds, virtual_s;
     struct samples heals, settled, turns;
 };
 
-// --- Message sizes (M1) --------------------------------------------------------------------------
+// --- Message sizes (rule M1) ---------------------------------------------------------------------
 
 static uint64_t header_bytes(uint64_t argument)
 {
@@ -60,7 +62,7 @@ static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t coun
     return bytes;
 }
 
-// Returns the size of the fields that are specific to a view.
+// Returns the size of the fields that are specific to a member list.
 static uint64_t view_bytes(const struct message *m)
 {
     uint64_t bytes = 5 + header_bytes((uint64_t)m->view) + 9 + 8 + header_bytes(m->members.count);
@@ -82,7 +84,7 @@ static uint64_t preference_bytes(const struct preference *wish)
            (wish->preempt ? 9 : 0);
 }
 
-// Counts nonce and epoch at their usual nine bytes.
+// Estimates the size of a lease message, counting nonce and epoch at their usual nine bytes.
 static uint64_t lease_bytes(const struct message *m)
 {
     const struct lease_fields *lease = &m->lease;
@@ -131,7 +133,7 @@ static uint64_t message_bytes(const struct message *m)
     case MESSAGE_WAIT:
         return bytes + node + lease_bytes(m);
     case MESSAGE_TELL:
-        break; // never sent by an engine
+        break; // an engine never sends this message type
     }
     return 0;
 }
@@ -156,7 +158,7 @@ static double seconds(int64_t ns)
 
 // --- Rings ---------------------------------------------------------------------------------------
 
-// Returns whether all nodes that are up and not frozen follow this head.
+// Returns whether all nodes that are up and not frozen agree that `head` holds the turn.
 static bool is_one_ring(const struct run *run, uint64_t head)
 {
     for (int i = 0; i < run->node_count; i++) {
@@ -217,8 +219,8 @@ static size_t count_up(const struct run *run, int partition)
     return count;
 }
 
-// Returns whether every node that is up has an index, with a total equal to the number of nodes
-// that are up in its partition.
+// Returns whether every running node has an index, and sees as many members as are running in its
+// partition.
 static bool have_all_an_index(const struct run *run)
 {
     int partition = -1;

@@ -7,17 +7,21 @@
 #include "sim/world/world.h"
 
 struct run_stats {
-    // Counted from when the rings were full. A slot has collided if it has more than one beacon.
+    // Counts of turns, beacons, and turns with more than one beacon. Counting starts once the turn
+    // order has reached its full size.
     uint64_t slots, beacons, collided;
-    double tagged_share[3]; // fraction of time since the first tag with 0, 1 or more tagged
-    struct distribution first_tag_s; // from the first node's start
-    uint64_t ring_full_slots;        // slots until all rings were full, worst run; 0 if never
-    struct distribution takeover_s;  // from the leader's exit to the next tag
-    double steady_share[3];          // like tagged_share, for the steady leader
+    // Fraction of time with zero, one and several turn holders, after the first turn.
+    double tagged_share[3];
+    struct distribution first_tag_s; // time from the first node's start to the first turn
+    // Turns until every turn order had its full size, in the worst run; 0 if never.
+    uint64_t ring_full_slots;
+    struct distribution takeover_s; // time from a turn holder's exit to the next turn
+    double steady_share[3];         // fraction of time with zero, one and several steady leaders
     struct distribution first_steady_s, steady_takeover_s;
-    struct distribution heal_s;    // from the end of a partition until there is one ring
-    struct distribution settled_s; // from the last change until all nodes have an index
-    struct distribution turns;     // per ready node
+    // Time from the end of a partition until all agree on the turn holder.
+    struct distribution heal_s;
+    struct distribution settled_s; // time from a membership change until all nodes have an index
+    struct distribution turns;     // number of turns that each ready node got
     double bytes_per_day;          // average sent per node
     uint64_t deliveries;
     double virtual_s;
@@ -28,7 +32,7 @@ struct measure;
 struct measure *measure_new(void);
 void measure_free(struct measure *measure);
 
-// Delimit one run. The statistics accumulate over all runs.
+// These functions mark the start and the end of one run. The statistics accumulate over all runs.
 void measure_begin(struct measure *measure, const struct world *world, const struct params *params);
 void measure_end(struct measure *measure, int64_t now_ns);
 

@@ -109,7 +109,7 @@ void plot_observe(struct plot *plot, const struct world_event *world_event)
     }
 }
 
-// Marks each column at whose midpoint the node was tagged.
+// Draws one node's row of the chart, marking each column at whose midpoint the node held the turn.
 static void draw_node(const struct plot *plot, int node, int64_t first_ns, char line[COLUMNS + 1])
 {
     memset(line, '.', COLUMNS);

@@ -15,9 +15,10 @@ struct role_stats { // zero-initialize before use
     int node_count;
     int *holders; // the current leaders
     int holder_count;
-    int64_t started_ns, first_ns; // first start and first leader of this run, or NEVER
-    int64_t counted_ns;           // held_ns is up to date until this time
-    int64_t orphaned_ns;          // when the leader exited, if not yet replaced; or NEVER
+    // When this run's first node started and its first leader began, or NEVER.
+    int64_t started_ns, first_ns;
+    int64_t counted_ns;  // held_ns is up to date until this time
+    int64_t orphaned_ns; // when the leader exited, if not yet replaced; or NEVER
     // Totals over all runs: the time with zero, one and several leaders, and samples in seconds of
     // the time from the start to the first leader and from a leader's exit to its successor.
     int64_t held_ns[3];
@@ -28,8 +29,8 @@ void role_stats_begin(struct role_stats *stats, const struct world *world); // s
 void role_stats_end(struct role_stats *stats);
 void role_stats_free(struct role_stats *stats);
 
-// Call first for every event. A term expires by the clock, even if the leader is frozen and cannot
-// report that.
+// Call before handling any event. Ends the leadership of nodes whose time is up, even if they are
+// frozen and cannot report that.
 void role_stats_advance(struct role_stats *stats, int64_t now_ns);
 void role_stats_node_started(struct role_stats *stats, int64_t now_ns); // a node has started
 // Records that the node acquired or renewed the role until `until_ns` on its own clock.

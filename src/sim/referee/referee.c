@@ -69,7 +69,7 @@ static bool is_among(const struct history *ring, struct name name)
     return i < ring->count;
 }
 
-// I7
+// Checks that a reported turn order stays within its bounds (invariant I7).
 static void check_ring(struct referee *r, int node, const struct event *event)
 {
     const struct history *ring = &event->ring;
@@ -101,8 +101,8 @@ static void disturb(struct referee *r, struct partition *partition, bool moved)
     }
 }
 
-// V1. The guarantees hold between nodes with the same cycle and gap. A node that changes either
-// must converge with the other nodes again.
+// Handles a node's new parameters (rule V1). The guarantees hold only between nodes with the same
+// cycle and gap, so a node that changes either must converge with the others again.
 static void on_params(struct referee *r, int node, const struct params *params)
 {
     struct node_state *node_state = &r->nodes[node];
@@ -154,7 +154,8 @@ static void on_slot(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     struct partition *partition = partition_of(r, node);
     uint64_t ring = ring_hash(&event->ring);
-    // The same slot with a different ring is a correction after a collision that was detected late.
+    // Turn numbers must grow. The same number with a different turn order is allowed: it corrects a
+    // collision that was detected late.
     if (event->slot < node_state->slot ||
         (event->slot == node_state->slot && ring == node_state->ring)) {
         add_violation(r, INVARIANT_I5, "%s reports the same slot twice, or an earlier slot",
@@ -256,7 +257,7 @@ static void reset_node(struct referee *r, int node)
 }
 
 // A node that dies stops working at once, but the other nodes cannot know that and must still wait
-// for it to drain.
+// for the drain timeout.
 static void on_process(struct referee *r, int node, bool starts)
 {
     struct node_state *node_state = &r->nodes[node];
@@ -276,7 +277,7 @@ static void on_freeze(struct referee *r, int node, bool frozen)
         !frozen && node_state->tagged && node_state->until_ns <= r->now_ns;
     *(frozen ? &node_state->frozen_ns : &node_state->thawed_ns) = r->now_ns;
     node_state->counts_ns =
-        frozen ? NEVER : r->now_ns; // queued input is read at the instant of the thaw
+        frozen ? NEVER : r->now_ns; // a thawed node reads its queued input at once
     r->index_check_ns = r->now_ns;
 }
 
@@ -290,22 +291,22 @@ static void on_send_only(struct referee *r, int node)
     } else if (node_state->cut_ns == NEVER) {
         node_state->cut_ns = r->now_ns;
     }
-    // F6: the other nodes treat this node as send-only until its beacon names one of them, which
-    // may take another turn.
+    // The other nodes treat this node as unable to receive until its beacon names one of them,
+    // which may take another turn (rule F6).
     int64_t trusted_ns = node_state->send_only ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
     node_state->send_only = world_is_send_only(r->world, node);
     node_state->met_ns = r->now_ns + merge_bound_ns(r) + trusted_ns;
     r->index_check_ns = node_state->met_ns;
 }
 
-// Returns whether a partition has taken enough turns to be recognized as one. With fewer turns, it
-// looks as if it had only missed the other side's turns.
+// Returns whether a partition has taken enough turns for the other side to recognize it as
+// separate. With fewer, it looks as if it had only missed some turns.
 static bool has_past(const struct referee *r, const struct partition *partition)
 {
     return partition->turns > 4 && partition->turns > (uint64_t)r->config.params.splits;
 }
 
-// Moves at the same instant count as one change.
+// Records that nodes moved between partitions. Moves at the same instant count as one change.
 static void change_members(struct referee *r, struct partition *from, struct partition *to)
 {
     if (to->moved_ns != r->now_ns) {
@@ -323,7 +324,8 @@ static void change_members(struct referee *r, struct partition *from, struct par
     disturb(r, from, true);
 }
 
-// I4 applies only if both partitions had a ring, merged at one instant, and see no further faults.
+// Handles a node's move to another partition. The deadline for merging (invariant I4) applies only
+// if both partitions had a turn order, merged at one instant, and see no further faults.
 static void on_move(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);
@@ -360,7 +362,8 @@ static void on_change(struct referee *r, const struct world_event *world_event)
         break;
     case WORLD_LINK_UP:
         r->nodes[world_event->node].linked_ns = r->now_ns;
-        if (!r->nodes[world_event->node].tagged) { // a tagged node has yet to report its untag
+        // A turn holder must still report that its turn has ended.
+        if (!r->nodes[world_event->node].tagged) {
             reset_node(r, world_event->node);
         }
         break;
@@ -468,7 +471,8 @@ static void on_send(struct referee *r, int node, const struct message *message)
         observe_view(r, node, message);
     } else if (message->type == MESSAGE_VERS) {
         if (message->left) {
-            r->nodes[node].drain_start_ns = NEVER; // S4: a leaving node has finished draining
+            // A node that leaves has already stopped its work (rule S4).
+            r->nodes[node].drain_start_ns = NEVER;
         }
         observe_vers(r, node, message);
     }
@@ -480,7 +484,7 @@ void referee_observe(struct referee *r, const struct world_event *world_event)
     referee_check_deadlines(r, world_event->now_ns);
     if (world_event->type == WORLD_DRAINED) {
         r->nodes[world_event->node].drain_start_ns =
-            NEVER; // invisible to other nodes, so not a disturbance
+            NEVER; // other nodes cannot see this change, so it does not disturb the group
     } else if (world_event->type == WORLD_NOTIFIED_GONE) {
         observe_gone_notification(r, world_event->node, world_event->about);
     } else if (world_event->type != WORLD_EFFECT) {

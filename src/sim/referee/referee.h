@@ -1,26 +1,28 @@
 // SPDX-License-Identifier: MIT
 // Checks the invariants of PROTOCOL.md as a black box: from the events and messages of the nodes,
-// never from engine internals. An "island" is a network partition. Each enumerator below describes
-// a violation.
+// never from engine internals. In traces, an "island" is a network partition. Each enumerator below
+// describes a violation.
 #ifndef SIM_REFEREE_REFEREE_H
 #define SIM_REFEREE_REFEREE_H
 
 #include "sim/world/world.h"
 
 enum invariant {
-    INVARIANT_I1,  // two nodes of one partition are tagged
-    INVARIANT_I2,  // no node was tagged for too long
-    INVARIANT_I3,  // more than one beacon per slot in a stable group
-    INVARIANT_I4,  // merged partitions do not form one ring in time
-    INVARIANT_I5,  // tag and untag do not alternate, an event repeats, or an unready node leads
+    INVARIANT_I1, // two nodes of one partition hold the turn
+    INVARIANT_I2, // no node held the turn for longer than allowed
+    INVARIANT_I3, // more than one beacon per turn in a stable group
+    INVARIANT_I4, // merged partitions do not agree on one turn holder in time
+    // Turn starts and ends do not alternate, an event repeats, or a node leads while not ready.
+    INVARIANT_I5,
     INVARIANT_I6,  // a frozen or cut-off node did not step down first, or in time
-    INVARIANT_I7,  // the node table or a ring is out of bounds
-    INVARIANT_I8,  // with message loss: two nodes are tagged for more than a cycle
+    INVARIANT_I7,  // the node table or a turn order is out of bounds
+    INVARIANT_I8,  // with message loss: two nodes hold the turn for more than a cycle
     INVARIANT_I10, // two nodes have the same index
     INVARIANT_I11, // a node waits too long for its turn
     INVARIANT_I12, // a node waits too long for its index
-    INVARIANT_I13, // index 1 is taken from an eligible node, or kept by an ineligible node
-    INVARIANT_I14, // an index is assigned before earlier owners have drained or timed out
+    INVARIANT_I13, // index 1 is taken from a node that may keep it, or kept by one that may not
+    // An index is assigned before earlier owners have stopped their work or timed out.
+    INVARIANT_I14,
     INVARIANT_I15, // no successor in time after the leader died or ended its turn
     INVARIANT_I16, // a newcomer changes the group's parameters, or parameters do not converge
     INVARIANT_I17, // two steady leaders in one partition
@@ -33,22 +35,28 @@ enum invariant {
 const char *invariant_name(enum invariant invariant); // e.g. "I1"
 
 struct referee_config {
-    struct params params; // with the largest cycle, gap and ring of the run
+    struct params params; // the largest cycle, gap and turn order size that occur in the run
     int64_t latency_max_ns;
     int64_t late_ns; // maximum timer delay
     int64_t lease_ns;
-    int64_t steady_lease_ns; // L1; 0 selects the shortest lease
-    bool has_roster;         // I10
-    bool has_presence;       // presence notifications arrive in time
-    int64_t settle_ns;       // S1; 0 derives the time from the parameters
-    int64_t drain_ns;        // S4
+    int64_t steady_lease_ns; // the steady leader's lease; 0 selects the shortest (rule L1)
+    // Nodes publish member lists, so indexes are checked for duplicates (invariant I10).
+    bool has_roster;
+    bool has_presence; // presence notifications arrive in time
+    // How long membership must be stable before indexes are assigned; 0 derives it from the
+    // parameters (rule S1).
+    int64_t settle_ns;
+    int64_t drain_ns; // how long members may take to stop their old work (rule S4)
     uint32_t capacity;
-    enum takeover takeover; // I15 applies only to TAKEOVER_AT_ONCE
-    bool is_crowded;        // I18: all nodes start at once on a slow broker
-    bool lossy;             // loss, or latency above gap: checks I8 instead of I1 to I4 and I11
-    unsigned waived;        // bit mask of invariants to skip
-    // I17: for how many turns two leaders are tolerated because nodes receive different
-    // information. 0 tolerates no overlap.
+    // The deadline for a successor (invariant I15) is checked only with TAKEOVER_AT_ONCE.
+    enum takeover takeover;
+    bool is_crowded; // all nodes start at once on a slow broker (invariant I18)
+    // Messages may be lost or exceed the maximum latency. Only a bound on overlapping turns
+    // (invariant I8) is then checked, not the stricter invariants I1 to I4 and I11.
+    bool lossy;
+    unsigned waived; // bit mask of invariants to skip
+    // For how many turns two steady leaders are tolerated when nodes receive different information
+    // (invariant I17). 0 tolerates no overlap.
     int tolerated_overlap_turns;
 };
 
@@ -70,7 +78,7 @@ void referee_check_deadlines(struct referee *referee, int64_t now_ns);
 
 uint64_t referee_violations(const struct referee *referee);
 const struct violation *referee_first(const struct referee *referee); // or NULL
-// The same queries for a single invariant.
+// Like referee_violations() and referee_first(), but for a single invariant.
 uint64_t referee_violations_of(const struct referee *referee, enum invariant invariant);
 const struct violation *referee_first_of(const struct referee *referee, enum invariant invariant);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the handover after the leader has died or announced the end of its turn (I15).
+// Checks the handover after the leader has died or announced the end of its turn (invariant I15).
 #include "referee_state.h"
 
 static bool may_lead(const struct referee *r, int node)
@@ -16,8 +16,8 @@ static bool has_another(const struct referee *r, const struct partition *partiti
     return i < r->node_count;
 }
 
-// Expects a successor if the node sent the last beacon, without a collision, in a stable group.
-// Only then do all nodes agree on the election order.
+// Expects a successor in time only if the node sent the last beacon, without a collision, in a
+// stable group. Only then do all nodes agree on who is next.
 static struct handover begin_handover(struct referee *r, int node)
 {
     const struct partition *partition = partition_of(r, node);
@@ -76,8 +76,8 @@ static bool is_successor_present(const struct referee *r, struct name heir)
     return heir.len == 0 || (i < r->node_count && may_lead(r, i));
 }
 
-// The beacon, which implies that its sender can lead, may arrive after a later message that says
-// the opposite.
+// Whether the holder's beacon may arrive after its later status message. The beacon implies that
+// its sender can lead, and would override a message that says the opposite.
 static bool may_be_overtaken(const struct referee *r, const struct handover *handover,
                              const struct message *vers)
 {
@@ -115,10 +115,10 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-// Returns the deadline for the next tag, if the other nodes were notified between `first_ns` and
+// Returns the deadline for the next turn, if the other nodes were notified between `first_ns` and
 // `last_ns`. The first node in the election order sends its beacon once notified, but not within a
-// gap of the last beacon. The second node waits a gap longer. If the second node was notified that
-// much earlier, the two beacons may collide, and the better beacon wins.
+// gap (the maximum latency) of the last beacon. The second node waits a gap longer. If the second
+// node was notified that much earlier, the two beacons may collide, and the better beacon wins.
 static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns, int64_t first_ns,
                                      int64_t last_ns)
 {
@@ -130,7 +130,8 @@ static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns,
     if (late_ns - early_ns + tolerance_ns(r) > gap_ns - latency_ns) {
         by_ns += latency_ns;
     }
-    bool quiet = r->config.late_ns > params_slack_ns(params); // J4: pause before beacon and tag
+    // Timers are so late that nodes pause before they send or lead (rule J4).
+    bool quiet = r->config.late_ns > params_slack_ns(params);
     return by_ns + tolerance_ns(r) + (quiet ? gap_ns / 5 : 0);
 }
 
@@ -152,8 +153,8 @@ static int64_t notified_deadline_ns(const struct referee *r, const struct partit
 }
 
 // Returns the deadline that follows from the leader's own announcement. A named successor leads as
-// soon as it may send, a gap earlier than any other node, unless another node sends its regular
-// beacon before receiving the announcement.
+// soon as it may send, a gap (the maximum latency) earlier than any other node, unless another node
+// sends its regular beacon before receiving the announcement.
 static int64_t resigned_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     const struct handover *handover = &partition->handover;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Checks the adoption of parameters, and that connected nodes converge on the same parameters
-// (I16).
+// (invariant I16).
 #include "referee_state.h"
 
 static bool has_params(const struct referee *r, int node, const struct params *params)
@@ -14,7 +14,7 @@ static bool takes_part(const struct referee *r, int node)
     return r->nodes[node].gap_ns > 0 && r->nodes[node].ready_ns != NEVER;
 }
 
-// Returns whether the node started so recently that it may not have heard any peer yet (J1).
+// Returns whether the node started so recently that it may not have heard any peer yet (rule J1).
 static bool is_newcomer(const struct referee *r, int node)
 {
     int64_t since_ns = r->now_ns - r->nodes[node].began_ns;

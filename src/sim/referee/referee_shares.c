@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Checks the assignment of indexes, which divide work among the members (I10, I12 to I14).
+// Checks the assignment of indexes, which divide work among the members (invariants I10, I12 to
+// I14).
 #include "referee_state.h"
 
-// --- I10: the roster -----------------------------------------------------------------------------
+// --- I10: no duplicate indexes ---------
 
-// Returns how long the roster may need after a change: to discover the members, to settle, and for
-// a node to be tagged and publish the view.
+// Returns how long indexes may take to be assigned after a change: the members must be discovered,
+// the list must become stable, and a turn holder must publish it.
 static int64_t settling_ns(const struct referee *r)
 {
     const struct params *params = &r->config.params;
@@ -44,7 +45,7 @@ static void check_indices_on(struct referee *r, const struct partition *partitio
         if (other >= 0) {
             add_violation(r, INVARIANT_I10, "%s and %s both have index %u", name_at(r, other),
                           name_at(r, i), index);
-            r->nodes[i].index = 0; // report only once
+            r->nodes[i].index = 0; // report this violation only once
         }
         r->holders[index - 1] = i;
     }
@@ -61,7 +62,7 @@ void check_indices(struct referee *r)
     }
 }
 
-// --- I13, I14: ownership of index 1, and draining ------------------------------------------------
+// --- Ownership of index 1, and draining (invariants I13, I14) ------------------------------------
 
 // Checks that index 1 respects the preferences. Called once all nodes have an index and the group
 // is stable.
@@ -73,7 +74,7 @@ static void check_first(struct referee *r, const struct partition *partition, in
         first++;
     }
     if (first == r->node_count || !world_is_ready(r->world, first)) {
-        return; // the owner is absent, or may never have announced its preference
+        return; // the first node is absent, or may never have announced its preference
     }
     struct preference leader = world_preference(r->world, first);
     for (int i = 0; i < r->node_count; i++) {
@@ -91,8 +92,9 @@ static void check_first(struct referee *r, const struct partition *partition, in
     }
 }
 
-// Some nodes are exempt: a node without a link may have been forgotten or have lost its own state,
-// and a disabled node may never have announced its preference.
+// Checks that a published member list does not take index 1 from a node that may keep it. A node
+// without a link is exempt, because it may have been forgotten or have lost its state. So is a
+// disabled node, which may never have announced its preference.
 void observe_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
@@ -118,7 +120,7 @@ void observe_leave(struct referee *r, struct name name)
     }
 }
 
-// The same members in the same order have the same shares of the work.
+// Hashes a member list. The same members in the same order divide the work in the same way.
 static uint64_t shares_hash(const struct members *members)
 {
     uint64_t hash = 1;
@@ -141,9 +143,10 @@ static bool has_met_since(const struct referee *r, const struct partition *parti
     return met;
 }
 
-// Returns whether `node` must know that `owner` had an index. If partitions merged after the owner
-// got its index, the drain period may have begun earlier. A newcomer may also be unaware of a node
-// that died before it started, is disabled, or died during its initial listening period (J1).
+// Returns whether `node` must know that `owner` had an index, and so must wait for its work to
+// stop. If partitions merged after the owner got its index, that wait may have begun earlier. A
+// newcomer may also be unaware of a node that is disabled, or that died before the newcomer
+// finished joining (rule J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
     const struct node_state *node_state = &r->nodes[owner], *observer = &r->nodes[node];
@@ -155,7 +158,8 @@ static bool knows_of(const struct referee *r, int node, int owner)
            !has_met_since(r, &r->partitions[node_state->at], node_state->settled_ns);
 }
 
-// A frozen or cut-off node gives up its index by timeout, so it is not waited for.
+// Checks that earlier index owners have stopped their work or timed out. A frozen or cut-off node
+// gives up its index by timeout, so it is not waited for.
 static void check_drained(struct referee *r, int node, const struct event *event)
 {
     bool is_claimed = !r->config.lossy && r->now_ns > r->nodes[node].thawed_ns;
@@ -175,9 +179,10 @@ static void check_drained(struct referee *r, int node, const struct event *event
     }
 }
 
-// --- I12: an index in time -----------------------------------------------------------------------
+// --- An index in time (invariant I12) ------------------------------------------------------------
 
-// If no node is eligible for index 1, no node gets an index. An unready node may be forgotten (H4).
+// Returns whether any node may be first in the member list; otherwise no node gets an index. A node
+// that is not ready may have been forgotten (rule H4).
 static bool may_lead_any(const struct referee *r, const struct partition *partition)
 {
     bool any = false;
@@ -226,7 +231,7 @@ void observe_settled(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     check_drained(r, node, event);
     node_state->shares = shares_hash(&event->roster);
-    node_state->drain_start_ns = NEVER; // a node with an index has nothing to drain
+    node_state->drain_start_ns = NEVER; // a node with an index has no old work left to stop
     node_state->settled_ns = r->now_ns;
     if (node_state->index > 0 || event->index == 0 || event->index > event->roster.count) {
         add_violation(r, INVARIANT_I5,
@@ -245,7 +250,8 @@ void observe_settling(struct referee *r, int node)
         add_violation(r, INVARIANT_I5, "%s reports twice that it is settling", name_at(r, node));
     }
     if (r->nodes[node].index > 0) {
-        bool slept = r->nodes[node].thawed_ns == r->now_ns; // work stopped at the freeze
+        // The node has just thawed; its work stopped when it froze.
+        bool slept = r->nodes[node].thawed_ns == r->now_ns;
         r->nodes[node].drain_start_ns = slept ? r->nodes[node].frozen_ns : r->now_ns;
     }
     r->nodes[node].settling = true;

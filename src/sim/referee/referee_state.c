@@ -46,7 +46,8 @@ int64_t gaps_ns(const struct referee *r, int tenths)
     return r->config.params.gap_ns / 10 * tenths;
 }
 
-// I2: the longest allowed time between two tags, extended to `cycles` cycles.
+// The longest allowed time between the starts of two turns, extended to `cycles` cycles (invariant
+// I2).
 int64_t leaderless_bound_ns(const struct referee *r, int cycles)
 {
     return (cycles - 1) * r->config.params.cycle_ns +

@@ -13,71 +13,79 @@ enum { PARTITIONS_MAX = 64, NOBODY = -1 };
 // The externally observed state of a node.
 struct node_state {
     bool tagged;
-    int64_t until_ns;         // end of the tag, on the world's clock
-    uint64_t slot;            // from the last slot event
-    int64_t counts_ns;        // counts for I1 from this time, once queued input is read
-    int64_t met_ns;           // and from this time, once converged with its partition
-    int64_t ready_ns;         // eligible to lead since this time, or NEVER
-    bool unable;              // running, but not eligible to lead
-    int64_t cut_ns;           // cut off since this time, or NEVER
-    bool send_only;           // send-only: receives nothing
-    bool untag_is_overdue;    // was frozen past the end of its tag
-    uint64_t ring, head;      // hashes from the last slot event, or 0
-    int64_t cycle_ns, gap_ns; // current values; 0 until reported
-    struct params params;     // all current parameters
-    uint64_t slots_seen;      // partition's slot count at the last tag or disturbance
-    int64_t led_ns;           // time of the last tag
-    int64_t beacon_ns;        // time of the last beacon
-    int64_t notified_ns;      // when notified that the last leader is gone, or NEVER
-    bool on_ring;             // according to the node itself
-    int at, side;             // current and previous partition
-    bool recovered;           // reported `recover` since joining this partition
-    int64_t steady_ns;        // end of the steady leader's lease; 0 if not the leader
-    int64_t promised_ns;      // like steady_ns, but survives the death of the process
-    int64_t reported_ns;      // when that lease was reported
-    int64_t epoch, epoch_ns;  // last epoch, and when it began
-    uint32_t index;           // S2; 0 without an index
-    bool settling;            // as last reported
-    uint64_t shares;          // S4: hash of the roster in which it last had an index
-    int64_t settled_ns;       // when it got that index
-    int64_t began_ns;         // start of the process
-    int64_t linked_ns;        // when the link last came up
+    int64_t until_ns; // when the node's turn ends, on the simulation's clock
+    uint64_t slot;    // number of the last turn that the node reported
+    // Checked for overlapping turns only from this time, once its queued input is read (invariant
+    // I1).
+    int64_t counts_ns;
+    // Checked for overlapping turns only from this time, once it has converged with its partition.
+    int64_t met_ns;
+    int64_t ready_ns;      // eligible to lead since this time, or NEVER
+    bool unable;           // running, but not eligible to lead
+    int64_t cut_ns;        // cut off since this time, or NEVER
+    bool send_only;        // the node can send but receives nothing
+    bool untag_is_overdue; // the node was frozen past the end of its turn
+    // Hashes of the turn order and of the turn holder that the node last reported, or 0.
+    uint64_t ring, head;
+    int64_t cycle_ns, gap_ns; // the node's current cycle and gap; 0 until reported
+    struct params params;     // all of the node's current parameters
+    // The partition's turn count at this node's last turn, or at the last fault.
+    uint64_t slots_seen;
+    int64_t led_ns;          // when the node's last turn started
+    int64_t beacon_ns;       // time of the last beacon
+    int64_t notified_ns;     // when notified that the last leader is gone, or NEVER
+    bool on_ring;            // the node believes that it is in the turn order
+    int at, side;            // current and previous partition
+    bool recovered;          // the node has reported a healed partition since it moved here
+    int64_t steady_ns;       // end of the steady leader's lease; 0 if not the leader
+    int64_t promised_ns;     // end of the last reported lease, kept even after the process dies
+    int64_t reported_ns;     // when the node last reported its lease
+    int64_t epoch, epoch_ns; // the node's last epoch as leader, and when that epoch began
+    uint32_t index;          // the node's work index, or 0 if it has none (rule S2)
+    bool settling;           // the node last reported that it is waiting for an index
+    uint64_t shares;    // hash of the member list in which the node last had an index (rule S4)
+    int64_t settled_ns; // when the node last got an index
+    int64_t began_ns;   // start of the process
+    int64_t linked_ns;  // when the link last came up
     int64_t frozen_ns, thawed_ns;
     int64_t left_ns;        // when a peer last reported that this node left
     int64_t gone_ns;        // when a transport last reported this node gone, or 0
     int64_t touched_ns;     // time of the last fault or action on this node
-    int64_t drain_start_ns; // start of the node's drain period; NEVER if it has nothing to drain
+    int64_t drain_start_ns; // when the node began to stop its old work; NEVER if it has none
 };
 
-// I15: a turn that ends early.
+// A turn that ends early, after which a successor must lead in time (invariant I15).
 struct handover {
     int holder;          // the outgoing leader; NOBODY if no handover is expected
-    int64_t beacon_ns;   // time of its beacon
+    int64_t beacon_ns;   // when the outgoing leader sent its beacon
     int64_t resigned_ns; // when it announced the end of its turn, or NEVER
     bool has_successor;  // the announcement named a successor
 };
 
 // A network partition: a set of nodes that can reach each other.
 struct partition {
-    int64_t turn_ns;       // time of the last tag or renewal, or NEVER
-    int64_t disturbed_ns;  // time of the last fault or action on a node
-    int64_t check_ns;      // I2: time of the next check
-    int64_t merge_by_ns;   // I4: deadline for forming one ring, or NEVER
+    int64_t turn_ns;      // when the last turn started or was renewed, or NEVER
+    int64_t disturbed_ns; // time of the last fault or action on a node
+    // When to check next that the partition has not been leaderless too long (invariant I2).
+    int64_t check_ns;
+    // Deadline for merged partitions to agree on one turn holder, or NEVER (invariant I4).
+    int64_t merge_by_ns;
     int64_t moved_ns;      // when nodes last entered or left the partition
-    uint64_t turns;        // turns since moved_ns
-    bool can_detect_merge; // I4: both sides took enough turns to detect the merge
-    int64_t overlap_ns;    // I8: two nodes are tagged since this time, or NEVER
-    uint64_t left_slot;    // slot in which a node last dropped out
+    uint64_t turns;        // turns taken since nodes last entered or left
+    bool can_detect_merge; // both sides took enough turns to detect the merge (invariant I4)
+    int64_t overlap_ns;    // since when two nodes hold the turn at once, or NEVER (invariant I8)
+    uint64_t left_slot;    // number of the turn in which a node last dropped out
     int last_sender;       // sender of the last beacon, or NOBODY
     struct handover handover;
-    struct slots slots;        // all slots
-    struct slots steady;       // slots of the current undisturbed period
-    bool is_late;              // the current slot began late because a node stayed silent
-    int64_t settles_ns;        // I12: deadline for all nodes to have an index
-    int64_t converge_by_ns;    // I16: deadline for the parameters to converge
-    int64_t steady_overlap_ns; // I17: two steady leaders since this time, or NEVER
-    int64_t led_ns;            // I19: when a steady leader last reported its role, or the end of it
-    int64_t failover_by_ns;    // I19: deadline for the next steady leader, or NEVER
+    struct slots slots;        // turn counts for the whole run
+    struct slots steady;       // turn counts since the last fault
+    bool is_late;              // the current turn began late because a node stayed silent
+    int64_t settles_ns;        // deadline for all nodes to have an index (invariant I12)
+    int64_t converge_by_ns;    // deadline for the parameters to converge (invariant I16)
+    int64_t steady_overlap_ns; // two steady leaders since this time, or NEVER (invariant I17)
+    // When a steady leader last reported that it leads or has stopped (invariant I19).
+    int64_t led_ns;
+    int64_t failover_by_ns; // deadline for the next steady leader, or NEVER (invariant I19)
 };
 
 struct referee {
@@ -87,11 +95,12 @@ struct referee {
     int node_count;
     struct partition partitions[PARTITIONS_MAX];
     int partition_count;
-    int64_t index_check_ns; // I10: time of the next check for duplicate indexes
+    int64_t index_check_ns; // time of the next check for duplicate indexes (invariant I10)
     struct views *views;
-    bool steady_check_is_due; // I17: a node has become the steady leader
-    int *holders;             // scratch array: the owner of each index
-    int *tagged;              // the tagged nodes
+    // A node has become the steady leader, so check for a second one (invariant I17).
+    bool steady_check_is_due;
+    int *holders; // scratch array: the owner of each index
+    int *tagged;  // the nodes that hold a turn now
     int tagged_count;
     int64_t begin_ns, now_ns;
     uint64_t violations;

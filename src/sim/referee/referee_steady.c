@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The steady leader: at most one (I17), a successor in time (I19), and growing epochs (I20).
+// The steady leader: at most one (invariant I17), a successor in time (invariant I19), and growing
+// epochs (invariant I20).
 #include "referee_state.h"
 
 static int64_t latest(int64_t a_ns, int64_t b_ns)
@@ -12,7 +13,8 @@ static int64_t lease_ns(const struct referee *r)
     return params_lease_ns(&r->config.params, latest(r->config.steady_lease_ns, 1));
 }
 
-// Messages that are lost, or that reach only some nodes, void all three guarantees.
+// Returns whether the network is reliable enough for the steady leader's guarantees. Messages that
+// are lost, or that reach only some nodes, void them.
 static bool is_reliable(const struct referee *r)
 {
     return !r->config.lossy && r->config.tolerated_overlap_turns == 0;
@@ -32,7 +34,7 @@ static bool was_linked_before(const struct referee *r, int node, int64_t at_ns)
     return r->nodes[node].began_ns < at_ns && r->nodes[node].linked_ns < at_ns;
 }
 
-// --- I17 -----------------------------------------------------------------------------------------
+// --- At most one steady leader (invariant I17) ---------------------------------------------------
 
 static bool counts(const struct referee *r, int node)
 {
@@ -41,8 +43,9 @@ static bool counts(const struct referee *r, int node)
            has_met(r, node, r->now_ns);
 }
 
-// Applications of a frozen or killed leader rely on `until`. Only a presence notification may
-// shorten the lease (L6), and a newcomer may not know of a lease longer than 2 gap (L1).
+// Returns whether the successor must wait for the old leader's lease, on which the applications of
+// a frozen or killed leader still rely. Only a presence notification may shorten the lease (rule
+// L6). A newcomer may not know of a lease longer than 2 gaps (rule L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct node_state *node_state = &r->nodes[old];
@@ -91,7 +94,7 @@ static void check_partition(struct referee *r, struct partition *partition)
         r->config.tolerated_overlap_turns * r->config.params.cycle_ns) {
         add_violation(r, INVARIANT_I17, "%s and %s are both the steady leader", name_at(r, first),
                       name_at(r, second));
-        r->nodes[second].steady_ns = 0; // report only once
+        r->nodes[second].steady_ns = 0; // report this violation only once
     }
 }
 
@@ -102,7 +105,7 @@ void check_steady_leaders(struct referee *r)
     }
 }
 
-// --- I20 -----------------------------------------------------------------------------------------
+// --- I20: epochs grow ---------
 
 static void check_epoch(struct referee *r, int node, int64_t epoch)
 {
@@ -141,7 +144,7 @@ void observe_unsteady(struct referee *r, int node)
     partition_of(r, node)->led_ns = r->now_ns;
 }
 
-// --- I19 -----------------------------------------------------------------------------------------
+// --- I19: a successor in time ---------
 
 static bool may_lead(const struct referee *r, int node)
 {
@@ -156,14 +159,16 @@ static int64_t failover_ns(const struct referee *r, bool has_absent)
            (has_absent ? gaps_ns(r, 23) : 0) + tolerance_ns(r);
 }
 
-// Without a settled group a candidate may need a turn, and a view that names it, before it claims.
+// The time allowed for electing a steady leader in a group that is not yet stable. A candidate may
+// first need a turn, and a member list that lists it.
 static int64_t election_ns(const struct referee *r)
 {
     return leaderless_bound_ns(r, 3) + merge_bound_ns(r) + failover_ns(r, true);
 }
 
-// The tight bound holds when the leader alone fails, in a settled group that has a successor.
-// Candidates that failed unnoticed cost their quarter gap.
+// Sets the deadline for the next steady leader. The tight bound holds when only the leader fails,
+// in a stable group that has a successor. Each candidate that failed unnoticed adds a quarter gap
+// (the maximum latency).
 void expect_failover(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);
@@ -173,7 +178,8 @@ void expect_failover(struct referee *r, int node)
             has_successor |= may_lead(r, i) && r->nodes[i].index > 0;
             has_absent |= r->nodes[i].began_ns > 0 && !may_lead(r, i);
         } else if (i != node) {
-            has_absent |= r->nodes[i].began_ns > 0; // beyond a partition, and maybe still listed
+            // A node in another partition may still be listed as a member.
+            has_absent |= r->nodes[i].began_ns > 0;
         }
     }
     bool was_calm = r->now_ns - partition->disturbed_ns > election_ns(r);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Checks turns: which node is tagged, when, and for how long (I1 to I6, I8, I11).
+// Checks turns: which node holds the turn, when, and for how long (invariants I1 to I6, I8, I11).
 #include "referee_state.h"
 
 enum { STEADY_SLOTS = 100 }; // minimum sample for the collision rate
 
-// --- I1, I8: overlapping tags --------------------------------------------------------------------
+// --- Overlapping turns (invariants I1, I8) -------------------------------------------------------
 
 static bool counts(const struct referee *r, int node)
 {
@@ -25,7 +25,7 @@ static void check_overlap(struct referee *r, int a, int b)
     if (!r->config.lossy) {
         add_violation(r, INVARIANT_I1, "%s and %s are tagged at once", name_at(r, a),
                       name_at(r, b));
-        r->nodes[a].until_ns = r->now_ns; // report only once
+        r->nodes[a].until_ns = r->now_ns; // report this violation only once
     } else if (partition->overlap_ns == NEVER) {
         partition->overlap_ns = r->now_ns;
     } else if (r->now_ns - partition->overlap_ns > r->config.params.cycle_ns) {
@@ -69,7 +69,7 @@ void remove_tagged(struct referee *r, int node)
     r->nodes[node].tagged = false;
 }
 
-// I5: by J2, a node that becomes unable to lead loses its tag in the same instant.
+// Checks that a node that becomes unable to lead ends its turn in the same instant (invariant I5).
 void check_ready(struct referee *r)
 {
     for (int i = 0; i < r->tagged_count; i++) {
@@ -77,12 +77,12 @@ void check_ready(struct referee *r)
         if (r->nodes[node].unable) {
             add_violation(r, INVARIANT_I5, "%s is tagged but not eligible to lead",
                           name_at(r, node));
-            r->nodes[node].unable = false; // report only once
+            r->nodes[node].unable = false; // report this violation only once
         }
     }
 }
 
-// --- I2: from tag to tag -------------------------------------------------------------------------
+// --- The time between turns (invariant I2) -------------------------------------------------------
 
 // Returns the extra turns allowed for send-only nodes. Such a node takes three turns before its
 // peers detect the condition, and the next such node may start right afterwards.
@@ -104,7 +104,8 @@ void expect_turn(struct referee *r, struct partition *partition)
     if (partition->merge_by_ns != NEVER &&
         partition->check_ns < partition->merge_by_ns + leaderless_bound_ns(r, 1)) {
         partition->check_ns =
-            partition->merge_by_ns + leaderless_bound_ns(r, 1); // wait for the I4 deadline first
+            // First allow time for the partitions to merge (invariant I4).
+            partition->merge_by_ns + leaderless_bound_ns(r, 1);
     }
 }
 
@@ -133,9 +134,10 @@ void check_leaderless(struct referee *r, struct partition *partition)
     partition->check_ns = r->now_ns + leaderless_bound_ns(r, 2);
 }
 
-// --- I18: the first leader after a mass start ----------------------------------------------------
+// --- The first leader after a mass start (invariant I18) -----------------------------------------
 
-// The deadline is ten gaps, plus one gap for each doubling of the node count.
+// The first leader must appear within ten gaps (maximum latencies), plus one for each doubling of
+// the node count.
 static int64_t first_leader_ns(const struct referee *r)
 {
     int gaps = 10;
@@ -150,13 +152,13 @@ void check_first_leader(struct referee *r)
     bool has_led = r->partitions[0].turn_ns != NEVER;
     if (r->config.is_crowded && !has_led && r->now_ns > first_leader_ns(r)) {
         add_violation(r, INVARIANT_I18, "none of %d nodes has led yet", world_count(r->world));
-        r->config.is_crowded = false; // report only once
+        r->config.is_crowded = false; // report this violation only once
     }
 }
 
-// --- I3: one beacon per slot ---------------------------------------------------------------------
+// --- One beacon per turn (invariant I3) ----------------------------------------------------------
 
-// Collisions are allowed only if latency can exceed half a gap, and then in under 3% of slots.
+// Collisions are allowed only if latency can exceed half a gap, and then in under 3% of turns.
 static void check_steady(struct referee *r, const struct partition *partition)
 {
     const struct slots *steady = &partition->steady;
@@ -171,7 +173,7 @@ static void check_steady(struct referee *r, const struct partition *partition)
 }
 
 // Returns whether the group is stable. Every ready node has had a turn since the last disturbance,
-// because without presence only a turn reveals a node outside the ring. Every node that left
+// because without presence only a turn reveals a node outside the turn order. Every node that left
 // silently has missed its turn twice.
 bool is_steady(const struct referee *r, const struct partition *partition)
 {
@@ -208,9 +210,9 @@ void observe_beacon(struct referee *r, struct partition *partition)
     }
 }
 
-// --- I4: two partitions merge --------------------------------------------------------------------
+// --- Two partitions merge (invariant I4) ---------------------------------------------------------
 
-// Returns whether all nodes follow the same head.
+// Returns whether all nodes agree on who holds the turn.
 static bool is_one_ring(const struct referee *r, const struct partition *partition)
 {
     uint64_t head = 0;
@@ -226,14 +228,15 @@ static bool is_one_ring(const struct referee *r, const struct partition *partiti
     return true;
 }
 
-// Returns whether the node would report a merge (F3).
+// Returns whether the node is in its own turn order, and so would report a healed partition (rule
+// F3).
 bool has_ring(const struct referee *r, int node)
 {
     return is_present(r, node) && world_is_ready(r->world, node) && r->nodes[node].on_ring;
 }
 
 // Returns whether a node has reported the merge, or one side has no node left that could. A node
-// that reported may have dropped off the ring since.
+// that reported may have dropped off the turn order since.
 static bool is_merge_reported(const struct referee *r, const struct partition *partition)
 {
     int sides[2] = {-1, -1};
@@ -277,12 +280,13 @@ void check_merge(struct referee *r, struct partition *partition)
     }
 }
 
-// --- I11: every node gets a turn -----------------------------------------------------------------
+// --- Every node gets a turn (invariant I11) ------------------------------------------------------
 
 void check_turns(struct referee *r, const struct partition *partition)
 {
     uint64_t ready = (uint64_t)count_ready(r, partition);
-    // Nodes that a newcomer has not heard yet wait longer.
+    // While the group is not stable, a node may wait more rounds, because newcomers may not have
+    // heard from it yet.
     uint64_t rounds = is_steady(r, partition) ? 2 : 6;
     uint64_t max = rounds * ready * (uint64_t)params_ring_size(&r->config.params) + 2;
     if (r->config.lossy) {
@@ -297,7 +301,7 @@ void check_turns(struct referee *r, const struct partition *partition)
     }
 }
 
-// --- I6: stepping down in time -------------------------------------------------------------------
+// --- Stepping down in time (invariant I6) --------------------------------------------------------
 
 // Returns whether the node is running and was already running before this instant.
 static bool is_awake(const struct referee *r, int node)

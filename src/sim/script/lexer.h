@@ -24,7 +24,7 @@ bool lexer_next_line(struct lexer *lines);
 // Joins the words from index `first` on with single spaces, in place. Invalidates those words.
 char *lexer_join(struct lexer *lines, int first);
 
-// Parse one word. Return false if the word is not valid for the type.
+// Each of these functions parses one word, and returns false if the word is not valid for the type.
 bool lexer_parse_count(const char *word, uint64_t max, uint64_t *count);
 bool lexer_parse_time(const char *word, int64_t *ns); // seconds below 1e6
 bool lexer_parse_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns); // S or S:S

@@ -23,11 +23,14 @@ struct play {
     struct referee *referee;
     struct trace *trace;
     struct latency latency;
-    int64_t delays_ns[SCENARIO_NODES][SCENARIO_NODES]; // [from][to]; USUAL, or -1 to drop messages
-    char rings[SCENARIO_NODES][RING_TEXT];             // from each node's last slot event, or ""
-    int done;                                          // number of actions executed
-    int first, last; // half-open range of the next expectations, which see the same events
-    bool seen[LEXER_LINE_MAX]; // by action: the expected event has occurred
+    // Latency by [sender][receiver]; USUAL for the default, -1 to drop messages.
+    int64_t delays_ns[SCENARIO_NODES][SCENARIO_NODES];
+    // The turn order that each node last reported, as text, or "".
+    char rings[SCENARIO_NODES][RING_TEXT];
+    int done; // number of actions executed
+    // The expectations to check next are the actions from `first` up to, but excluding, `last`.
+    int first, last;
+    bool seen[LEXER_LINE_MAX]; // for each expectation, whether its event has occurred
     uint64_t event_count;
     bool failed;
     char text[TRACE_TEXT_MAX];

@@ -10,7 +10,7 @@
 // Larger groups start staggered, because every start is broadcast to all nodes.
 enum { STARTS_AT_ONCE = 100, DOWN_CYCLES = 3 };
 
-// Lease for runs with a broker, which acknowledges packets: the default keepalive.
+// The default keepalive, used in runs with a broker, which acknowledges packets.
 #define LEASE_NS (5 * NS_PER_S)
 
 struct run {
@@ -61,7 +61,8 @@ static void start_all(struct run *r)
 {
     const struct plan *plan = r->plan;
     char name[NAME_MAX_BYTES + 1];
-    int64_t delay_ns = plan->broker_ns > 0            ? plan->broker_ns // at the broker's rate
+    // Space the starts to match the broker's speed.
+    int64_t delay_ns = plan->broker_ns > 0            ? plan->broker_ns
                        : plan->nodes > STARTS_AT_ONCE ? plan->params.cycle_ns / STARTS_AT_ONCE
                                                       : 0;
     for (int i = 0; i < plan->nodes; i++) {
@@ -137,7 +138,8 @@ static void run_cycles(struct run *r)
 // 10,000 nodes.
 static uint32_t capacity(const struct plan *plan)
 {
-    bool is_large = plan->has_roster && plan->nodes > ENGINE_NODES_MIN; // a roster lists every node
+    // A member list names every node, so all must fit into the table.
+    bool is_large = plan->has_roster && plan->nodes > ENGINE_NODES_MIN;
     return is_large ? (uint32_t)plan->nodes : ENGINE_NODES_MIN;
 }
 

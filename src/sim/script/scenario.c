@@ -135,7 +135,7 @@ static bool read_nodes(struct reader *r, struct action *action)
     return read;
 }
 
-// Parses the names of a ring or history, which need not be nodes of the scenario.
+// Parses the names of a turn order or history, which need not be nodes of the scenario.
 static bool read_names(struct reader *r, struct action *action)
 {
     char **words = r->lines.words;
@@ -219,7 +219,7 @@ static bool set_takeover(struct reader *r)
                 word != NULL ? word : "");
 }
 
-// Enables views, with an optional settle time.
+// Enables member lists, with an optional settle time.
 static bool set_roster(struct reader *r)
 {
     r->scenario->has_roster = true;
@@ -291,7 +291,7 @@ static bool check_hints(struct reader *r)
                    "silent node) must be at most 10 cycles");
 }
 
-// Validates each node's initial cycle (V1).
+// Validates each node's initial cycle (rule V1).
 static bool check_cycles(struct reader *r)
 {
     struct scenario *s = r->scenario;
@@ -336,7 +336,7 @@ static bool check_settings(struct reader *r)
     return check_cycles(r) && check_hints(r);
 }
 
-// S3: parses the preference keywords, in any order, up to the end of the line.
+// Parses the preference keywords, in any order, up to the end of the line (rule S3).
 static bool read_preference(struct reader *r, struct preference *preference)
 {
     while (r->next < r->lines.count) {
@@ -478,7 +478,8 @@ static bool read_inject_vers(struct reader *r, struct action *action)
     action->params = r->params;
     bool has_nonce = r->lines.count - r->next == 2;
     if (has_nonce) {
-        const char *nonce = r->lines.words[--r->lines.count]; // makes the name the last word
+        // Removes the nonce, so that the name is the last word.
+        const char *nonce = r->lines.words[--r->lines.count];
         if (!lexer_parse_count(nonce, NONCE_MAX, &action->nonce) || action->nonce == 0) {
             return fail(r, "the nonce must be 1 to 2^53 - 1, not \"%.64s\"", nonce);
         }

@@ -19,7 +19,7 @@ enum {
 
 // Action types. Each comment lists the fields of `struct action` that the type uses.
 enum action_type {
-    ACTION_START, // nodes
+    ACTION_START, // starts `nodes`
     ACTION_KILL,
     ACTION_STOP,
     ACTION_FREEZE,
@@ -29,23 +29,27 @@ enum action_type {
     ACTION_LINK_DOWN,
     ACTION_LINK_UP,
     ACTION_SPLIT,
-    ACTION_HEAL,      // no arguments
-    ACTION_SET_VALUE, // nodes[0], value
+    ACTION_HEAL,      // ends all partitions; has no arguments
+    ACTION_SET_VALUE, // gives nodes[0] the value `value`
     ACTION_ENABLE,
     ACTION_DISABLE,
-    ACTION_PARAM,          // nodes[0], params
-    ACTION_INJECT,         // message, value, params, nonce, text: the names, newest first
-    ACTION_HAND_OVER,      // nodes[0], value: the successor
-    ACTION_AWAY,           // nodes[0], span_ns
-    ACTION_DRAINED,        // nodes
-    ACTION_NOTIFY_GONE,    // nodes: the recipients, value: the subject node
-    ACTION_NOTIFY_PRESENT, // as ACTION_NOTIFY_GONE
-    ACTION_LATENCY,        // latency
-    ACTION_DELAY,       // from nodes[0] to the other nodes, latency.max_ns; negative drops messages
-    ACTION_RESET_DELAY, // nodes as for ACTION_DELAY; restores the normal latency
-    ACTION_EXPECT_TAGGED, // exactly these nodes; with `not`: none of them
-    ACTION_EXPECT_RING,   // nodes[0], text: the names, newest first
-    ACTION_EXPECT_EVENT,  // nodes[0], text: prefix of the event's trace line
+    ACTION_PARAM, // makes nodes[0] set `params`
+    // Injects a message, built from `message`, `value`, `params`, `nonce` and `text` (the recent
+    // leaders, newest first).
+    ACTION_INJECT,
+    ACTION_HAND_OVER,      // nodes[0] hands over to the node with the number `value`
+    ACTION_AWAY,           // nodes[0] announces an absence of `span_ns`
+    ACTION_DRAINED,        // `nodes` report that their old work has stopped
+    ACTION_NOTIFY_GONE,    // tells `nodes` that the node with the number `value` is gone
+    ACTION_NOTIFY_PRESENT, // tells `nodes` that the node with the number `value` is present
+    ACTION_LATENCY,        // sets the network's latency to `latency`
+    // Sets the latency from nodes[0] to the other `nodes` to latency.max_ns. A negative value drops
+    // the messages.
+    ACTION_DELAY,
+    ACTION_RESET_DELAY,   // restores the normal latency from nodes[0] to the other `nodes`
+    ACTION_EXPECT_TAGGED, // exactly `nodes` hold the turn; with `not`, none of them does
+    ACTION_EXPECT_RING,   // the turn order of nodes[0] is `text`, newest first
+    ACTION_EXPECT_EVENT,  // nodes[0] emits an event whose trace line begins with `text`
 };
 
 struct action {
@@ -71,7 +75,7 @@ struct scenario {
     int64_t late_ns, lease_ns;
     struct presence_model hints;
     enum takeover takeover;
-    bool has_roster; // nodes publish views
+    bool has_roster; // nodes publish member lists
     int64_t settle_ns, drain_ns;
     uint64_t seed;
     struct {
@@ -89,7 +93,8 @@ struct scenario {
     char error[256];
 };
 
-// Return 0, or -1 with an error message in `error`. Call scenario_free() in both cases.
+// These functions return 0, or -1 with an error message in `error`. Call scenario_free() in both
+// cases.
 int scenario_parse(struct scenario *scenario, const char *bytes, size_t len);
 int scenario_parse_file(struct scenario *scenario, const char *path);
 void scenario_free(struct scenario *scenario);

@@ -12,8 +12,10 @@ struct heap_entry {
     uint64_t order;
     void *packet; // NULL for a timer
     uint32_t node;
-    uint32_t incarnation; // the node's incarnation; entries of an earlier incarnation are stale
-    uint32_t link, connection; // with several links: the link, and its connection at the node
+    // Which run of the node the entry is for; entries for an earlier run are stale.
+    uint32_t incarnation;
+    // With several links: which link, and which of its successive connections.
+    uint32_t link, connection;
 };
 
 struct event_heap {
@@ -24,7 +26,7 @@ struct event_heap {
 
 void event_heap_push(struct event_heap *queue, struct heap_entry entry);
 struct heap_entry
-event_heap_pop(struct event_heap *queue); // the earliest; the queue must not be empty
+event_heap_pop(struct event_heap *queue); // removes the earliest entry; the queue must not be empty
 void event_heap_free(struct event_heap *queue);
 
 #endif

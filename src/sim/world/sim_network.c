@@ -18,8 +18,8 @@ static int64_t draw_latency(struct world *w, struct prng *prng, int from, int to
     }
     int64_t span_ns = latency->max_ns - latency->min_ns;
     if (latency->tailed) {
-        // Halves the span 0 to 4 times: most latencies are short, and about one in ten exceeds half
-        // the span.
+        // Long-tailed latency: halves the range 0 to 4 times, so that most latencies are short and
+        // about one in ten exceeds half the range.
         span_ns >>= (int)prng_below(prng, 5);
     }
     return latency->min_ns + prng_between(prng, 0, span_ns);
@@ -91,7 +91,7 @@ void network_broadcast(struct world *w, int from, int partition, const struct me
     sim_packet_unref(packet);
 }
 
-// --- Presence notifications (H1) -----------------------------------------------------------------
+// --- Presence notifications (rule H1) ------------------------------------------------------------
 
 static bool has_presence(const struct world *w)
 {

@@ -15,7 +15,7 @@ int64_t network_queue_at_broker(struct world *w, bool is_forwarded);
 void network_send_to_broker(struct world *w, int from, struct sim_packet *packet);
 // Sends a message, through the broker if the world has one.
 void network_broadcast(struct world *w, int from, int partition, const struct message *message);
-// H1: queues one presence notification, which may be lost.
+// Queues one presence notification, which may be lost (rule H1).
 void network_notify_presence(struct world *w, int about, int to, bool is_present,
                              int64_t queued_ns);
 // Notifies the peers of a change in one node's presence, and notifies that node of its peers. A new

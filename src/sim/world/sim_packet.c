@@ -8,14 +8,14 @@
 struct sim_packet {
     int references;
     enum input_type type;
-    uint64_t incarnation; // of a presence notification
-    uint64_t works;       // S4: see sim_packet_new_drained(); 0 for other packets
+    uint64_t incarnation; // in a presence notification: the id of the process
+    uint64_t works;       // in a drain report: see sim_packet_new_drained(); otherwise 0 (rule S4)
     int64_t sent_ns;      // on the sender's clock
     uint64_t receivers;   // a bit for each node that has received the packet
     struct message message;
     uint8_t value[VALUE_MAX_BYTES];
-    struct name *members;              // of a view
-    uint32_t *wishes, *waits, *away_s; // also of a view
+    struct name *members;              // the names, if the message is a member list
+    uint32_t *wishes, *waits, *away_s; // per-member numbers, if the message is a member list
     char names[];                      // storage for all node names in the message
 };
 

@@ -9,19 +9,20 @@ struct sim_packet;
 
 struct sim_packet *sim_packet_new(const struct message *message); // the caller owns one reference
 struct sim_packet *sim_packet_new_presence(const struct peer *peer,
-                                           bool here); // a presence notification
-// S4: creates a pseudo-packet by which the application reports that it has drained. `works` counts
-// the indexes that the node has lost, and identifies the drain.
+                                           bool here); // creates a presence notification
+// Creates a pseudo-packet by which the application reports that its old work has stopped (rule S4).
+// `works` is the number of indexes that the node has lost so far, which identifies the report.
 struct sim_packet *sim_packet_new_drained(uint64_t works);
-uint64_t sim_packet_drain_id(const struct sim_packet *packet); // `works`, or 0 for other packets
+// The number given to sim_packet_new_drained(); 0 for other packets.
+uint64_t sim_packet_drain_id(const struct sim_packet *packet);
 // Creates a control packet between a node and its broker: INPUT_ACK, a request for an
-// acknowledgement (J3), or INPUT_LINK_UP.
+// acknowledgement (rule J3), or INPUT_LINK_UP.
 struct sim_packet *sim_packet_new_control(enum input_type type);
 // The send time on the sender's clock, which the broker's acknowledgement reports.
 void sim_packet_set_sent_ns(struct sim_packet *packet, int64_t sent_ns);
 int64_t sim_packet_sent_ns(const struct sim_packet *packet);
-// Records that a node, one of the first 64, receives the packet. Returns false for a copy, which
-// the library's replay protection would drop (B1).
+// Records that a node receives the packet; works for the first 64 nodes. Returns false for a second
+// copy, which the library's replay protection would drop (rule B1).
 bool sim_packet_is_new_to(struct sim_packet *packet, int node);
 struct sim_packet *sim_packet_ref(struct sim_packet *packet); // adds a reference
 void sim_packet_unref(struct sim_packet *packet);             // NULL is allowed

@@ -6,8 +6,9 @@ void slots_end(struct slots *slots)
     slots->is_over = true;
 }
 
-// Returns the minimum time between the starts of two slots. A lone node sends its beacon a gap and
-// two slacks before its cycle ends, which exceeds two gaps in a long cycle (D1).
+// Returns the minimum time between the starts of two turns. A node that is alone starts its next
+// turn early, by the maximum latency plus two safety margins. In a long cycle that is more than two
+// latencies (rule D1).
 static int64_t min_ns(const struct params *params)
 {
     int64_t gap_ns = params->gap_ns, lone_ns = gap_ns + 3 * params_slack_ns(params);

@@ -55,7 +55,7 @@ static void arm_timer(struct world *w, int index)
         at_ns += prng_between(&w->prng, 0, w->config.late_ns);
     }
     if (at_ns >= member->timer_ns) {
-        return; // rearmed when the earlier timer fires
+        return; // the timer is set again when the earlier one fires
     }
     member->timer_ns = at_ns;
     event_heap_push(&w->queue, (struct heap_entry){.at_ns = at_ns,
@@ -90,7 +90,8 @@ static void acknowledge(struct world *w, int index, bool is_requested)
     }
 }
 
-// S4: starts draining the application of a node that has lost its index.
+// Lets the simulated application of a node that has lost its index begin to stop its work (rule
+// S4).
 static void start_drain(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -164,7 +165,7 @@ static void step(struct world *w, int index, struct input input)
 
 // --- Links ---------------------------------------------------------------------------------------
 
-// A slow broker delivers the presence of the peers before the link comes up.
+// With a slow broker, the node receives its peers' presence notifications before its link comes up.
 static void raise_link(struct world *w, int index)
 {
     if (w->config.broker_ns == 0) {
@@ -180,7 +181,7 @@ static void raise_link(struct world *w, int index)
                                                    .incarnation = w->nodes[index].incarnation});
 }
 
-// If the network timed the node out meanwhile, the node now loses its link and reconnects.
+// If the broker timed the node out while it was silent, the node now loses its link and reconnects.
 static void reconnect_if_dropped(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -373,9 +374,9 @@ void world_freeze(struct world *w, int index)
     network_schedule_check(w, index);
 }
 
-// Returns whether the node was frozen past its deadline by more than the slack. On a thaw, queued
-// messages normally precede the timer (A2). After such an oversleep the order is random, so that a
-// timer that fires first exercises J4.
+// Returns whether the node was frozen well past its deadline. On a thaw, queued messages normally
+// precede the timer (assumption A2). After such a long freeze the order is random, so that the
+// handling of late timers is tested too (rule J4).
 static bool has_overslept(const struct world *w, const struct member *member)
 {
     int64_t due_ns = engine_deadline_ns(member->engine);
@@ -522,8 +523,8 @@ static void defer_packet(struct member *member, struct sim_packet *packet)
     member->waiting[member->waiting_count++] = sim_packet_ref(packet);
 }
 
-// The report is dropped if the application is frozen, has an index again, or has started a newer
-// drain.
+// Delivers the application's report that its old work has stopped. The report is dropped if the
+// application is frozen, has an index again, or has lost another index since.
 static void report_drained(struct world *w, int index, uint64_t drain_id)
 {
     const struct member *member = &w->nodes[index];

@@ -10,10 +10,10 @@
 // Message latency, drawn independently for each receiver.
 struct latency {
     int64_t min_ns, max_ns; // bounds of a uniform distribution
-    bool tailed;            // instead, mostly near `min_ns` with a long tail up to `max_ns`
+    bool tailed; // if set, latency is mostly near `min_ns`, with a long tail up to `max_ns`
 };
 
-// Presence notifications (H1). Starts, exits and link losses are detected immediately.
+// Presence notifications (rule H1). Starts, exits and link losses are detected immediately.
 struct presence_model {
     bool given; // enables presence notifications
     struct latency latency;
@@ -21,8 +21,8 @@ struct presence_model {
     int64_t silence_ns; // time to detect that a node is frozen, cut off or partitioned
 };
 
-// S4: models an application that loses its index. The application drains for `span`, and may then
-// report that it has drained.
+// Models an application that loses its index (rule S4). It takes `span` to stop its work, and may
+// then report that.
 struct drain_model {
     bool given; // enables this model
     struct latency span;
@@ -30,27 +30,27 @@ struct drain_model {
 };
 
 enum world_event_type {
-    WORLD_EFFECT, // `effect` of a running engine
+    WORLD_EFFECT, // a running engine has emitted `effect`
     WORLD_STARTED,
     WORLD_KILLED,
     WORLD_FROZEN,
     WORLD_THAWED,
     WORLD_CUT,         // the node can neither send nor receive, and is not notified
     WORLD_RECONNECTED, // the cut has ended
-    WORLD_SEND_ONLY,   // the node becomes send-only, and is not notified
+    WORLD_SEND_ONLY,   // the node stops receiving but can still send, and is not notified
     WORLD_RECEIVES_AGAIN,
-    WORLD_VIEW_CHANNEL_SPLIT, // the node's side channel (GROUP/@) was partitioned; see
-                              // world_split_view_channel()
+    // The node's side channel was partitioned; see world_split_view_channel().
+    WORLD_VIEW_CHANNEL_SPLIT,
     WORLD_LINK_UP,
     WORLD_LINK_DOWN,
-    WORLD_MOVED, // to another partition
+    WORLD_MOVED, // the node has moved to another partition
     WORLD_VALUE,
     WORLD_ENABLED,
     WORLD_DISABLED,
     WORLD_PARAMS,
     WORLD_HANDS_OVER,        // the node hands over its turn or its steady role
-    WORLD_AWAY,              // S5: the node announces an absence
-    WORLD_DRAINED,           // S4: the application reported that it has drained
+    WORLD_AWAY,              // the node announces an absence (rule S5)
+    WORLD_DRAINED,           // the application reported that it has drained (rule S4)
     WORLD_PRESENCE_INJECTED, // a presence notification about the node was injected, true or false
     WORLD_NOTIFIED_GONE,     // the node is notified that `about` is gone
 };
@@ -60,7 +60,7 @@ struct world_event {
     int64_t now_ns; // on the world's clock
     int node;
     const struct effect *effect;
-    int about; // for WORLD_NOTIFIED_GONE
+    int about; // in WORLD_NOTIFIED_GONE: the node that is reported as gone
 };
 
 typedef void world_watch_fn(void *context, const struct world_event *world_event);
@@ -72,28 +72,32 @@ struct world_config {
     int64_t begin_ns; // initial time; 0 means one second
     struct params params;
     struct latency latency;
-    double loss;             // probability that a delivery is lost
-    double duplicates;       // probability that a delivery is duplicated
-    int64_t broker_ns;       // broker's service time per message; 0 means no queueing
-    int skew_ppm;            // maximum clock rate error
-    int64_t late_ns;         // maximum timer delay
-    int64_t lease_ns;        // 0 means that the network sends no acknowledgements (J3)
-    int64_t steady_lease_ns; // L1; 0 selects the shortest lease, as in actord
-    // B1: 2 to 4 links, for at most 64 nodes; 0 means one. Several links have only uniform latency
-    // and the faults of world_bond_*(), and no presence notifications.
+    double loss;       // probability that a delivery is lost
+    double duplicates; // probability that a delivery is duplicated
+    int64_t broker_ns; // broker's service time per message; 0 means no queueing
+    int skew_ppm;      // maximum clock rate error
+    int64_t late_ns;   // maximum timer delay
+    // Keepalive period; 0 means that the network sends no acknowledgements (rule J3).
+    int64_t lease_ns;
+    // The steady leader's lease; 0 selects the shortest, as in actord (rule L1).
+    int64_t steady_lease_ns;
+    // Number of redundant links per node: 2 to 4, for at most 64 nodes; 0 means one (rule B1).
+    // Several links have only uniform latency and the faults of world_bond_*(), and no presence
+    // notifications.
     int links;
     unsigned acknowledging_links; // a bit for each link that acknowledges, like a broker
     bool echoes;                  // senders receive their own messages
     struct presence_model hints;
     bool manual_presence;   // world_notify_presence() may be called
-    enum takeover takeover; // H2
-    bool has_roster;        // S1
-    int64_t settle_ns;      // S1
-    int64_t drain_ns;       // S4
+    enum takeover takeover; // when a node may take over from a turn holder that is gone (rule H2)
+    bool has_roster;        // nodes publish member lists (rule S1)
+    int64_t settle_ns; // how long membership must be stable before indexes are assigned (rule S1)
+    int64_t drain_ns;  // how long members may take to stop their old work (rule S4)
     struct drain_model work;
-    uint32_t capacity;                         // size of each node table; 0 means ENGINE_NODES_MIN
-    world_latency_fn *choose_latency;          // if NULL, latency is random
-    world_latency_fn *choose_presence_latency; // likewise for notifications; `from` is the subject
+    uint32_t capacity;                // size of each node table; 0 means ENGINE_NODES_MIN
+    world_latency_fn *choose_latency; // if NULL, latency is random
+    // Chooses the latency of presence notifications; `from` is the node that they are about.
+    world_latency_fn *choose_presence_latency;
     void *choose_context;
     world_watch_fn *watch;
     void *watch_context;
@@ -107,7 +111,7 @@ void world_free(struct world *world);
 // Adds a stopped node and returns its number, counting from 0. A negative value means null.
 int world_add(struct world *world, const char *name, int value);
 
-void world_start(struct world *world, int node); // as a new process, with its link up
+void world_start(struct world *world, int node); // starts a new process, with its link up
 void world_kill(struct world *world, int node);
 void world_stop(struct world *world, int node); // graceful shutdown
 void world_freeze(struct world *world, int node);
@@ -130,14 +134,19 @@ void world_bond_route(struct world *world, int node, int link, int segment, bool
 void world_set_partition(struct world *world, int node, int partition);
 void world_set_value(struct world *world, int node, int value);
 void world_set_preference(struct world *world, int node,
-                          struct preference preference); // S3: applies at next start
-// V1: sets the node's initial parameters, which apply at its next start.
+                          // Takes effect at the node's next start (rule S3).
+                          struct preference preference);
+// Sets the node's initial parameters, which apply at its next start (rule V1).
 void world_set_initial_params(struct world *world, int node, const struct params *params);
 void world_enable(struct world *world, int node, bool enabled);
-void world_away(struct world *world, int node, int64_t span_ns); // S5
-void world_drained(struct world *world, int node);               // S4: the application has drained
-void world_hand_over_turn(struct world *world, int node, int successor);   // H2
-void world_hand_over_steady(struct world *world, int node, int successor); // L5
+// Makes the node announce an absence of `span_ns` (rule S5).
+void world_away(struct world *world, int node, int64_t span_ns);
+// Reports that the node's old work has stopped (rule S4).
+void world_drained(struct world *world, int node);
+// Passes the turn on (rule H2).
+void world_hand_over_turn(struct world *world, int node, int successor);
+// Passes the lease on (rule L5).
+void world_hand_over_steady(struct world *world, int node, int successor);
 // Sends a presence notification, true or false, to one node.
 void world_notify_presence(struct world *world, int about, int to, bool here);
 void world_set_params(struct world *world, int node, const struct params *params);
@@ -158,15 +167,16 @@ bool world_is_send_only(const struct world *world, int node);
 bool world_is_up(const struct world *world, int node); // running, with its link up
 bool world_is_ready(const struct world *world, int node);
 struct preference world_preference(const struct world *world, int node);
-// Returns the end of the node's tag on the world's clock, or 0 if the node is not tagged.
+// Returns when the node's turn ends, on the simulation's clock, or 0 if it does not hold the turn.
 int64_t world_tagged_until_ns(const struct world *world, int node);
-int64_t world_steady_until_ns(const struct world *world, int node); // likewise for the steady role
+// Returns when the node's lease as steady leader ends, or 0.
+int64_t world_steady_until_ns(const struct world *world, int node);
 // Converts a time on the node's clock to the world's clock.
 int64_t world_time_of(const struct world *world, int node, int64_t local_ns);
 uint64_t world_deliveries(const struct world *world); // counts each message once per receiver
 struct prng *world_prng(struct world *world);
 
-// H2: parses the name of a takeover mode. Returns false if the name is unknown.
+// Parses the name of a takeover mode (rule H2). Returns false if the name is unknown.
 bool takeover_parse(const char *name, enum takeover *takeover);
 
 #endif

@@ -8,7 +8,8 @@
 #include "sim_packet.h"
 #include "world.h"
 
-// Incarnations count from 1, so these values are free to mark queue entries of the network itself.
+// Marks queue entries of the network itself. Entries for a node carry the number of its run, which
+// counts from 1, so these values are free.
 #define INCARNATION_CHECK 0u
 #define INCARNATION_BROKER UINT32_MAX
 
@@ -22,20 +23,20 @@ struct member_link {
 struct member {
     char name[NAME_MAX_BYTES + 1];
     uint64_t nonce;
-    bool *notified; // H1: by peer: the peer's last notification said that this node is present
+    bool *notified; // for each peer, whether it was last told that this node is present (rule H1)
     int notified_capacity;
-    bool dropped;          // H1: timed out by the network; the node will find its link down
-    void *memory;          // of the engine
+    bool dropped;          // timed out by the network; the node will find its link down (rule H1)
+    void *memory;          // the memory that holds the engine
     struct engine *engine; // NULL while not running
     uint8_t value[2];
     struct preference preference;
     struct params params; // used at the next start
     bool has_index;
-    uint64_t drain_id; // S4: number of indexes that the node has lost
+    uint64_t drain_id; // number of indexes that the node has lost (rule S4)
     bool enabled, frozen, cut, send_only, up;
     int partition, part;
     int skew_ppm;
-    uint32_t incarnation;        // incarnation; packets for an earlier incarnation are dropped
+    uint32_t incarnation;        // counts the node's runs; packets for an earlier run are dropped
     int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
     struct sim_packet **waiting; // packets that arrived while frozen
     size_t waiting_count, waiting_capacity;
@@ -45,14 +46,16 @@ struct member {
 
 struct world {
     struct world_config config;
-    struct prng prng, view_prng; // separate, so that views do not alter the rest of a run
+    // Two generators, so that enabling member lists does not alter the rest of a run.
+    struct prng prng, view_prng;
     struct event_heap queue;
     int64_t now_ns;
     struct member *nodes;
     int count, capacity;
     uint64_t deliveries;
     int64_t broker_free_ns; // when the broker's queue will be empty
-    struct effects effects; // of the last step; too large for a deep call stack
+    // Outputs of the last step; kept here because they are too large for the stack.
+    struct effects effects;
 };
 
 // Converts a time on the world's clock to the node's clock.

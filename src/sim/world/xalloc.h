@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-void *xcalloc(size_t count, size_t size); // zeroed
+void *xcalloc(size_t count, size_t size); // the memory is zeroed
 void *xreallocarray(void *block, size_t count, size_t size);
 void xfree(void *block); // NULL is allowed
 
