@@ -44,9 +44,17 @@ static int load(void *object, int (*read)(void *from, void *bytes, size_t len), 
     return read(from, object, sizeof(int64_t)) == sizeof(int64_t) ? 0 : -1;
 }
 
+static int refuse_to_load(void *object, int (*read)(void *from, void *bytes, size_t len),
+                          void *from)
+{
+    load(object, read, from);
+    return -1;
+}
+
 static const struct actor_object_ops programs[] = {
     {.version = 0, .apply = apply, .save = save, .load = load},
     {.version = 1, .apply = apply, .save = save, .load = load},
+    {.version = 2, .apply = apply, .save = save, .load = refuse_to_load},
 };
 
 // --- Members -------------------------------------------------------------------------------------
@@ -57,10 +65,20 @@ struct node {
     struct actor_strict *strict;
     int64_t number;
     bool is_closed;
+    char failure[256];
 };
 
 static struct node nodes[MEMBERS];
 static int result;
+
+static void on_event(void *context, struct actor *actor, const struct actor_event *event)
+{
+    struct node *node = context;
+    (void)actor;
+    if (event->type == ACTOR_EVENT_STRICT_FAILED) {
+        snprintf(node->failure, sizeof node->failure, "%s", event->reason);
+    }
+}
 
 static void start(int place, int version)
 {
@@ -82,7 +100,7 @@ static void start(int place, int version)
         actor_strict_config_add_object(strict, "number", &programs[version], &node->number),
         ACTOR_OK);
     ck_assert_int_eq(actor_link_new(&node->link, link), ACTOR_OK);
-    ck_assert_int_eq(actor_new(&node->actor, node->link, group, NULL, NULL), ACTOR_OK);
+    ck_assert_int_eq(actor_new(&node->actor, node->link, group, on_event, node), ACTOR_OK);
     ck_assert_msg(actor_strict_new(&node->strict, node->actor, strict) == ACTOR_OK, "%s",
                   actor_strict_config_why(strict));
     actor_strict_config_free(strict);
@@ -211,6 +229,32 @@ START_TEST(programs_are_replaced_one_by_one)
 }
 END_TEST
 
+START_TEST(a_snapshot_that_fails_to_load_stops_the_member_with_the_cause)
+{
+    char store[64];
+    time_t end = time(NULL) + PATIENCE_S;
+    for (int i = 0; i < MEMBERS; i++) {
+        start(i, 1);
+    }
+    int64_t sum = call(2, "add");
+    stop(2);
+    snprintf(store, sizeof store, "%s/2.db", dir);
+    ck_assert_int_eq(remove(store), 0);
+    start(2, 2);
+    while (nodes[2].failure[0] == '\0') {
+        ck_assert_msg(time(NULL) < end, "the member does not fail");
+        turn();
+    }
+    ck_assert_ptr_nonnull(strstr(nodes[2].failure, "cannot load the leader's snapshot"));
+    stop(2);
+    start(2, 1); // the store is still usable
+    ck_assert_int_eq(call(2, "add"), sum + 1);
+    for (int i = 0; i < MEMBERS; i++) {
+        stop(i);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("rolling");
@@ -218,6 +262,7 @@ int main(void)
     tcase_add_unchecked_fixture(tests, make_dir, remove_dir);
     tcase_set_timeout(tests, 2 * PATIENCE_S);
     tcase_add_test(tests, programs_are_replaced_one_by_one);
+    tcase_add_test(tests, a_snapshot_that_fails_to_load_stops_the_member_with_the_cause);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -259,6 +259,9 @@ void raft_driver_step(struct replica *r, struct raft_input input)
             install(r);
         }
     }
+    if (r->has_failed) { // after a failed install, `applied` is below the log's base
+        return;
+    }
     if (r->applied != raft_committed(r->raft)) {
         objects_set_time(r->objects, clock_boottime_ns());
         raft_driver_apply(r, raft_committed(r->raft));

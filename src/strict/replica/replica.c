@@ -69,6 +69,9 @@ static void run(struct replica *r)
     r->snapshots.term = raft_term(r->raft);
     step_timers(r);
     persist_poll_incoming(r);
+    if (r->has_failed) { // the store must not get a log whose snapshot failed to load
+        return;
+    }
     compaction_poll(r);
     bool has_more_work = snapshots_run(&r->snapshots);
     if (r->snapshots.error != NULL) {
