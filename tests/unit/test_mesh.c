@@ -664,6 +664,25 @@ START_TEST(a_peer_reports_the_copy_of_a_live_member)
 }
 END_TEST
 
+START_TEST(a_stopped_copy_does_not_count_against_the_next_process)
+{
+    struct mesh_config config = config_of(&c, a.id);
+    meet();
+    start(&c, &config);
+    know(&c, &b);
+    UNTIL(c.downs > 0)
+    pass(2);
+    post(&a, &b, 0, 10);
+    UNTIL(c.duplicates > 0)
+    end(&c);
+    config = config_of(&c, a.id);
+    start(&c, &config);
+    know(&c, &b);
+    UNTIL(c.downs > 0)
+    ck_assert_int_eq(c.duplicates, 0);
+}
+END_TEST
+
 START_TEST(a_copy_finds_its_original_but_not_itself)
 {
     struct mesh_config config = config_of(&c, a.id);
@@ -970,6 +989,7 @@ int main(void)
     tcase_add_loop_test(tests, a_restarted_member_is_accepted_when_its_old_connection_has_ended, 0,
                         2);
     tcase_add_test(tests, a_peer_reports_the_copy_of_a_live_member);
+    tcase_add_test(tests, a_stopped_copy_does_not_count_against_the_next_process);
     tcase_add_test(tests, a_copy_finds_its_original_but_not_itself);
     tcase_add_loop_test(tests, a_host_name_is_resolved, 0, 2);
     tcase_add_test(tests, the_preferred_port_is_used_if_it_is_free);

@@ -268,7 +268,10 @@ static void refuse_twin(struct mesh *m, struct conn *c)
 // the connected process still sends after data in flight must have arrived, the second is a copy.
 static void refuse_rival(struct mesh *m, struct mesh_peer *peer, struct conn *rival)
 {
-    peer->rival_ms = peer->rival_ms != 0 ? peer->rival_ms : conn_now_ms();
+    if (peer->rival_ms == 0 || peer->rival_incarnation != rival->remote.incarnation) {
+        peer->rival_ms = conn_now_ms();
+        peer->rival_incarnation = rival->remote.incarnation;
+    }
     struct conn *first = peer->up;
     bool is_copy = first->received_ms > peer->rival_ms + m->host.ack_timeout_ms;
     if (is_copy && conn_send(rival, MESH_FRAME_DUPLICATE, NULL, 0)) {

@@ -27,6 +27,7 @@ struct mesh_peer {
     bool is_failure_logged;        // the current connection failure has been logged
     char failure[96], failed_endpoint[ENDPOINT_TEXT_MAX]; // see mesh_failure(); "": none
     uint64_t rival_ms; // since when another process with this id competes with `up`; 0: none does
+    uint64_t rival_incarnation; // identifies that process
 };
 
 struct mesh_peers {
