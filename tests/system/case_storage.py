@@ -1,16 +1,20 @@
 # SPDX-License-Identifier: MIT
-"""The store of a strict group: limits, damage, restores and size (doc/strict.md, Q16 to Q18)."""
+"""The store of a strict group: limits, damage, restores and size (doc/strict.md, Q16 to Q18, Q22)."""
 
 import contextlib
 import pathlib
+import socket
 import sqlite3
+import threading
+import time
 from typing import Any
 
 import api
 from cases import case
 from clock import check
 from ctl import ask, ctl, start_agent
-from processes import Node
+from processes import Node, free_port
+from proxy import Pair, Proxy
 from world import World
 
 MIB = 1 << 20
@@ -176,3 +180,50 @@ def storage_follows_the_state(world: World) -> None:
     world.wait("a small file", 15, lambda: store.stat().st_size < MIB)
     node.kill()
     await_value(world, start(world, "a", expect=1), ["last"], "list/l", "all")
+
+
+class SlowProxy(Proxy):
+    """Forwards 3 MiB a second."""
+
+    def forward(self, pair: Pair, source: socket.socket, sink: socket.socket) -> None:
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                time.sleep(len(data) / (3 * MIB))
+                sink.sendall(data)
+        pair.close()
+
+
+def slow_link(stack: contextlib.ExitStack) -> list[str]:
+    """Returns the options of a member that the others reach through a slow proxy."""
+    port = free_port()
+    proxy = stack.enter_context(contextlib.closing(SlowProxy(port)))
+    return ["--strict-listen", f"127.0.0.1:{port}", "--strict-address", proxy.url.removeprefix("mqtt://")]
+
+
+@case(seconds=15)
+def storage_snapshot_under_load(world: World) -> None:
+    """A member continues with the log after its snapshot, although calls outpace the transfer."""
+    done = threading.Event()
+    seen: set[int] = set()
+
+    def keep_writing() -> None:
+        while not done.is_set():
+            call(first, "dict/d", "set", "load", LARGE)
+            call(first, "counter/c", "add", 1)
+
+    def follows_the_log() -> bool:
+        count = call(second, "counter/c", "get", read="here").get("answer")
+        if count:
+            seen.add(count)
+        return any(0 < later - earlier < 30 for later in seen for earlier in seen)
+
+    with contextlib.ExitStack() as stack:
+        (first,) = start_ready(world, "a", *slow_link(stack))
+        for _ in range(100):
+            write(first, "list/l", "push", LARGE)
+        writer = threading.Thread(target=keep_writing)
+        writer.start()
+        stack.callback(writer.join)
+        stack.callback(done.set)
+        second = start(world, "b", *slow_link(stack), expect=0)
+        world.wait("entries after the snapshot", 10, follows_the_log)

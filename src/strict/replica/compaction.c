@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Decides when the log is compacted. The log in memory has a fixed capacity and is compacted often,
-// as soon as the store has the entries. The log in the store is replaced by a snapshot, which costs
-// as much as the state is large, and is therefore due only in proportion to that size.
+// Log compaction policy. The in-memory log has a fixed capacity, so old entries are discarded soon
+// after they are durable. The stored log is truncated only by a snapshot. A snapshot writes the
+// whole state, so the interval between snapshots grows with the size of the state.
 #include "os/clock.h"
 #include "replica_internal.h"
 #include "util/time_units.h"
@@ -12,11 +12,27 @@ enum {
     TAIL_BYTES = 1024 * 1024,      // the log tail that survives compaction
     SLACK_BYTES = 2 * 1024 * 1024, // obsolete data that a store of any size may hold
     ENTRY_COST = 96, // the bytes that an entry counts beyond its payload; bounds the replay time
-    INSTALL_S = 5,   // the time that a member gets to load a snapshot and request the next entries
+    STALL_S = 5,     // a hold lapses when its member makes no progress for this long
     RETRY_S = 2,     // the pause after a failed snapshot
 };
 
 // --- The log in memory ---------------------------------------------------------------------------
+
+// A hold is useless once the entries that follow its index have been discarded.
+static bool is_in_force(const struct replica *r, const struct compaction_hold *hold)
+{
+    return hold->index + 1 >= raft_first(r->raft) && clock_boottime_ns() < hold->until_ns;
+}
+
+// Lowers the last index to discard to what the holds allow. Returns 0 if nothing remains.
+static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
+{
+    for (uint32_t i = 0; i < r->compaction.hold_count; i++) {
+        const struct compaction_hold *hold = &r->compaction.holds[i];
+        index = hold->index < index && is_in_force(r, hold) ? hold->index : index;
+    }
+    return index >= raft_first(r->raft) ? index : 0;
+}
 
 // Returns the last index to discard so that a tail before `index` remains for lagging members, or
 // 0 if there is nothing to discard.
@@ -38,18 +54,87 @@ static bool is_log_longer(const struct replica *r, uint64_t bytes, uint64_t entr
 
 uint64_t compaction_due_index(const struct replica *r, uint64_t stored)
 {
-    // The receiver of a snapshot needs all entries after it, so they stay while there is room.
-    bool is_due = clock_boottime_ns() < r->compaction.hold_until_ns
-                      ? is_log_longer(r, LOG_BYTES / 4 * 3, LOG_ENTRIES / 4 * 3)
-                      : is_log_longer(r, TAIL_BYTES + COMPACT_BYTES, LOG_ENTRIES / 2);
-    return is_due ? before_tail(r, r->applied < stored ? r->applied : stored) : 0;
+    uint64_t index = r->applied < stored ? r->applied : stored;
+    bool is_due = is_log_longer(r, TAIL_BYTES + COMPACT_BYTES, LOG_ENTRIES / 2) &&
+                  limit_to_holds(r, index) != 0;
+    return is_due ? limit_to_holds(r, before_tail(r, index)) : 0;
 }
 
 void compaction_discard(struct replica *r, uint64_t index)
 {
-    if (index >= raft_first(r->raft)) {
+    index = limit_to_holds(r, index);
+    if (index != 0) {
         raft_driver_step(r, (struct raft_input){.type = RAFT_IN_COMPACT, .index = index});
     }
+}
+
+// --- Holds (Q22) ---------------------------------------------------------------------------------
+
+static void add_hold(struct compaction *c, uint64_t id, int64_t now_ns)
+{
+    for (uint32_t i = 0; i < c->hold_count; i++) {
+        if (c->holds[i].id == id) {
+            return;
+        }
+    }
+    if (c->hold_count < RAFT_MEMBERS_MAX) {
+        c->holds[c->hold_count++] =
+            (struct compaction_hold){.id = id, .until_ns = now_ns + STALL_S * NS_PER_S};
+    }
+}
+
+// Follows the member through the transfer and the entries after it. Returns false when the hold
+// has ended. A stalled transfer keeps its lapsed hold, so that add_hold() does not renew it.
+static bool update_hold(const struct replica *r, struct compaction_hold *hold, int64_t now_ns)
+{
+    const struct snapshots_receiver *receiver = snapshots_find_receiver(&r->snapshots, hold->id);
+    uint64_t match;
+    int64_t heard_ns;
+    if (!raft_progress(r->raft, hold->id, &match, &heard_ns) || !mesh_is_up(r->mesh, hold->id)) {
+        return false;
+    }
+    hold->is_sending = receiver != NULL;
+    if (receiver != NULL) {
+        if (receiver->acked > hold->acked) {
+            hold->until_ns = now_ns + STALL_S * NS_PER_S;
+        }
+        hold->acked = receiver->acked;
+        hold->index = r->snapshots.metadata.index;
+        return true;
+    }
+    if (match > hold->index) {
+        hold->index = match;
+        hold->until_ns = now_ns + STALL_S * NS_PER_S;
+        return match < before_tail(r, r->applied);
+    }
+    return now_ns < hold->until_ns;
+}
+
+static void update_holds(struct replica *r, int64_t now_ns)
+{
+    struct compaction *c = &r->compaction;
+    for (uint32_t i = 0; i < r->snapshots.count; i++) {
+        add_hold(c, r->snapshots.receivers[i].id, now_ns);
+    }
+    for (uint32_t i = 0; i < c->hold_count;) {
+        if (update_hold(r, &c->holds[i], now_ns)) {
+            i++;
+        } else {
+            c->holds[i] = c->holds[--c->hold_count];
+        }
+    }
+}
+
+// Returns whether a new snapshot would restart a transfer that makes progress.
+static bool is_transfer_running(const struct replica *r)
+{
+    for (uint32_t i = 0; i < r->compaction.hold_count; i++) {
+        const struct compaction_hold *hold = &r->compaction.holds[i];
+        if (hold->is_sending && r->snapshots.is_complete && is_in_force(r, hold)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 // --- The log in the store ------------------------------------------------------------------------
@@ -115,15 +200,13 @@ void compaction_poll(struct replica *r)
     if (r->snapshots.is_abandoned) {
         postpone_snapshot(r, now_ns);
     }
-    if (r->snapshots.count > 0) {
-        c->hold_until_ns = now_ns + INSTALL_S * NS_PER_S;
-    }
+    update_holds(r, now_ns);
     if (r->store == NULL) { // snapshots exist only to be sent
         compaction_discard(r, r->wants_snapshot ? before_tail(r, r->applied)
                                                 : compaction_due_index(r, r->applied));
         r->wants_snapshot = false;
     }
-    bool is_due = r->store != NULL && is_snapshot_due(r);
+    bool is_due = r->store != NULL && is_snapshot_due(r) && !is_transfer_running(r);
     if (r->snapshots.stage != SNAPSHOTS_IDLE || now_ns < c->retry_ns ||
         !(is_due || snapshots_are_wanted(&r->snapshots))) {
         return;
@@ -133,6 +216,7 @@ void compaction_poll(struct replica *r)
     r->wants_snapshot = false;
     c->covered_bytes = c->log_bytes;
     snapshots_begin(&r->snapshots, &metadata, is_due);
+    update_holds(r, now_ns); // transfers continue with the new snapshot
 }
 
 void replica_compact(struct replica *r)

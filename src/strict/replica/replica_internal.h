@@ -24,13 +24,24 @@ struct held {
     uint8_t body[];
 };
 
+// Keeps the log in memory for the receiver of a snapshot (doc/strict.md, Q22).
+struct compaction_hold {
+    uint64_t id;
+    uint64_t index;   // the member needs the entries after this one
+    uint64_t acked;   // the snapshot bytes that the member has acknowledged
+    int64_t until_ns; // renewed whenever the member makes progress
+    bool is_sending;  // the transfer has not ended
+};
+
 // The sizes and times that decide about compaction.
 struct compaction {
     uint64_t log_bytes, snapshot_bytes; // in the store
     uint64_t covered_bytes;             // the part of `log_bytes` that the running snapshot covers
     uint64_t unreported_bytes;          // the part of the snapshot that objects_bytes() omitted
     uint64_t index;                     // discarded from memory after the running transaction
-    int64_t hold_until_ns, retry_ns;
+    int64_t retry_ns;
+    struct compaction_hold holds[RAFT_MEMBERS_MAX];
+    uint32_t hold_count;
 };
 
 struct replica {

@@ -160,14 +160,19 @@ void snapshots_invalidate(struct snapshots *s)
     s->is_complete = s->is_complete && s->stage != SNAPSHOTS_IDLE;
 }
 
-void snapshots_schedule_send(struct snapshots *s, uint64_t id)
+const struct snapshots_receiver *snapshots_find_receiver(const struct snapshots *s, uint64_t id)
 {
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->receivers[i].id == id) {
-            return;
+            return &s->receivers[i];
         }
     }
-    if (s->count < RAFT_MEMBERS_MAX) {
+    return NULL;
+}
+
+void snapshots_schedule_send(struct snapshots *s, uint64_t id)
+{
+    if (snapshots_find_receiver(s, id) == NULL && s->count < RAFT_MEMBERS_MAX) {
         s->receivers[s->count++] = (struct snapshots_receiver){.id = id};
     }
 }

@@ -75,6 +75,9 @@ void snapshots_on_store_begin(struct snapshots *snapshots);
 void snapshots_on_stored(struct snapshots *snapshots);
 
 void snapshots_invalidate(struct snapshots *snapshots); // the last snapshot is too old to send
+// Returns the transfer to a member, or NULL.
+const struct snapshots_receiver *snapshots_find_receiver(const struct snapshots *snapshots,
+                                                         uint64_t id);
 // Schedules sending the current or the next snapshot to a member.
 void snapshots_schedule_send(struct snapshots *snapshots, uint64_t id);
 // Returns whether a member waits for a snapshot that has not been started.
