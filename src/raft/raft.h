@@ -180,6 +180,7 @@ enum raft_result {
     RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
     RAFT_TOO_MANY,   // the limit of voters or members is reached
     RAFT_LAST_VOTER, // the change would leave no voter
+    RAFT_REFUSED,    // for the caller's own checks of a change; raft_step() never returns it
 };
 
 enum raft_lease_end {

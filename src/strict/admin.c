@@ -49,6 +49,7 @@ void admin_on_response(struct actor_strict *s, const struct rpc_response *respon
                  : response->result == RAFT_CHANGING   ? ACTOR_BUSY
                  : response->result == RAFT_BUSY       ? ACTOR_BUSY
                  : response->result == RAFT_LAST_VOTER ? ACTOR_BAD
+                 : response->result == RAFT_REFUSED    ? ACTOR_DENIED
                                                        : ACTOR_FULL;
     for (int i = 0; i < ADMIN_MAX; i++) {
         if (response->ticket != 0 && s->admin[i].ticket == response->ticket) {

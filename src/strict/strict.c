@@ -92,6 +92,12 @@ static bool broadcast(void *context, const char *text, size_t len)
     return actor_tell(s->actor, text, len) == ACTOR_OK;
 }
 
+static bool admit(void *context, uint64_t id)
+{
+    struct actor_strict *s = context;
+    return membership_admit(&s->membership, id);
+}
+
 static void on_rpc_response(void *context, const struct rpc_response *response)
 {
     struct actor_strict *s = context;
@@ -174,7 +180,7 @@ static void init_modules(struct actor_strict *s)
     int64_t response_timeout_ns = 2 * s->config.election_ns;
     init_membership(s);
     calls_init(&s->calls, s->replica, actor_link_name(s->actor->link), response_timeout_ns);
-    leader_rpc_init(&s->rpc, s->replica, on_rpc_response, s);
+    leader_rpc_init(&s->rpc, s->replica, on_rpc_response, admit, s);
     reads_init(&s->reads, s->replica, &s->rpc, response_timeout_ns);
     locks_init(&s->locks, s->replica, &s->rpc, &s->calls);
     locks_set_observer(&s->locks, strict_on_lock, s);

@@ -285,6 +285,21 @@ def cluster_old_and_new(world: World) -> None:
         inner.close()
 
 
+def cluster_old_node_is_refused(world: World) -> None:
+    """Q16: a node of release 0.2.0 is not added once the memory limit is in the log."""
+    nodes = start_together(world, "abc")
+    for node in nodes:
+        await_socket(world, node.socket)
+    await_one_cluster(world, nodes)
+    add(nodes[0])
+    start_together(world, "d", old_actord())
+    world.wait("refusal", 10, lambda: any(node.said("cannot add node d: .* upgrade") for node in nodes))
+    for node in nodes:
+        world.wait("refused add", 5, lambda at=node: "after 0.2.0" in ctl(at, "strict", "add", "d").stderr)
+        check(len(status(node)["members"]) == 3, "the old node is a member")
+
+
 if "OLD_BUILD" in os.environ:
+    case(seconds=10)(cluster_old_node_is_refused)
     case(seconds=120)(cluster_old_stuck_stores)
     case(seconds=20)(cluster_old_and_new)

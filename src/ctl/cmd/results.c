@@ -28,6 +28,8 @@ static const struct wording {
      ""},
     {"busy", "", NULL, "another change is in progress; try again", NOTHING, ""},
     {"denied", "", "version", "not all members support that version", NOTHING, ""},
+    {"denied", "", NULL, "the node must run a release after 0.2.0 (see the leader's log)", NOTHING,
+     ""},
 
     {"none", NULL, "withdraw", "this node has no waiting call ", ARGUMENT, ""},
     {"none", "dict/", NULL, "key ", ARGUMENT, " not found"},

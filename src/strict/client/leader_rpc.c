@@ -9,9 +9,10 @@ enum { REQUEST_BYTES = 18, RESPONSE_BYTES = 18 };
 
 void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica,
                      void (*on_response)(void *context, const struct rpc_response *response),
-                     void *context)
+                     bool (*admit)(void *context, uint64_t id), void *context)
 {
-    *rpc = (struct leader_rpc){.replica = replica, .on_response = on_response, .context = context};
+    *rpc = (struct leader_rpc){
+        .replica = replica, .on_response = on_response, .admit = admit, .context = context};
 }
 
 // --- Serving requests on the leader --------------------------------------------------------------
@@ -57,7 +58,8 @@ static void change(struct leader_rpc *rpc, struct rpc_pending pending,
                    const struct rpc_request *request)
 {
     struct raft_input input = {.type = RAFT_IN_CHANGE, .change = {request->id, request->role}};
-    enum raft_result result = replica_input(rpc->replica, input);
+    bool is_admitted = request->role == RAFT_NO_MEMBER || rpc->admit(rpc->context, request->id);
+    enum raft_result result = is_admitted ? replica_input(rpc->replica, input) : RAFT_REFUSED;
     if (result != RAFT_ACCEPTED) {
         respond(rpc, &pending, result, 0);
         return;
@@ -192,7 +194,7 @@ bool leader_rpc_receive_request(struct leader_rpc *rpc, uint64_t from, const uin
 
 bool leader_rpc_receive_response(struct leader_rpc *rpc, const uint8_t *body, size_t len)
 {
-    if (len != RESPONSE_BYTES || body[0] >= RPC_TYPES || body[1] > RAFT_LAST_VOTER) {
+    if (len != RESPONSE_BYTES || body[0] >= RPC_TYPES || body[1] > RAFT_REFUSED) {
         return false;
     }
     rpc->on_response(rpc->context, &(struct rpc_response){.type = (enum rpc_type)body[0],

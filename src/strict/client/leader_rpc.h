@@ -44,6 +44,7 @@ struct leader_rpc {
     struct replica *replica;
     // May also be called from within leader_rpc_send().
     void (*on_response)(void *context, const struct rpc_response *response);
+    bool (*admit)(void *context, uint64_t id); // returns whether the node may be given a role
     void *context;
     uint64_t ticket; // the last read ticket that this member gave to Raft as leader
     struct rpc_pending list[RPC_PENDING_MAX];
@@ -52,7 +53,7 @@ struct leader_rpc {
 
 void leader_rpc_init(struct leader_rpc *rpc, struct replica *replica,
                      void (*on_response)(void *context, const struct rpc_response *response),
-                     void *context);
+                     bool (*admit)(void *context, uint64_t id), void *context);
 
 // Sends a request to the leader. Returns false if no leader is reachable.
 bool leader_rpc_send(struct leader_rpc *rpc, const struct rpc_request *request);

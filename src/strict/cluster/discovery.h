@@ -46,6 +46,7 @@ struct neighbour {
     int64_t last_hello_ns; // the time of the last hello; 0: known only from a record
     bool is_up;            // a connection is established
     bool is_dialled;       // the mesh has the node's endpoints
+    bool is_refused;       // this leader has logged that the node cannot join
     bool has_report;       // `report` has arrived on the current connection
     struct bootstrap_report report;
 };

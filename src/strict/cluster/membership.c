@@ -8,7 +8,9 @@
 #include "util/hex.h"
 #include "util/time_units.h"
 
+#include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -474,6 +476,45 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     };
 }
 
+// Q16. A node of release 0.2.0 would ignore the logged memory limit, and cannot load the snapshots.
+static bool is_compatible(const struct membership *m, uint64_t id)
+{
+    return membership_is_upgraded(m, id) || !replica_has_logged_limit(replica_of(m));
+}
+
+bool membership_admit(struct membership *m, uint64_t id)
+{
+    if (is_member(latest_members(m), id) || is_compatible(m, id)) {
+        return true;
+    }
+    char text[256];
+    const char *name = membership_name(m, id);
+    if (name != NULL) {
+        snprintf(text, sizeof text,
+                 "cannot add node %s: it runs release 0.2.0, which does not support this "
+                 "cluster's logged memory limit; upgrade the node",
+                 name);
+    } else {
+        snprintf(text, sizeof text,
+                 "cannot add node %016" PRIx64 ": the leader has not heard from it, so its release "
+                 "is unknown; check the node's connection and try again",
+                 id);
+    }
+    m->config.log(m->config.context, LOG_WARNING, text);
+    return false;
+}
+
+// Logs the refusal of a node that asks to join only once.
+static bool may_join(struct membership *m, struct neighbour *peer)
+{
+    if (!peer->is_up || !wants_to_join(m, peer)) {
+        return false;
+    }
+    peer->is_refused =
+        peer->is_refused ? !is_compatible(m, peer->hello.id) : !membership_admit(m, peer->hello.id);
+    return !peer->is_refused;
+}
+
 static uint32_t list_nodes(struct membership *m, const struct raft_members *members, int64_t now_ns,
                            struct promotion_node *nodes)
 {
@@ -482,14 +523,14 @@ static uint32_t list_nodes(struct membership *m, const struct raft_members *memb
         nodes[count++] = describe(m, &members->list[i], now_ns);
     }
     for (uint32_t i = 0; i < m->others.count; i++) {
-        const struct neighbour *peer = m->others.list[i];
+        struct neighbour *peer = m->others.list[i];
         uint64_t cluster = peer->hello.cluster;
         if (!is_member(members, peer->hello.id) &&
             (cluster == 0 || cluster == replica_cluster(replica_of(m)))) {
             nodes[count++] = (struct promotion_node){.id = peer->hello.id,
                                                      .role = RAFT_NO_MEMBER,
                                                      .is_reachable = peer->is_up,
-                                                     .wants_to_join = wants_to_join(m, peer)};
+                                                     .wants_to_join = may_join(m, peer)};
         }
     }
     return count;

@@ -89,6 +89,8 @@ uint64_t membership_id(const struct membership *membership, const char *name);
 uint64_t membership_id_to_remove(const struct membership *membership, const char *name);
 // Returns whether a node is known to run a release after 0.2.0.
 bool membership_is_upgraded(const struct membership *membership, uint64_t id);
+// Returns whether the leader may give this node a role, and logs the cause if not.
+bool membership_admit(struct membership *membership, uint64_t id);
 // Returns whether a newer node, possibly this one, has the name of `peer`. Accepts NULL.
 bool membership_is_replaced(const struct membership *membership, const struct neighbour *peer);
 // Returns whether this member leads, or is connected to its leader.

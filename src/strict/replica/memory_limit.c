@@ -20,6 +20,12 @@ static bool is_understood_by_all(const struct replica *r)
     return true;
 }
 
+bool replica_has_logged_limit(const struct replica *r)
+{
+    return objects_limit(r->objects) != 0 ||
+           (raft_is_leader(r->raft) && r->limit_term == raft_term(r->raft));
+}
+
 void memory_limit_poll(struct replica *r)
 {
     uint8_t command[16];

@@ -70,6 +70,8 @@ const struct raft *replica_raft(const struct replica *replica);
 struct objects *replica_objects(struct replica *replica);
 struct mesh *replica_mesh(struct replica *replica);
 uint64_t replica_applied(const struct replica *replica);
+// Q16: returns whether a memory limit is in force, or this leader has proposed one.
+bool replica_has_logged_limit(const struct replica *replica);
 int64_t replica_now_ns(void);
 
 // Appends a command to the log if this member leads. On success, `*index` is the command's log
