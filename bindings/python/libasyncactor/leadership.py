@@ -54,7 +54,8 @@ class Leadership:
 
     def _entered(self, leads: bool) -> Leadership:
         if not leads:
-            raise TimeoutError(f"this node did not become the steady leader within {self._timeout} s")
+            cause = "" if self._actor.link.is_up else ": the link is down; pass log= to see the cause"
+            raise TimeoutError(f"this node did not become the steady leader within {self._timeout} s{cause}")
         return self
 
     def __enter__(self) -> Leadership:
