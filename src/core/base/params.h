@@ -11,6 +11,9 @@
 
 enum { RING_MAX = CORE_RING_MAX }; // upper bound of `nodes` and `splits`
 
+// A new shared parameter also needs the codec (wire/), record/record_input.c, checkpoint.c, a
+// setter in lib/config/actor_config.c and a row in daemon/config/options.c. A setting of one node
+// belongs in struct engine_config instead.
 struct params {
     int64_t version; // 0 to 2^53
     int64_t cycle_ns;
