@@ -156,7 +156,7 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
     struct received_turn h;
     conflict_read_history(e, m, &h);
     if (!h.by_beacon) {
-        // Other nodes consider this newcomer only from the next turn on.
+        // Peers do not consider this newcomer for the leader rotation until the next turn.
         order_self_joined(e, e->turn.slot + 1);
     }
     replace_ring(e, &h, fx);
@@ -194,7 +194,7 @@ static const enum note notes[] = {
 
 static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
-    // The turn was known only from a history message that arrived before the beacon.
+    // True if this node knew of the turn only second-hand, from a history message.
     bool is_first = !e->turn.head.by_beacon;
     e->turn.head.heard_ns = e->now_ns;
     e->turn.head.by_beacon = true;
@@ -205,7 +205,7 @@ static void handle_duplicate(struct engine *e, const struct received_turn *h, st
     e->turn.head.contents = message_content_hash(h->m);
 }
 
-// The same node takes another turn (rule F4). Its list of earlier leaders is already known here.
+// Starts another turn of the current leader (rule F4).
 static void repeat_turn(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
     move_to_front(e, h->sender);

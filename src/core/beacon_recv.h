@@ -18,21 +18,21 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
 // Starts this node's turn; call before sending the beacon.
 void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx);
 
-// Call after the beacon has been sent and recorded in e->own.
+// Updates the current turn from this node's own beacon. Call after storing it in e->beacons.
 void beacon_recv_own_beacon_sent(struct engine *e);
 
 // Discards the turn order when this node joins (rule J1).
 void beacon_recv_reset(struct engine *e);
 
-// Call these when a known node sends a join (`init` join message) or status (`vers` status message)
-// message. Either may show that a node marked as send-only can receive again (rule F6).
+// Handle a known node's join or status message. Either message may show that a node that could only
+// send is able to receive again (rule F6).
 void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx);
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx);
 
 // Records that the sender has announced an early takeover from the current turn holder (rule W2).
 void beacon_recv_note_follower(struct engine *e, const struct message *m);
 
-// Truncates the turn order after the parameter `nodes`, its size, was lowered (rule V1).
+// Shortens the list of rotating leaders after its configured size was lowered (rule V1).
 void beacon_recv_truncate_ring(struct engine *e);
 
 void beacon_recv_cancel_timer(struct engine *e);

@@ -14,8 +14,8 @@
 #include "params_sync.h"
 #include "roster.h"
 
-// A beacon names at least this many recent leaders, whatever the parameter `splits` says. With
-// fewer, a node that missed a beacon could not match the next one to its turn order (rule F3).
+// Minimum number of recent leaders listed in a beacon, regardless of the `splits` setting. A
+// shorter list would not let a node catch up after a lost beacon (rule F3).
 enum { BEACON_NAMES_MIN = 4 };
 
 void beacon_send_init(struct engine *e)
@@ -49,7 +49,8 @@ void beacon_send_schedule(struct engine *e)
     }
     due_ns = later(due_ns, e->suspend.quiet_until_ns);
     if (e->turn_lease.pending_end_ns != NEVER) {
-        // A shortened cycle must not schedule a beacon while the last one is still pending.
+        // Do not announce a new turn while the last one is undecided, even if the cycle was
+        // shortened.
         due_ns = later(due_ns, e->turn_lease.pending_end_ns);
     }
     e->beacons.due_ns = later(due_ns, e->now_ns);

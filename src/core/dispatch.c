@@ -33,7 +33,8 @@ void dispatch_new_params(struct engine *e, struct effects *fx)
     beacon_recv_truncate_ring(e);
     turn_lease_shorten(e);
     steady_params_changed(e);
-    index_invalidate(e, fx); // give up the work index: other nodes may still use the old parameters
+    // give up the shard index: other nodes may still use the old parameters
+    index_invalidate(e, fx);
 }
 
 // Handles a message that names the sender's successor (rule H2). This node may already have started

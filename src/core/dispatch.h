@@ -9,8 +9,8 @@
 // Handles a message from another node. The link must be up.
 void dispatch_message(struct engine *e, const struct message *m, struct effects *fx);
 
-// Adapts the turn order, the running turn, the steady role and the index to changed parameters
-// (rule V1).
+// Adapts the turn order, the running turn, the steady role and the shard index to changed
+// parameters (rule V1).
 void dispatch_new_params(struct engine *e, struct effects *fx);
 
 #endif

@@ -12,12 +12,12 @@ void join_start(struct engine *e, struct effects *fx);
 // Enters `phase` and cancels the join timers.
 void join_end(struct engine *e, enum phase phase);
 
-// Ends the listening phase because a turn was seen.
+// Ends the listening phase after joining, because this node has learned who leads.
 void join_ring_adopted(struct engine *e);
 
 void join_beacon_sent(struct engine *e);
 
-// Ends the listening phase if it has timed out without a turn.
+// Ends the listening phase after joining if it has timed out without any leader being seen.
 void join_listen_due(struct engine *e, struct effects *fx);
 
 // Extends the listening phase after a suspend (rule J4).
@@ -43,7 +43,7 @@ void join_cancel_timers(struct engine *e);
 enum join_own_name {
     OWN_NAME_NO,   // the message is not from a node with this name
     OWN_NAME_SEEN, // the message has this node's name, and has been handled
-    // Another node with this name takes turns, so send nothing for 2 gaps (maximum latencies).
+    // A second node with this name is active; send nothing for two maximum latencies.
     OWN_NAME_BACK_OFF,
     OWN_NAME_STOP, // the name is taken, and this node must stop permanently
 };

@@ -86,8 +86,8 @@ static void note_shared(struct engine *e, const struct message *m, bool shares)
     e->params_sync.is_running |= shares && sender_usage(m) != USE_NONE;
 }
 
-// The turn holder answers at once (rule V1). Other nodes wait gap * (1 - 1/2^position) and cancel
-// if they receive an answer.
+// Schedules the response to a peer with outdated parameters (rule V1). The turn holder responds at
+// once; other nodes wait staggered delays and cancel if someone else responds first.
 static void schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);
@@ -126,9 +126,8 @@ static void refuse(struct engine *e, const struct message *m, struct effects *fx
     emit_drop(fx, DROP_LOCKED);
 }
 
-// Parameters that are adopted without a version change are broadcast again. Their only user so far
-// thus learns that they are shared. A node of an older release, which always prefers the greater
-// set, learns that it must answer.
+// Adopts the sender's parameters. If the version is unchanged, they are broadcast again: that tells
+// the sender that they are now shared, and prompts older releases that disagree to respond.
 static void handle_newer(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool same_version = e->params.version == m->params.version;

@@ -11,8 +11,8 @@ void params_sync_report(struct engine *e, struct name by, struct effects *fx);
 // Adopts the application's parameters. The caller must then call dispatch_new_params().
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx);
 
-// Makes a newcomer resend its parameters if it has seen a turn but no other node's parameters. Its
-// first `vers` status message may have been missed.
+// Resends a newcomer's parameters if it has seen a leader but received no parameters from anyone,
+// since its first status message may have been lost.
 void params_sync_joined(struct engine *e);
 
 // Marks the parameters as in use, because this node sends a beacon.

@@ -9,12 +9,13 @@
 
 #define SELF ((node_id)0) // this node's id: the first in the table, and never evicted
 
-// Earlier than any real time, yet safe to subtract without overflow.
+// A timestamp earlier than any real time. Subtracting it from the current time cannot overflow.
 #define LONG_AGO_NS (INT64_MIN / 4)
 
 enum phase {
-    PHASE_DOWN, // no link
-    // Just joined; sends no beacon until it learns the turn order or times out (rule J1).
+    PHASE_DOWN, // the transport is not connected
+    // The node has just joined and only listens, until it learns who leads or a timeout passes
+    // (rule J1).
     PHASE_LISTENING,
     PHASE_RUNNING,
     PHASE_SILENT, // sends nothing ever again: it has stopped, or its name is taken (rule J5)
@@ -25,7 +26,7 @@ enum turn_lease_state {
     // Has sent its beacon, and waits one gap (the maximum latency) for a competing beacon.
     TURN_LEASE_PENDING,
     TURN_LEASE_TAGGED, // this node holds the turn
-    // Holds the turn, and has already sent the beacon for its next turn (rule D2).
+    // This node is the current leader and has already announced its next turn (rule D2).
     TURN_LEASE_RENEWING,
 };
 
@@ -45,33 +46,34 @@ struct self {
 struct suspend_state {
     int64_t armed_ns;         // the deadline set by the last step
     int64_t quiet_until_ns;   // no scheduled message is sent before this time (rules J4, J5)
-    int64_t backlog_until_ns; // messages read before this time may have been queued
+    int64_t backlog_until_ns; // until this time, received messages may be old ones from the queue
 };
 
 // Joining (rule J1) and duplicate names (rule J5).
 struct join {
     enum phase phase;
-    bool sent_init;         // this node announced its last join, or has scheduled that
+    bool sent_init;         // this node has sent or scheduled its join message
     bool sent_beacon;       // this node has sent a beacon since it last joined
-    bool waits_for_pythons; // the listening phase was extended to wait for Python nodes
+    bool waits_for_pythons; // the wait after joining was extended for slower Python peers
     bool rival_starts;      // another node with the same name has started since this node joined
     int init_echoes;        // how many of this node's `init` messages the transport may still echo
     int64_t listen_start_ns;
     int64_t listen_end_ns;
-    // When to send the delayed `init` join message, unless another node does (rule M5).
+    // When to send this node's delayed join message. Another newcomer's message cancels it (rule
+    // M5).
     int64_t init_ns;
-    int64_t probe_ns; // when to probe for Python nodes
+    int64_t probe_ns; // when to send the message that discovers Python peers
     int64_t rival_ns; // when another node with the same name last sent a beacon
 };
 
-// A beacon of this node, as it was sent.
+// A copy of a beacon (the message that starts a turn as leader) that this node has sent.
 struct sent_beacon {
     int64_t at_ns;
     bool lone; // the beacon's list of recent leaders contained only this node
     struct stored_value value;
 };
 
-// This node's beacons.
+// The send schedule and recent history of this node's beacons, the messages that start its turns.
 struct own_beacons {
     int64_t due_ns; // when the next beacon is due
     struct sent_beacon last, previous;
@@ -94,7 +96,7 @@ struct vers_schedule {
     int64_t vers_ns;      // when to send this node's parameters (rule V1)
     int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
     bool introduce;       // announce this node before its next beacon or history message (rule M1)
-    bool resigns; // the next announcement says that this node gave up the steady role (rule O2)
+    bool resigns; // the next status message reports that this node resigned as leader (rule O2)
     int64_t last_vers_ns;
     // When this node last announced that it is not ready or hands its turn over.
     int64_t last_end_ns;
@@ -117,7 +119,7 @@ struct head {
     bool lone;         // the beacon named only its sender (rule P1)
     bool in_time;      // the beacon was read promptly, not after a suspend
     bool again;        // the same node also held the previous turn
-    node_id follower;  // the node that has announced an early takeover (rule W2)
+    node_id follower;  // the node that has announced that it will cut this turn short (rule W2)
     uint64_t contents; // hash of the beacon, to recognize a duplicate (rule F4)
     struct stored_value value;
 };
@@ -132,22 +134,23 @@ struct turn {
     int64_t pending_end_ns;
 };
 
-// Which node most recently entered the turn order, and how many turns ago (rule E1).
+// Records the last node that joined the leader rotation, and how many turns ago (rule E1).
 struct ring_entry {
     node_id who;
     uint64_t turns_since;
-    bool seen; // this node saw the entry happen; if it only assumed it, other nodes may disagree
+    bool seen; // observed directly; if false, `who` is a guess that other nodes may not share
 };
 
-// State for choosing the next node that enters the turn order (rules E1, X1).
+// State for choosing the next node that joins the leader rotation (rules E1, X1).
 struct election_order {
-    // `entry_before` is the value before the current turn, restored after a lost collision (rule
-    // F2).
+    // The last node that joined the rotation. `entry_before` is a backup, restored if the current
+    // turn is undone (rule F2).
     struct ring_entry entry, entry_before;
-    node_id expected; // the node that may enter the turn order next, or NODE_ABSENT
-    bool is_certain;  // `expected` was computed from an entry that this node saw, not from a guess
+    node_id expected; // the node that joins the leader rotation next, or NODE_ABSENT
+    bool is_certain;  // `expected` is based on observation, not on a guess
     int64_t expected_by_ns;
-    // This node is next to enter, but lost the draw used with Python nodes (rule X1).
+    // This node skips its chance to join the rotation. Groups with Python peers decide that at
+    // random (rule X1).
     bool lost_draw;
 };
 
@@ -160,7 +163,7 @@ struct turn_lease {
     bool is_late; // the last acknowledgement took longer than a gap (the maximum latency; rule J6)
     int64_t request_ack_ns; // when to request an acknowledgement (rule J3)
     int64_t awake_ns;       // when a timer checks that this process is not suspended (rule Y1)
-    bool is_awake; // that timer was punctual, so the turn may go on after the next beacon (rule Y1)
+    bool is_awake;          // the suspend check passed, so this node may finish its turn (rule Y1)
     // This node may take over the rest of the previous turn without waiting (rule H2).
     bool may_inherit;
     bool is_successor; // the previous leader has named this node as successor (rule H2)
@@ -185,7 +188,8 @@ struct handover {
 // A scheduled history message, which tells other nodes the turn order (rules J1, F3).
 struct hist_schedule {
     int64_t at_ns;
-    // Send the saved turn order from before a partition healed, not the current one (rule F3).
+    // Send the saved `ring`, which dates from before a network partition healed, instead of the
+    // current turn order (rule F3).
     bool old;
     struct ring ring;
     struct stored_value value;
@@ -199,9 +203,9 @@ struct view {
     int64_t number; // 0: no member list yet
     char publisher[NAME_MAX_BYTES];
     size_t publisher_len;
-    // Whether the member list was sent or received, and whether it was then marked as settled.
+    // Whether this list has been sent or received, and whether that message marked it as stable.
     bool announced, announced_settled;
-    int64_t settled_ns;  // when another node last reported the member list as settled
+    int64_t settled_ns;  // when another node last reported the member list as stable
     bool logged_no_view; // this node has logged why no member list can be built (rules S1, S3)
     bool is_wrong;       // the member list names a departed node and must be replaced (rule S1)
 };
@@ -215,12 +219,13 @@ struct ranks {
     uint32_t named; // how many of the present members are also in the member list
 };
 
-// This node's index: its position in the member list, by which applications divide work (rule S2).
+// This node's shard index: its position in the member list, by which applications divide work (rule
+// S2).
 struct index {
-    int64_t end_ns;         // when the index expires; NEVER if this node has none
-    int64_t usable_ns;      // when all indexes of the previous member list have expired
+    int64_t end_ns;         // when the shard index expires; NEVER if this node has none
+    int64_t usable_ns;      // when all shard indexes of the previous member list have expired
     int64_t changed_ns;     // last change of the member list or the observed membership
-    int64_t gave_up_ns;     // when this node gave up its last index
+    int64_t gave_up_ns;     // when this node gave up its last shard index
     int64_t heard_ns;       // last message from any node
     int64_t stale_until_ns; // messages read before this time may be a stale backlog
     int64_t view_due_ns;    // deadline for the current turn's member list
@@ -235,14 +240,14 @@ struct view_timer {
     int64_t response_ns; // when to answer an outdated member list with the current one
 };
 
-// Draining: members confirm that their old work has stopped before indexes are reassigned (rule
-// S4).
+// Draining: members confirm that their old work has stopped before shard indexes are reassigned
+// (rule S4).
 struct drain {
     bool was_settled;     // the current member list has been reported as settled
     int64_t settled_view; // the last member list reported as settled
     // A node outside the member list has yet to confirm that its work has stopped.
     bool awaits_unlisted;
-    bool undrained;      // the application has not yet stopped the work for its last index
+    bool undrained;      // the application has not yet stopped the work for its last shard index
     bool has_stale_work; // the unfinished work was assigned under an earlier member list
     int64_t due_ns;      // when to confirm that the old work has stopped, or NEVER
     int64_t sent_ns;     // when that confirmation (`drained`) was last sent
@@ -259,7 +264,7 @@ enum lease_state {
     LEASE_IDLE,
     LEASE_CLAIMING, // this node has announced that it wants to lead, and waits (rule L2)
     LEASE_LEADING,
-    LEASE_STOPPING, // no longer the leader, but renews the lease while its service stops (rule L7)
+    LEASE_STOPPING, // stepped down, but renews the lease until its service has stopped (rule L7)
 };
 
 // A claim or heartbeat that this node sent to extend its lease (rule L3).
@@ -268,7 +273,7 @@ struct renewal {
     int64_t end_ns;  // the new end of the lease, if this renewal takes effect
     int64_t seq, epoch;
     node_id deputy;
-    bool is_late; // sent late, so it takes effect only if the deputy (next in line) confirms it
+    bool is_late; // sent late, so it counts only once the backup leader confirms it
 };
 
 struct lease {
@@ -281,10 +286,10 @@ struct lease {
     bool is_forced, is_successor;
     int64_t sent_ns, send_ns; // when the last lease message was sent, and when the next is due
     struct renewal counted;   // the renewal that determines the current end of the lease
-    // Renewals that have not taken effect yet. `newest` keeps its value after it has.
+    // The oldest and newest renewals that await acknowledgement. `newest` stays set afterwards.
     struct renewal oldest, newest;
-    node_id confirmed_by;  // the deputy (next in line to lead) that last confirmed a heartbeat
-    int64_t confirmed_seq; // the newest heartbeat that the deputy has confirmed
+    node_id confirmed_by;  // the backup leader that last confirmed a heartbeat
+    int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
     int64_t reported_ns, reported_epoch;
     // The node that gets the role in a planned hand-over, or NODE_ABSENT (rule L5).
     node_id successor;
@@ -297,10 +302,10 @@ struct lease {
 struct lease_wait {
     node_id who;
     uint64_t nonce; // identifies the process; 0 matches any process of a named successor (rule L5)
-    int64_t seq, epoch; // from the process's last message, or from the release that named it
+    int64_t seq, epoch; // sequence number and epoch of the last message about this lease
     int64_t end_ns;
     int64_t gone_ns; // when the process was reported as gone, or NEVER (rule L6)
-    bool is_leader;  // the process leads, and the expiry of its lease has not been handled yet
+    bool is_leader;  // the process is a leader whose lease timeout is still to be handled
 };
 
 // Number of other processes' leases that are tracked: enough for one leader and many simultaneous
@@ -317,7 +322,7 @@ struct lease_waits {
     uint64_t leader_nonce;
     int64_t leader_epoch;
     node_id deputy;  // the node that the leader has named to take over first
-    node_id resumer; // the leader when the link went down; it may claim first afterwards (rule L9)
+    node_id resumer; // the leader before a link outage, which gets priority afterwards (rule L9)
 };
 
 struct standby {
@@ -341,11 +346,11 @@ struct epoch {
 // State for groups with nodes of older releases, in which the turn holder nominates the steady
 // leader in its member list (rules O1 to O3).
 struct legacy_steady {
-    bool all_use_lease; // no member runs an older release without leases
+    bool all_use_lease; // all members run a release that supports leases
     int64_t vers_ns;    // when a node of an older release last sent its status
     node_id named;      // the leader that the turn holder last nominated, or NODE_ABSENT
-    bool is_sure;     // this node is nominated, and no later member list can have nominated another
-    int64_t since_ns; // when the current nomination was first received
+    bool is_sure; // this node is the nominated leader, and reordered messages cannot change that
+    int64_t since_ns;      // when the current nomination was first received
     int64_t last_named_ns; // when the current nomination was last received
     int64_t other_ns;      // when a nomination of a different node was last received
     int64_t report_ns;     // when to report a node of an older release as the leader
@@ -359,7 +364,7 @@ struct engine {
     PART(engine) struct engine_config config; // `value` and `params` are the initial ones
     PART(engine) int64_t now_ns;
     PART(engine) struct self self;
-    // The table of known nodes; other files write some fields of each node.
+    // The table of known nodes. node_cache.c owns the table; other modules update per-node fields.
     PART(node_cache) struct nodes nodes;
     PART(params_sync) struct params params;
     PART(params_sync) struct params_sync params_sync;

@@ -8,8 +8,8 @@
 // Whether this node renews a lease: as the steady leader, or while its service stops (rule L7).
 bool holds_lease(const struct engine *e);
 
-// Whether this node must hide that it is no longer ready. A node of an older release would
-// otherwise stop waiting for this leader while its service is still stopping (rule L7).
+// Whether this node must keep reporting itself as ready although it has stepped down. Otherwise a
+// peer of an older release would take over while the service here is still stopping (rule L7).
 bool lease_hides_unready(const struct engine *e);
 
 // The highest epoch of any heartbeat that this node knows of; 0 if none.

@@ -5,13 +5,13 @@
 #define CORE_BASE_LIMITS_H
 
 #ifndef CORE_RING_MAX
-#define CORE_RING_MAX 64 // upper bound of `nodes` and `splits`
+#define CORE_RING_MAX 64 // maximum number of nodes in the leader rotation
 #endif
 #ifndef CORE_MEMBERS_MAX
-#define CORE_MEMBERS_MAX 512 // members in a member list
+#define CORE_MEMBERS_MAX 512 // maximum number of members in a member list
 #endif
 #ifndef CORE_VALUE_MAX
-#define CORE_VALUE_MAX 256 // bytes in a value
+#define CORE_VALUE_MAX 256 // maximum size of a node's value, in bytes
 #endif
 #ifndef CORE_PACKET_MAX
 #define CORE_PACKET_MAX 4096
@@ -20,10 +20,10 @@
 #define CORE_NODES_MIN 256 // minimum node table capacity; must exceed 3 * CORE_RING_MAX
 #endif
 #ifndef CORE_NAME_MAX
-#define CORE_NAME_MAX 64 // bytes in a node name
+#define CORE_NAME_MAX 64 // maximum length of a node name, in bytes
 #endif
 #ifndef CORE_EFFECTS_MAX
-// More than any step can emit; 8 suffices without member lists and log notes.
+// Capacity of the output array of one engine step. 8 suffices without member lists and log notes.
 #define CORE_EFFECTS_MAX 26
 #endif
 #ifndef CORE_HAS_LEASE

@@ -34,7 +34,7 @@ enum message_type {
     MESSAGE_TELL,    // application data, not handled by the engine (rule S6)
     MESSAGE_CLAIM,   // the sender wants to lead (rule L2)
     MESSAGE_BEAT,    // the leader's heartbeat (rule L3)
-    MESSAGE_RELEASE, // the sender neither leads nor claims
+    MESSAGE_RELEASE, // the sender gives up its lease or claim, or answers the leader
     MESSAGE_WAIT,    // tells newcomers how long the lease of the leader `node` still runs (rule L1)
 };
 
@@ -60,12 +60,12 @@ enum { LEASE_MAX_MS = 200000000 };
 // Fields specific to `claim`, `beat`, `release` and `wait`.
 struct lease_fields {
     int64_t seq;     // grows with each lease message of a process
-    int64_t heard;   // in a release: the sequence number being answered, or 0
+    int64_t heard;   // in a response: the sequence number of the message that it answers, or 0
     uint32_t for_ms; // lease duration; a release has one only if it names a successor
     bool forced;  // in a claim: the leader is reported as gone, so its lease is ignored (rule L6)
-    bool confirm; // in a heartbeat: the deputy must confirm it
+    bool confirm; // in a heartbeat: the backup leader (`deputy`) must acknowledge it
     bool offer;   // in a release: the sender asks the leader to hand over (rule L5)
-    struct name deputy; // in a heartbeat: the first node to take over, or none
+    struct name deputy; // in a heartbeat: the backup leader, which takes over first; may be empty
 };
 
 struct history {
@@ -118,15 +118,17 @@ struct members_buffer {
 
 struct message {
     enum message_type type;
-    // The sender; unset in a history message; in a member list, the original publisher.
+    // The sender's name. Unset in a history message; in a member list, the node that created the
+    // list.
     struct name node;
-    // Parameters; these and the next fields are set in `vers` status messages, unless noted.
+    // The sender's group parameters. This and the following fields belong to status messages,
+    // unless noted.
     struct params params;
     enum params_usage use; // how many nodes use `params`
     // Random id of the sending process, 1 to NONCE_MAX, or 0; also in `tell` and lease messages.
     uint64_t nonce;
     bool unready; // the sender cannot lead now
-    bool asks;    // a probe that makes Python nodes answer; the version is 0 (rule J1)
+    bool asks;    // a discovery probe: its outdated version 0 makes Python peers reply (rule J1)
     bool left;    // the sender leaves the group
     bool resigns; // the sender has ended its role as steady leader (rule O2)
     // The successor for the turn (rule H2) or, in a release, for the lease (rule L5).
@@ -134,13 +136,15 @@ struct message {
     struct name follows;    // the turn holder whose turn the sender ends early, or none (rule W2)
     struct preference wish; // the sender's leadership preference
     uint32_t away_s;        // seconds for which the sender may be absent, or 0 (rule S5)
-    // The sender's protocol version, or 0; in a member list, that of all candidates (rule O1).
+    // The sender's protocol version, or 0. In a member list: the version that all possible leaders
+    // support (rule O1).
     uint32_t rules;
     struct value value;     // in a beacon or history message: the turn holder's tie-breaking value
     struct history history; // in a beacon or history message: the recent leaders, at least one
-    // The member list's number, 1 to VIEW_MAX; in `drained`, the last list that is confirmed.
+    // The member list's number, 1 to VIEW_MAX. In a `drained` message: the newest list for which
+    // the sender has stopped its work.
     int64_t view;
-    bool settled; // the member list is stable, so members may take their indexes
+    bool settled; // the member list is stable, so members may take their shard indexes
     // The member list has been stable before, so members may have work from it (rule S4).
     bool shared;
     uint32_t turn;          // the sender's position in the member list if it holds the turn, else 0
@@ -184,8 +188,8 @@ enum drop {
     DROP_LOCKED,         // new parameters, but the local set is locked
     DROP_OWN_NAME,       // from another node with this node's name
     DROP_OVERRUN,        // the receive queue overflowed
-    DROP_ENCRYPTED,      // encrypted, but this node has no key
-    DROP_UNENCRYPTED,    // not encrypted, but this node has a key
+    DROP_ENCRYPTED,      // the packet is encrypted, but this node has no key
+    DROP_UNENCRYPTED,    // the packet is not encrypted, but this node requires encryption
     DROP_AUTHENTICATION, // authentication failed: wrong key or modified packet
     DROP_REPLAY,         // replay of an encrypted packet
     DROP_TIMESTAMP,      // encrypted, with a timestamp too far in the past or future

@@ -16,8 +16,8 @@ typedef uint32_t node_id;
 
 enum readiness { READY_UNKNOWN, READY_YES, READY_NO };
 
-// Whether a node's release supports leases (rule O1). SUPPORT_NO and SUPPORT_YES are certain: they
-// come from the node itself, or from a member list of protocol version 4.
+// Whether a peer's software version supports leases (rule O1). SUPPORT_DOUBTFUL is inferred from a
+// member list that does not promise support. SUPPORT_NO and SUPPORT_YES are certain.
 enum lease_support { SUPPORT_UNKNOWN, SUPPORT_DOUBTFUL, SUPPORT_NO, SUPPORT_YES };
 
 enum { VIEWLESS_MAX = 3 };
@@ -46,13 +46,15 @@ struct node {
         bool is_legacy; // runs an actord release with a protocol version before RULES_SAFE_TURN
         bool gone;      // has left or was reported as gone, and has been silent since (rule H1)
         bool
-            // Counts as gone only because its lease timed out, so it still gets turns.
+            // The node is marked as gone only because its lease timed out, so it stays in the
+            // leader rotation.
             stays_in_rotation;
         bool has_left; // has announced its own departure
         bool present;  // reported as present by the transport (rule H1)
         // Whether the node is a member, and ever was, as reported in events.
         bool member, was_member;
-        // Its lease timed out, and it has sent no lease message or member list since (rule L1).
+        // The node's lease timed out, and no lease message or member list has come from it since
+        // (rule L1).
         bool timed_out;
     };
     PART(order) struct {
@@ -72,10 +74,11 @@ struct node {
     };
     PART(params_sync) struct {
         uint32_t
-            // Generation of the local parameters that the node last confirmed to share (rule V1).
+            // The generation of the local parameter set that this peer was last seen to share (rule
+            // V1).
             params_number;
     };
-    // Absent as announced (rule S5); the field is placed here to fill padding.
+    // The node is in a planned absence (rule S5). The field is placed here to fill padding.
     PART(absence) bool is_away;
     PART(history) struct {
         int64_t hist_ns; // when a history message about this node's turn was last received or sent
@@ -86,7 +89,8 @@ struct node {
         bool excluded; // missing from a received member list, and silent since
     };
     PART(index) struct {
-        // How many of its turns in a row brought no member list; at most VIEWLESS_MAX (rule S2).
+        // Number of consecutive turns in which the node published no member list; at most
+        // VIEWLESS_MAX (rule S2).
         uint8_t viewless;
     };
     PART(preference) struct {
@@ -116,7 +120,7 @@ struct nodes {
     struct node *entries;
     // Node ids sorted by (hash, name), for look-ups and for choosing the next newcomer (rule E1).
     node_id *order;
-    uint32_t allocated; // allocated entries
+    uint32_t allocated; // number of entries that have memory
     uint32_t capacity;
     uint32_t count;
     node_id used; // entries ever used; freed entries are on the `free` list
@@ -151,7 +155,7 @@ void nodes_rebuild_free_list(struct nodes *nodes);
 // Marks a node as the most recently seen, and so the last to be evicted.
 void nodes_touch(struct nodes *nodes, node_id id, int64_t now_ns);
 
-// Inline because handling one beacon calls this function about sixty times.
+// Returns a node's table entry. Inline, because handling one message can take sixty calls.
 inline struct node *nodes_get(const struct nodes *nodes, node_id id)
 {
     assert(id < nodes->used);

@@ -121,7 +121,8 @@ int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns)
     return params->cycle_ns + params->gap_ns / 10 * 37 + latency_ns + 2 * params_slack_ns(params);
 }
 
-// The successor sends its beacon at most two latencies after the leader's, and leads a gap later.
+// The bound allows two latencies until the successor announces its turn, and one more until it
+// leads.
 int64_t failover_bound_notified_turn_ns(const struct params *params)
 {
     return 3 * params->gap_ns + params_slack_ns(params);
@@ -136,8 +137,8 @@ int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// Without a deputy (a designated successor), the candidates claim one lease after they received the
-// last heartbeat.
+// The bound assumes no designated backup: candidates first wait for the silent leader's lease to
+// expire.
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
     return lease_ns + failover_bound_killed_ns(params, latency_ns);

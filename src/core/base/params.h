@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { RING_MAX = CORE_RING_MAX }; // upper bound of `nodes` and `splits`
+enum { RING_MAX = CORE_RING_MAX }; // maximum number of nodes in the leader rotation
 
 // A new shared parameter also needs the codec (wire/), record/record_input.c, checkpoint.c, a
 // setter in lib/config/actor_config.c and a row in daemon/config/options.c. A setting of one node

@@ -129,8 +129,8 @@ static int count_others(const struct engine *e, bool left_out_only, int most)
     return count;
 }
 
-// A newcomer has received no messages yet, so it uses the transport's node count until it has
-// learned the turn order.
+// Estimates the number of other nodes, up to `most`. A newcomer knows few nodes yet, so it also
+// uses the count that the transport reported.
 static int estimate_group_size(const struct engine *e, int most)
 {
     int known = count_others(e, false, most);
@@ -163,7 +163,7 @@ uint64_t message_content_hash(const struct message *m)
     return hash;
 }
 
-// A Python node echoes parameters as it received them, under the original sender's name.
+// Python peers send no process id. They relay parameters under the original sender's name.
 bool is_python_params(const struct message *m)
 {
     return m->type == MESSAGE_VERS && m->nonce == 0;

@@ -25,8 +25,8 @@ enum params_usage current_params_usage(const struct engine *e);
 
 bool holds_tag(const struct engine *e);
 
-// Whether this node has sent a beacon and is waiting for that turn to take effect, be it a new turn
-// or a renewal (rule D2).
+// Whether this node has announced a turn as leader (new or renewed; rule D2) and is still waiting
+// for competing announcements.
 bool turn_is_pending(const struct engine *e);
 
 // Whether an acknowledgement from the link is outstanding (rule J6).
@@ -55,9 +55,8 @@ int64_t collision_window_ns(const struct engine *e);
 // latency (rule W1). That outlasts the collision window despite clock error.
 int64_t collision_holdoff_ns(const struct engine *e);
 
-// How long after its own beacon a turn holder accepts another node's beacon as the regular next
-// turn, which lets it finish its own turn (rule Y1). Half of the safety margin allows for the two
-// nodes' clock error.
+// The earliest time, counted from the start of a turn, at which the next leader's beacon is on
+// schedule (rule Y1). Includes half of the safety margin for clock error.
 int64_t on_schedule_ns(const struct engine *e);
 
 // Delay before answering a broadcast, staggered so that nodes do not all answer at once: gap * (1 -
@@ -73,8 +72,8 @@ bool group_is_large(const struct engine *e);
 // A random delay of up to one gap (the maximum latency), or longer in a large group (rule M5).
 int64_t random_delay_ns(const struct engine *e);
 
-// The period over which nodes that are missing from the member list spread their announcements
-// (rule M5).
+// The time window over which nodes that the member list omits announce themselves. It grows with
+// their number, to avoid a burst of messages (rule M5).
 int64_t left_out_span_ns(const struct engine *e);
 
 // Hash of a message's value and history, for detecting duplicates (rules F4, J5).

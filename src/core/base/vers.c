@@ -114,9 +114,9 @@ void vers_introduce_soon(struct engine *e)
     }
 }
 
-// A newcomer must learn which nodes run actord (rule M1). Most nodes announce themselves with their
-// next turn. Only nodes that will get no turn, or have just joined, send a separate message, which
-// avoids a message storm.
+// Makes sure that a newcomer learns of this node (rule M1). To avoid a message storm, the
+// announcement normally waits for this node's next turn. It is sent separately only if this node
+// cannot take turns or has just joined.
 void vers_introduce_to_newcomer(struct engine *e)
 {
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;

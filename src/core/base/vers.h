@@ -41,16 +41,16 @@ void vers_introduce_to_newcomer(struct engine *e);
 // Schedules a status message that announces this node, after a random delay (rule M5).
 void vers_introduce_soon(struct engine *e);
 
-// Like vers_introduce_soon(), but at most once in 2 gaps (maximum latencies). Used when other nodes
-// may not know this node, or may have forgotten it.
+// Schedules a status message for peers that may not know this node or may have forgotten it.
+// Rate-limited to one per two maximum latencies.
 void vers_introduce_again(struct engine *e);
 
 // Schedules an announcement of this node after a member list has omitted it, at most once in 2 gaps
 // (maximum latencies). The delay grows with the number of omitted nodes (rule M5).
 void vers_introduce_if_unlisted(struct engine *e);
 
-// Schedules an announcement of this node to a turn holder that believes it is alone, and would
-// otherwise keep renewing its turn (rule D2).
+// Schedules a status message for a leader that believes it is alone. That leader would otherwise
+// keep renewing its turn (rule D2).
 void vers_introduce_to_lone_head(struct engine *e);
 
 // Cancels all scheduled `vers` messages.

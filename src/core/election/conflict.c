@@ -51,10 +51,9 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
     return order != 0 ? order : name_compare(b->sender, a->sender);
 }
 
-// Whether a beacon collides with an earlier one: it arrives so soon that neither sender had
-// received the other's beacon. A beacon that names the earlier sender is no collision if it comes
-// on schedule, or was announced as an early takeover (rule W2). Older releases need no
-// announcement.
+// Whether two beacons compete for the same turn, because the second was sent before its sender
+// could have received the first. A beacon that names the first sender as its predecessor does not
+// compete if it is on schedule or an announced takeover (rule W2); older releases announce none.
 static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
                      bool names_sender, int64_t next_ns)
 {
@@ -64,23 +63,23 @@ static bool collides(const struct engine *e, const struct received_turn *h, int6
     return since_ns < collision_window_ns(e) && !has_followed;
 }
 
-// Whether the previous turn holder is a Python node that sends again although it has received the
-// current holder's beacon. Such a node has chosen a different leader and will not yield (rule X1).
+// Whether the sender is a Python peer that has rejected the current leader: it led the previous
+// turn, has had time to learn of the new one, and still sends a beacon. Such a peer never backs
+// down (rule X1).
 static bool has_refused_head(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
 }
 
-// Whether the beacon comes from a Python node that has just started (rule X1). Other Python nodes
-// rank such a beacon by value and name only. actord nodes must do the same, or there would be two
-// leaders.
+// Whether the beacon is from a newly started Python peer, which lists only itself (rule X1). Python
+// peers rank it by value and name alone, so this node must too, or two leaders would result.
 static bool is_lone_python(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->history.count == 1;
 }
 
-// Whether `beacon` is better than the received message.
+// Whether `beacon` wins a leadership conflict against the received message.
 static bool is_better(const struct engine *e, struct beacon beacon, const struct received_turn *h)
 {
     struct beacon other = beacon_of(h->m);
@@ -90,7 +89,7 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
 
 // --- Whether this node yields its turn (rule Y1) -------------------------------------------------
 
-// Whether the beacons collided and this node's beacon wins (rule F2).
+// Whether the received beacon competes with the one that this node sent, and loses (rule F2).
 static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
                         const struct received_turn *h)
 {
@@ -100,9 +99,9 @@ static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
     return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
 }
 
-// Decides whether this node gives up its turn. A node that is renewing has sent two beacons: the
-// new turn is judged by the new one, and the running turn by both. A turn inherited in a hand-over
-// (rule H2) has no beacon of its own, so any other node's beacon ends it.
+// Decides whether this node steps down for another node's beacon. During a renewal, the current
+// turn and the pending one are decided separately; losing the pending turn ends both. A turn
+// inherited in a hand-over (rule H2) always ends.
 static void decide_yield(const struct engine *e, const struct received_turn *h,
                          struct conflict_result *result)
 {
@@ -131,9 +130,8 @@ static bool is_ring_prefix(const struct engine *e, const struct received_turn *h
                0;
 }
 
-// Whether the beacon belongs to a turn that is already known, from an identical beacon or from a
-// history message that arrived first (rule F4). After the holder has named a successor, its beacon
-// starts a new turn instead.
+// Whether the beacon repeats the announcement of the current turn (rule F4). Once the leader has
+// named a successor, even an identical beacon starts a new turn.
 static bool is_duplicate(const struct engine *e, const struct received_turn *h)
 {
     bool is_same = e->turn.head.by_beacon ? message_content_hash(h->m) == e->turn.head.contents
@@ -154,8 +152,8 @@ static bool is_merge(const struct engine *e, const struct received_turn *h)
     return h->sender != second;
 }
 
-// Whether the beacon collides with the current turn's. To a node that sent neither, the regular
-// next turn may seem to begin up to two latencies before the cycle ends.
+// Whether the received beacon competes with the current leader's. For a third node, latency can
+// make a regular next turn appear up to two latencies early, so the limit allows for that.
 static bool collides_with_head(const struct engine *e, const struct received_turn *h)
 {
     int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
@@ -169,7 +167,8 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
-    // A history message does not show whether the original beacon named other nodes.
+    // If either turn is known only second-hand, it is unknown whether its beacon listed other
+    // nodes. That criterion is then left out of the comparison.
     bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon;
     bool is_lone = head.lone && !nodes_get(&e->nodes, id)->is_actord && h->before != id;
     if (is_indirect || is_lone) {
@@ -178,16 +177,15 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
     return is_better(e, head, h);
 }
 
-// Whether the beacon of a Python node that has just started loses to the turn holder's. The holder
-// then tells that node in a history message.
+// Whether a newly started Python peer loses against the current leader, which then sends it the
+// turn order.
 static bool is_worse_python(const struct engine *e, const struct received_turn *h)
 {
     return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
 }
 
-// Whether to ignore a beacon from a node that cannot lead (rule F1). Such a node gets the turn only
-// as the regular next node, or when nobody leads. It never displaces a node whose turn is about to
-// start.
+// Whether to ignore a beacon because its sender cannot lead (rule F1). Such a beacon is accepted
+// only if nobody leads, or if it follows the current turn and this node has no turn pending.
 static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
     bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
@@ -204,10 +202,10 @@ static bool is_early(const struct engine *e, const struct received_turn *h)
            e->now_ns - node->beacon_ns < e->params.cycle_ns - e->params.gap_ns / 2;
 }
 
-// Whether the sender can send but not receive (rule F6). The evidence: it keeps taking turns early
-// and names no other node, as if it were alone (rule D2), although this node has announced itself.
-// An announcement from before this node's last connect does not count, because the sender may have
-// restarted unnoticed. A beacon within a gap (the maximum latency) of the last may be a duplicate.
+// Whether the sender can send but not receive (rule F6). It keeps renewing as if it were alone
+// (rule D2), although this node has announced itself. Announcements from before the last reconnect
+// are no evidence, because the sender may have restarted since. Neither is a beacon that may be a
+// duplicate.
 static bool is_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -220,9 +218,9 @@ static bool is_send_only(const struct engine *e, const struct received_turn *h)
     return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
 }
 
-// Whether a send-only node still acts as if it were alone: it names no other node and sends early
-// (rule F6). A holder that knows of other nodes waits cycle + 2.7 gaps (maximum latencies). The
-// threshold allows for a sender that is slightly late on a busy host.
+// Whether a node that could not receive still acts as if it were alone: it lists no other node and
+// renews early (rule F6). A leader with peers would wait cycle + 2.7 maximum latencies; the lower
+// threshold tolerates a sender on a busy host.
 static bool is_still_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -277,8 +275,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     }
     if (!is_head) {
         result.type = classify_new_sender(e, h, &result);
-        // A node that sent a beacon without a value cannot lead, so it yields even to another
-        // beacon without a value.
+        // If another node got the turn, cancel this node's pending one. This also covers the case
+        // that neither node has a value and so neither can lead.
         bool is_moved = result.type == CONFLICT_NEXT_TURN || result.type == CONFLICT_MERGE ||
                         result.type == CONFLICT_COLLISION_LOST;
         result.yields |= is_moved && turn_is_pending(e);
@@ -288,8 +286,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     return result;
 }
 
-// Whether the history message shows that this node lost a collision without noticing: a
-// higher-ranked node followed the same previous holder as this node did (rule F5).
+// Whether a peer's history message shows that this node's pending turn has lost to a competing
+// beacon that never arrived here (rule F5).
 static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
 {
     bool follows_the_same =

@@ -11,7 +11,8 @@
 struct received_turn {
     const struct message *m;
     bool by_beacon;
-    node_id sender, before; // `before` held the turn before the sender, or is NODE_ABSENT
+    // the leader named in the message, and the previous one (or NODE_ABSENT)
+    node_id sender, before;
     struct ring history;
 };
 
@@ -24,22 +25,23 @@ enum conflict_type {
     // Two beacons collided, and the current turn holder keeps the turn (rule F2).
     CONFLICT_COLLISION_WON,
     CONFLICT_COLLISION_LOST, // two beacons collided, and the new sender gets the turn (rule F2)
-    CONFLICT_NO_VALUE, // ignored: the sender cannot lead and is not the regular next node (rule F1)
+    CONFLICT_NO_VALUE,  // ignore the beacon: its sender cannot lead and is out of turn (rule F1)
     CONFLICT_SEND_ONLY, // ignored: the sender cannot receive (rule F6)
     CONFLICT_HIST,      // a redundant or outdated history message (rule F5)
-    // A history message accepted after a long silence or a missed collision (rule F5).
+    // Adopt a peer's report of who leads, because this node has received no turn for a long time or
+    // has missed a collision (rule F5).
     CONFLICT_HIST_ADOPTED,
 };
 
 struct conflict_result {
     enum conflict_type type;
     bool yields;   // this node gives up its turn (rule Y1)
-    bool ends_tag; // this node ends its running turn but keeps its bid for the next (rule Y1)
-    // The beacon is the regular next one, so this node finishes its turn (rule Y1).
+    bool ends_tag; // end this node's current turn, but not its pending renewal (rule Y1)
+    // The next leader announced itself on schedule, so this node may finish its own turn (rule Y1).
     bool is_on_schedule;
     bool is_merge; // a partition has healed; neither side knew the other's turn holder (rule F3)
-    bool becomes_send_only; // this beacon shows that its sender is send-only (rule F6)
-    bool is_early;          // the sender repeats its turn early, so it believes it is alone
+    bool becomes_send_only; // this beacon shows that its sender cannot receive messages (rule F6)
+    bool is_early; // the sender renews ahead of schedule, which means it sees no other nodes
 };
 
 // Converts the names in `m` to node ids in `h`, which keeps a pointer to `m`.

@@ -5,8 +5,7 @@
 // maximum latency (rule D1). Each node starts its timer when it receives the last beacon, so the
 // second candidate must wait two latencies longer than the first to rule out a collision.
 static const int offsets[] = {0, 1500, 2000, 2250, 2350};
-// Offsets for groups with Python nodes. They avoid the range from 875 to 1000, in which a Python
-// node sends.
+// Send offsets for groups with Python peers. They avoid 875 to 1000, when a Python peer sends.
 static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
 
 enum {
@@ -15,8 +14,8 @@ enum {
     FALLBACK = 2400,
     FALLBACK_SPREAD = 200,
     REPEAT_TURN = 2700,
-    // Offsets after which the first candidate has missed its turn. They lie between its latest
-    // beacon and the second candidate's earliest, allowing one latency for each.
+    // Deadlines after which the first candidate counts as having missed its turn. They fall after
+    // its beacon should have arrived, and before the second candidate's can.
     MISSED_TURN = 250,
     MISSED_TURN_PYTHON = 1000,
     NOT_READY = 4600, // extra delay of a node that cannot lead: two latencies after all other nodes

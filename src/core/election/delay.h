@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The delay table of D1, as pure functions. Each function returns how long a node waits before it
-// sends its own beacon, in nanoseconds from the last beacon.
+// Pure functions that compute how long a node waits before it announces its turn as leader, in
+// nanoseconds from the last announcement (rule D1).
 #ifndef CORE_ELECTION_DELAY_H
 #define CORE_ELECTION_DELAY_H
 
@@ -9,7 +9,7 @@
 struct delay_position {
     uint32_t position; // position among the candidates for the next turn, from 0
     bool head_yields;  // the turn holder runs actord, so its turn ends before the cycle does
-    // A Python node is among the candidates, so its send times must be avoided.
+    // A Python peer is among the candidates, so use delays that cannot collide with its messages.
     bool python_in_order;
 };
 

@@ -18,8 +18,9 @@ static int64_t position_delay_ns(const struct engine *e, int positions)
     return positions * e->params.gap_ns;
 }
 
-// A turn holder that announced its end has already stopped. One that is only reported as gone may
-// go on leading until its keepalive expires (rule H2).
+// Starts an early change of leader (rule H2). A leader that announced its end has already stopped.
+// One that is only reported as gone may lead until its keepalive expires, so a setting can delay
+// the takeover.
 void handover_start(struct engine *e, bool is_announced)
 {
     int64_t wait_ns = 0;
@@ -44,7 +45,8 @@ void handover_stop(struct engine *e)
     e->handover.since_ns = NEVER;
 }
 
-// The holder of the new turn may already have been reported as gone (rule H1).
+// Resets the hand-over state for a new turn, and starts a hand-over at once if the new leader is
+// already reported as gone (rule H1).
 void handover_new_turn(struct engine *e)
 {
     e->handover.since_ns = NEVER;
@@ -82,8 +84,8 @@ struct name handover_successor(const struct engine *e)
     return is_actord ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
 
-// Inheriting is safe if only the current turn holder has sent beacons lately. That node leads until
-// it hands over, and any other leader would have sent a beacon that this node received.
+// Taking over without a wait is safe if the current leader has no rival. Any rival would have sent
+// a beacon that this node received.
 bool handover_may_inherit(const struct engine *e)
 {
     return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
@@ -110,8 +112,8 @@ static bool is_too_late(const struct engine *e)
     return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
 
-// Position k of the election order sends after k gaps (maximum latencies; rule H2). All other nodes
-// send after the last position, spread over one more gap.
+// Candidate number k takes over after k maximum latencies (rule H2). Nodes without a number follow
+// the last candidate, spread over one more latency.
 int64_t handover_due_ns(const struct engine *e, uint64_t spread)
 {
     if (e->handover.since_ns == NEVER || !is_ready(e) || head_is_me(e) || is_too_late(e)) {

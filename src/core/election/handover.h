@@ -12,7 +12,6 @@ void handover_init(struct engine *e);
 // rather than being reported as gone.
 void handover_start(struct engine *e, bool is_announced);
 
-// Cancels the hand-over.
 void handover_stop(struct engine *e);
 
 void handover_new_turn(struct engine *e);
@@ -24,7 +23,7 @@ bool handover_received(struct engine *e, const struct message *m);
 // The successor that this node names when it stops as turn holder, or NAME_NONE.
 struct name handover_successor(const struct engine *e);
 
-// Whether this node may lead for the rest of the current turn if the holder names it as successor.
+// Whether this node could safely take over the rest of the current leader's turn in a hand-over.
 bool handover_may_inherit(const struct engine *e);
 bool handover_may_go_to(const struct engine *e, struct name successor);
 

@@ -34,9 +34,9 @@ void history_schedule_for_newcomer(struct engine *e, int position)
     if (e->hist.at_ns != NEVER) {
         return;
     }
-    // Answer at most once per gap (the maximum latency), even in a storm of join messages; an
-    // earlier answer does not help a newcomer that was not yet listening. The turn holder counts
-    // only its own answers, because another node's may have been sent before the newcomer listened.
+    // Limit responses to one per maximum latency, but delay them rather than drop them: the
+    // newcomer may have missed an earlier one. The leader counts only its own responses, so it
+    // always answers.
     int64_t at_ns = e->now_ns + stagger_ns(e, position);
     int64_t hist_ns =
         head_is_me(e) ? e->hist.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;

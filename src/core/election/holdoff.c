@@ -36,16 +36,16 @@ static int64_t other_beacon_ns(const struct engine *e, node_id except)
     return e->holdoff.last.who == except ? e->holdoff.before.heard_ns : e->holdoff.last.heard_ns;
 }
 
-// Older beacons do not matter: they were sent at least a gap (the maximum latency) before the turn
-// holder's, so their senders have yielded by now.
+// Beacons more than two maximum latencies older than the leader's are ignored, because their
+// senders have stepped down by now.
 bool holdoff_only_head_sent(const struct engine *e)
 {
     return other_beacon_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
 
-// Python nodes that start together may form two separate turn orders (rule X1). A beacon that lost
-// here may have won in the other one, so this node's turn begins a quarter gap (the maximum
-// latency) after that rival turn ends.
+// Returns until when to hold back for a possible second Python leader (rule X1). Python peers that
+// start together can split into two rotations, so a beacon that lost here may have won elsewhere.
+// This node's turn starts only after that rival turn has ended.
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
     int64_t after_ns = e->holdoff.last.heard_ns - e->turn.head.heard_ns;
@@ -57,8 +57,9 @@ static int64_t python_rival_ns(const struct engine *e, node_id head)
                         : LONG_AGO_NS;
 }
 
-// When this node may send again after other nodes' beacons. It need not wait for the current turn
-// holder if its beacon names that node, which then yields on receiving it.
+// Returns the earliest time at which this node may send a beacon without colliding with a recent
+// one. The current leader's beacon is exempt if this node's beacon has room to name it as
+// predecessor.
 int64_t holdoff_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);

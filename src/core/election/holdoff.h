@@ -13,8 +13,8 @@ void holdoff_start(struct engine *e);
 
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h);
 
-// Whether no node but the current turn holder has sent a beacon lately, counting from 2 gaps
-// (maximum latencies) before the holder's beacon (rule H2).
+// Whether the current leader is unchallenged: no other node has announced a turn since two maximum
+// latencies before the leader did (rule H2).
 bool holdoff_only_head_sent(const struct engine *e);
 int64_t holdoff_end_ns(const struct engine *e);
 

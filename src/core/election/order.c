@@ -4,8 +4,8 @@
 #include "core/base/predicates.h"
 #include "delay.h"
 
-// A Python node decides at random when to enter the turn order (rule X1). After this many full
-// rounds without a turn, it is scheduled like any other newcomer.
+// Python peers join the leader rotation at random times (rule X1). One that has had no turn for
+// this many full rounds is scheduled like any other newcomer.
 enum { PYTHON_WAITS_RINGS = 4 };
 
 // Number of candidates for the next turn that have distinct send times. Nodes further back all send
@@ -99,9 +99,9 @@ static bool python_in_order(const struct engine *e)
     return e->order.expected != NODE_ABSENT && !nodes_get(&e->nodes, e->order.expected)->is_actord;
 }
 
-// Python nodes that also want to enter the turn order are unknown, so this node enters at random,
-// with probability 1 / (n_hosts - nodes; rule X1). With `force_in`, the probability rises with
-// every turn spent waiting.
+// Decides at random whether this node joins the leader rotation now, as Python peers do (rule X1).
+// The probability is 1 / (n_hosts - nodes). With `force_in`, it rises with every turn spent
+// waiting.
 static bool wins_random_entry(const struct engine *e)
 {
     int32_t candidates = e->params.n_hosts - params_ring_size(&e->params);
@@ -115,8 +115,8 @@ static bool wins_random_entry(const struct engine *e)
     return e->config.draw(e->config.draw_context) % (uint32_t)candidates < tickets;
 }
 
-// For how many turns the turn order has been open to a newcomer. A full one stays closed for some
-// turns after each entry, and the result is then negative.
+// Returns for how many turns the leader rotation has been accepting a newcomer. Negative while a
+// full rotation is still closed after admitting the last one.
 static int64_t turns_open(const struct engine *e)
 {
     int64_t turns = (int64_t)e->order.entry.turns_since;
@@ -192,9 +192,8 @@ void order_expect_nobody(struct engine *e)
     e->order.expected = NODE_ABSENT;
 }
 
-// Skips a candidate that missed its turns, by treating it as the last node that entered the turn
-// order (rule E1). The next candidate is then the same here as on nodes that have not given up on
-// the silent one.
+// Moves the newcomer queue past a node that missed its turns, as if it had joined the rotation
+// (rule E1). This keeps the next candidate the same on all nodes.
 static void skip_silent(struct engine *e, node_id silent)
 {
     bool entered_now = e->order.entry.turns_since == 0;
@@ -204,8 +203,8 @@ static void skip_silent(struct engine *e, node_id silent)
     }
 }
 
-// A Python node that missed its turn is tried again later (rule X1). It may get no other chance to
-// send, because actord nodes are always faster.
+// Counts a missed turn of the expected newcomer. A Python peer's count is reset so that it is tried
+// again later (rule X1); it could never get a turn otherwise, because actord nodes send sooner.
 node_id order_count_miss(struct engine *e)
 {
     if (!e->order.is_certain || e->order.expected == NODE_ABSENT ||
@@ -238,8 +237,8 @@ static bool two_live_on_ring(const struct engine *e)
     return live >= 2;
 }
 
-// Number of candidates between the newcomer that enters the turn order next and this node; -1 if
-// this node is not among the next candidates.
+// Returns how many newcomers are queued between the next one and this node, or -1 if this node is
+// not near the front of the queue.
 static int count_behind_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
@@ -330,7 +329,8 @@ int order_handover_position(const struct engine *e, int *positions)
     return position < 0 ? -1 : position + (has_successor && !successor_is_ahead(e, position));
 }
 
-// Whether this node is the current turn holder and was alone when it sent its beacon (rule D2).
+// Whether this node leads the current turn and saw no other possible leader when it began (rule
+// D2).
 static bool is_renewing(const struct engine *e)
 {
     return e->beacons.alone && e->beacons.slot == e->turn.slot;

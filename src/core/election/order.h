@@ -12,7 +12,7 @@ void order_init(struct engine *e);
 // Notes a message from a node. `is_new`: the node has just joined or restarted.
 void order_note_message(struct engine *e, node_id id, bool is_new);
 
-// Updates this node's own entry after it has sent a message, as the receivers update theirs.
+// Resets this node's own count of missed turns after it has sent a message, as its peers do.
 void order_self_sent(struct engine *e);
 
 // Notes that this node joined during turn number `slot`. It may enter the turn order from the
@@ -24,22 +24,22 @@ void order_self_joined(struct engine *e, uint64_t slot);
 // one more turn since the last entry.
 void order_note_entry(struct engine *e, node_id id, bool was_on_ring);
 
-// Assumes that `id` was the last node to enter the turn order. Used when the order is adopted from
-// another node.
+// Records `id` as a guess for the last node that joined the leader rotation. Used when the rotation
+// is copied from another node.
 void order_assume_entry(struct engine *e, node_id id);
 
-// Saves which node entered the turn order last, in case the new turn must be undone.
+// Backs up the record of the last node that joined the rotation, in case the new turn is undone.
 void order_save_entry(struct engine *e);
 
-// Restores which node entered the turn order last, after the turn has lost a collision.
+// Restores the backup made by order_save_entry(), when a turn is undone after a collision.
 void order_restore_entry(struct engine *e);
 
-// Notes that turns were missed, in which the expected node may have sent its beacon.
+// Marks the prediction of the next newcomer as unreliable, because this node has missed some turns.
 void order_missed_turns(struct engine *e);
 
-// Call when a turn begins, to check whether the expected newcomer has missed its chance (rule E1).
-// A late turn counts as a miss; a punctual one comes from a node that others expected. Returns the
-// newcomer at its second miss, else NODE_ABSENT.
+// Checks, at the start of a turn, whether the node that was due to join the rotation stayed silent
+// (rule E1). Only a turn that starts late counts as a miss. Returns that node at its second miss,
+// else NODE_ABSENT.
 node_id order_count_miss(struct engine *e);
 
 // Computes which node may enter the turn order next. The order must already include the new turn.

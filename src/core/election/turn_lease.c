@@ -29,7 +29,7 @@ static void set_state(struct engine *e, enum turn_lease_state state)
     }
 }
 
-// A turn needs an acknowledgement of its own beacon or a later packet (rule J3). An older
+// Whether the transport has acknowledged this node's beacon or a later packet (rule J3). An older
 // acknowledgement may predate a link failure.
 static bool beacon_is_acked(const struct engine *e)
 {
@@ -97,8 +97,8 @@ static void probe_slow_link(struct engine *e, struct effects *fx)
     }
 }
 
-// Both the turn holder and the steady leader must keep checking that their messages get through
-// (rule J3).
+// Requests acknowledgements while this node leads in either role, to check that its messages still
+// get through (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
     probe_slow_link(e, fx);
@@ -176,8 +176,8 @@ bool turn_lease_may_inherit(const struct engine *e)
            !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_acked(e);
 }
 
-// The inherited turn lasts slightly longer than the wait for this node's own turn, so that no break
-// occurs even if the timer is late.
+// The inherited turn overlaps this node's own next turn slightly, so that a late timer does not
+// interrupt its leadership.
 void turn_lease_inherit(struct engine *e, struct effects *fx)
 {
     if (turn_lease_may_inherit(e) && e->now_ns >= e->suspend.quiet_until_ns) {
@@ -272,8 +272,8 @@ void turn_lease_lose(struct engine *e, struct name by, struct effects *fx)
     set_state(e, TURN_LEASE_NONE);
 }
 
-// Late in a turn, another node's beacon may arrive before its takeover announcement. This node then
-// took the beacon for the regular next one and kept its turn (rule Y1), which must end now.
+// Steps down when another node announces a takeover. This node may still be leading if the
+// takeover's beacon arrived first and looked like a regular change of turn (rule Y1).
 void turn_lease_superseded(struct engine *e, struct effects *fx)
 {
     if (holds_tag(e)) {

@@ -3,7 +3,8 @@
 
 #include "core/base/predicates.h"
 
-// A node that starts disabled sends nothing (rule J1), so only a presence notification reports it.
+// A node that the transport lists but that has never sent anything is no candidate: it may have
+// started disabled (rule J1).
 bool is_lease_candidate(const struct engine *e, node_id id)
 {
     if (id == SELF) {
@@ -56,8 +57,8 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// Missed member lists are remembered for at least this many turns. If the channel is split in two,
-// four of any seven turns belong to one side, and those four lie within six periods.
+// Minimum number of turns for which a missed member list is remembered. That is long enough to
+// count four misses from one side of a channel that is split in two.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)

@@ -12,13 +12,13 @@ bool is_lease_candidate(const struct engine *e, node_id id);
 // member list. NODE_ABSENT if there is none.
 node_id best_other_candidate(const struct engine *e);
 
-// How many candidates claim leadership before this node. The deputy is first; the last leader does
-// not count.
+// Returns this node's place in the failover order: the number of candidates that may claim
+// leadership before it. The designated backup comes first; the previous leader is not counted.
 uint32_t candidate_rank(const struct engine *e);
 
-// Whether the side channel (GROUP/@), which carries member lists and lease messages, may be
-// partitioned while beacons still pass (rule S2). A likely partition forbids a claim; a certain
-// partition ends the leader's role.
+// Whether member lists and lease messages seem to be blocked although turn messages, which use
+// another channel, still arrive (rule S2). If that is likely, this node must not claim leadership;
+// if it is certain, the leader must step down.
 bool partition_is_likely(const struct engine *e);
 bool partition_is_certain(const struct engine *e);
 

@@ -94,13 +94,13 @@ static void send_claim(struct engine *e, struct effects *fx)
 static node_id choose_deputy(const struct engine *e)
 {
     if (group_is_mixed(e)) {
-        return NODE_ABSENT; // a group with nodes of older releases has no deputy (rule O2)
+        return NODE_ABSENT; // older releases do not support a backup leader (rule O2)
     }
     return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
-// Whether a heartbeat sent now may be too late for the deputy, which takes over one gap (the
-// maximum latency) sooner than the other nodes (rule L3).
+// Whether a heartbeat sent now might reach the backup leader only after it has begun to take over.
+// The backup waits one maximum latency less than other nodes (rule L3).
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
@@ -140,8 +140,8 @@ static bool counts(const struct engine *e, const struct renewal *renewal)
     return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
 }
 
-// Extends the lease. From now on, the deputy named in this renewal is the one that must confirm
-// late heartbeats.
+// Extends the lease by an acknowledged renewal. The backup leader named in that renewal must
+// confirm any late heartbeats from now on.
 static void apply_renewal(struct engine *e, struct renewal renewal)
 {
     struct lease *lease = &e->lease;
@@ -375,8 +375,8 @@ void lease_params_changed(struct engine *e)
 
 // --- Time --------------------------------------------------------------------------------------
 
-// A claimant that was suspended gives up: it has not been repeating its claim, so a newcomer may
-// not know of it.
+// Gives up the claim or lease if its preconditions no longer hold. That includes a claimant that
+// was suspended, because a newcomer may have missed its claim.
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
@@ -436,7 +436,7 @@ int64_t lease_due_ns(const struct engine *e)
         return NEVER;
     }
     if (!legacy_steady_allows_lease(e)) {
-        return e->now_ns; // this node has itself nominated another leader
+        return e->now_ns; // due at once: this node must give up the lease, as it is not the nominee
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {

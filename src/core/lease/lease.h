@@ -15,15 +15,16 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx);
 // is neither.
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Ends the role gracefully. A retained lease is renewed until lease_retain() releases it (rule L7).
+// Steps down as leader gracefully. If the application asked to retain the lease, renewals continue
+// until lease_retain() turns that off (rule L7).
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 void lease_retain(struct engine *e, bool retains, struct effects *fx);
 
 // Hands the role to a candidate once it confirms (rule L5).
 void lease_hand_over(struct engine *e, node_id successor);
 
-// Sends a `release` message as a response, while this node neither leads nor claims. The caller may
-// fill in more fields.
+// Emits a `release` message, which followers use to answer the leader. The caller may fill in more
+// fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
 // Reacts to a lease message of another process, and to an `init` join message (rule L4).

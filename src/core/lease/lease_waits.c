@@ -81,7 +81,8 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     wait->is_leader = m->type == MESSAGE_BEAT;
     e->lease_waits.length_ns = length_ns;
     if (e->now_ns - e->params.gap_ns > wait->gone_ns) {
-        wait->gone_ns = NEVER; // too late to have been in flight, so the sender is alive (rule H1)
+        // the sender is alive: it sent this after being reported gone (rule H1)
+        wait->gone_ns = NEVER;
     }
 }
 
@@ -105,7 +106,8 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
     return true;
 }
 
-// A current heartbeat shows that no lease from before the last link-up is still running.
+// A heartbeat identifies the leader, so the wait for a lease that may have been missed while
+// disconnected is cut short.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -189,8 +191,8 @@ static bool leader_may_resume(const struct engine *e)
            (!node->gone || e->now_ns - node->gone_ns < e->params.gap_ns);
 }
 
-// Other nodes' leases keep running, but a leader's silence means nothing while this node's link is
-// down.
+// Forgets the leader when this node's link goes down, so that its silence is not taken for a
+// failure. The waits for other nodes' leases keep running.
 void lease_waits_link_down(struct engine *e, bool was_leader)
 {
     struct lease_waits *waits = &e->lease_waits;

@@ -12,11 +12,11 @@ void lease_waits_init(struct engine *e);
 // message.
 bool lease_waits_received(struct engine *e, node_id sender, const struct message *m);
 
-// Notes a current heartbeat. Returns whether it shows a new leader or epoch, to be reported.
+// Records the sender of a heartbeat as the leader. Returns true if the leader or its epoch is new.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat);
 
-// Gives the successor named in a release time to take over, even if this node sent the release
-// (rule L5).
+// Starts a wait that gives the old leader's named successor time to take over. The old leader waits
+// too (rule L5).
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);
 
 // Call when this node has become the leader.
@@ -30,7 +30,8 @@ void lease_waits_lapse(struct engine *e);
 // process.
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation);
 
-// Messages may have been missed until now: the link came up, or the receive queue overflowed.
+// Starts a precautionary wait after a reconnect or a receive queue overflow, because another node
+// may have taken the lease unnoticed.
 void lease_waits_resume(struct engine *e);
 
 void lease_waits_link_down(struct engine *e, bool was_leader);

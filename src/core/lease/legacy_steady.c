@@ -17,9 +17,8 @@ void legacy_steady_init(struct engine *e)
     legacy->limit_ns = legacy->waits_end_ns = LONG_AGO_NS;
 }
 
-// A node of an older release may join while the link is down, so the group counts as mixed until
-// the next member list shows otherwise. The previous leader is exempt (rule L9), because waiting
-// for that list would delay its claim until the first turn.
+// Assumes, after a disconnect, that an older release may have joined, until a member list shows
+// otherwise. The previous leader does not assume so, to be able to resume quickly (rule L9).
 void legacy_steady_link_down(struct engine *e)
 {
     e->legacy.all_use_lease &= e->lease_waits.resumer == SELF;
@@ -27,9 +26,9 @@ void legacy_steady_link_down(struct engine *e)
     e->legacy.report_ns = NEVER;
 }
 
-// Turns that began without this node may have made a node of an older release the leader (rule L9).
-// A claim that is already running goes on, because nothing had been received for two gaps (maximum
-// latencies) when it began.
+// Stops the previous leader from resuming quickly after an outage if the group kept running without
+// it, because an older release may lead by now (rule L9). A claim in progress continues: it began
+// after two maximum latencies of silence.
 void legacy_steady_turn_received(struct engine *e)
 {
     if (e->legacy.named == NODE_ABSENT && e->lease_waits.resumer == SELF &&
@@ -82,15 +81,15 @@ static void adopt_support(struct engine *e, const struct message *view, bool all
     }
 }
 
-// Whether to believe a member list that says that all members support leases. Its sender may not
-// yet know of a node of an older release that appeared in the last two gaps (maximum latencies).
+// Whether to trust a member list's claim that all members support leases. Not if an older release
+// appeared within two maximum latencies, since the list's sender may not know of it yet.
 static bool may_trust_rules(const struct engine *e)
 {
     return e->now_ns - e->legacy.vers_ns >= 2 * e->params.gap_ns;
 }
 
-// Notes that a node of an older release has joined. That node's wait for the current leader starts
-// no earlier than its join.
+// Switches to compatibility mode because a node of an older release has joined, and limits the
+// current lease to the time for which that node will wait.
 static void become_mixed(struct engine *e)
 {
     if (e->legacy.all_use_lease) {
@@ -116,8 +115,8 @@ void legacy_steady_message_received(struct engine *e, node_id sender, const stru
 
 // --- Waiting for a leader of an older release (rule O3) ------------------------------------------
 
-// The nominated node may receive the member list one gap (the maximum latency) later than this
-// node, and then leads that much longer.
+// Records until when a nominated node may lead. One maximum latency is added, because the
+// nomination may reach that node later than this one.
 void legacy_steady_may_lead(struct engine *e, node_id id)
 {
     if (id == NODE_ABSENT || id == NODE_UNKNOWN) {
@@ -130,9 +129,8 @@ void legacy_steady_may_lead(struct engine *e, node_id id)
     }
 }
 
-// Whether a node of an older release has stopped leading. A message that arrives 2 gaps (maximum
-// latencies) after another node's nomination was sent in knowledge of it, and so makes up for a
-// lost resignation.
+// Whether a node of an older release has stopped leading. Even if its resignation was lost, any
+// message from it two maximum latencies after its replacement shows that it knows and has stopped.
 static bool has_ended(const struct engine *e, node_id id, const struct node *node)
 {
     bool has_read_name =
@@ -141,9 +139,9 @@ static bool has_ended(const struct engine *e, node_id id, const struct node *nod
            node->ready == READY_NO || has_read_name;
 }
 
-// When a node of an older release stops leading. One that is reported as gone may still lead, for
-// as long as the `takeover` setting says. Without presence notifications a leader answers each
-// nomination, so its last message shows when it last received one.
+// Returns when a leader of an older release has certainly stopped. If it is reported as gone, the
+// `takeover` setting decides. Without presence notifications, its lease is counted from its last
+// message, because it answers every nomination.
 static int64_t role_end_ns(const struct engine *e, const struct node *node, bool uses_presence)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -159,7 +157,7 @@ int64_t legacy_steady_wait_end_ns(const struct engine *e)
 {
     int64_t last_ns = LONG_AGO_NS;
     if (e->now_ns > e->legacy.waits_end_ns + e->params.gap_ns) {
-        return last_ns; // avoids scanning the node table
+        return last_ns; // all waits are long over; skip the scan of the node table
     }
     bool uses_presence = has_presence(e);
     for (uint32_t position = 0; position < e->nodes.count; position++) {
@@ -174,8 +172,8 @@ int64_t legacy_steady_wait_end_ns(const struct engine *e)
 
 // --- Choosing the leader to nominate -------------------------------------------------------------
 
-// Whether the nominated leader has gone silent. Without presence notifications it must answer each
-// member list. This node can judge that only while it receives from other nodes.
+// Whether the nominated leader has stopped answering member lists. Applies only if the transport
+// does not report it as present, and only while messages from other nodes still arrive.
 static bool is_silent(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -193,9 +191,8 @@ static bool may_be_named(const struct engine *e, node_id id)
     return may_lead && nodes_get(&e->nodes, id)->rank > 0 && !is_silent(e, id);
 }
 
-// Chooses the steady leader to nominate. With nodes of older releases in the group the nomination
-// decides who leads, so it changes only when necessary. Otherwise the lease holder is nominated, in
-// case such a node joins.
+// Chooses the leader to name in the member list. Older releases obey that nomination, so it changes
+// only when necessary. If the group has none, the lease holder is named, in case one joins.
 static node_id choose_name(const struct engine *e)
 {
     node_id leader = holds_lease(e)                  ? SELF
@@ -236,9 +233,9 @@ int64_t legacy_steady_repeat_ns(const struct engine *e)
 
 // --- The most recently nominated leader (rule O2) ------------------------------------------------
 
-// Extends how long this node may lead after a nomination. One that may have waited in a queue (rule
-// J4) is dated to the last beacon that was read promptly. Without presence notifications, nodes of
-// older releases count from this node's last beacon or status message.
+// Extends the time for which this node may lead, after it was nominated again. The extension starts
+// earlier than now if the nomination may have been queued (rule J4), or if peers without presence
+// notifications count from this node's last message.
 static void extend_limit(struct engine *e)
 {
     int64_t last_message_ns = later(e->beacons.last.at_ns, e->vers.last_vers_ns);
@@ -250,8 +247,8 @@ static void extend_limit(struct engine *e)
         later(e->legacy.limit_ns, named_ns + legacy_lease_ns(e) - params_slack_ns(&e->params));
 }
 
-// A resignation sent within a gap (the maximum latency) of this node's nomination may arrive before
-// the nomination, so it is repeated at the next member list.
+// Tells older releases that this node no longer leads. If it was nominated only just now, the
+// resignation could overtake the nomination, so it is sent again after the next member list.
 static void resign(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
@@ -279,8 +276,8 @@ static void change_name(struct engine *e, node_id who)
     legacy->report_ns = is_legacy && group_is_mixed(e) ? e->now_ns + e->params.gap_ns : NEVER;
 }
 
-// Records a nomination. Two nominations that arrive within a gap (the maximum latency) may have
-// been sent in the opposite order.
+// Records which node was nominated as leader. This node trusts its own nomination only if no other
+// arrived within one maximum latency, because messages may be reordered.
 static void adopt_name(struct engine *e, node_id who)
 {
     struct legacy_steady *legacy = &e->legacy;
@@ -310,8 +307,8 @@ void legacy_steady_complete_view(struct engine *e, struct message *view)
     adopt_name(e, who);
 }
 
-// Without presence notifications, a nominated node sends a status message to show that it is alive.
-// It must do so before it extends its leadership.
+// Answers this node's nomination as leader with a status message. Without presence notifications,
+// peers need that sign of life before this node may extend its leadership.
 static void respond_to_naming(struct engine *e, node_id turn_leader, struct effects *fx)
 {
     bool is_reported = turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->present;
@@ -332,8 +329,8 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
     return rank > 0 ? nodes_find(&e->nodes, view->members.names[rank - 1]) : NODE_UNKNOWN;
 }
 
-// A member list that does not come from the turn holder is a hand-over between nodes of older
-// releases; only such a node acts on it.
+// A member list that is not sent by the turn holder is a hand-over between older releases. This
+// node only notes that the nominee may be leading.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx)
 {
@@ -352,7 +349,7 @@ void legacy_steady_view_received(struct engine *e, const struct message *view, b
         respond_to_naming(e, turn_leader, fx);
     }
     if (who == SELF && is_lower) {
-        legacy_steady_may_lead(e, SELF); // the publisher may not know who leads
+        legacy_steady_may_lead(e, SELF); // the list is outdated, so its nomination is not adopted
     } else {
         adopt_name(e, who != NODE_UNKNOWN ? who : NODE_ABSENT);
     }

@@ -9,12 +9,13 @@
 
 void legacy_steady_init(struct engine *e);
 void legacy_steady_link_down(struct engine *e);
-void legacy_steady_turn_received(struct engine *e); // call for a beacon or history message
+void legacy_steady_turn_received(struct engine *e); // call when a message about a turn arrives
 
-// Notes a join, status or lease message.
+// Updates what is known about the sender's lease support, from a join, status or lease message.
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m);
 
-// Notes a member list from another node. `is_lower`: the current list is newer.
+// Handles the leader nomination in a received member list. `is_lower` means that the list is
+// outdated.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx);
 
@@ -30,12 +31,12 @@ void legacy_steady_may_lead(struct engine *e, node_id id);
 // leader than the last member list did.
 bool legacy_steady_name_is_outdated(const struct engine *e);
 
-// When the turn holder should repeat a new leader's nomination, or NEVER. A nomination counts only
-// one gap (the maximum latency) after the last different one.
+// When to resend the nomination of a new leader, or NEVER. The nominee trusts a nomination only if
+// no different one arrived within the last maximum latency.
 int64_t legacy_steady_repeat_ns(const struct engine *e);
 
-// Whether the nominations of a group with nodes of older releases let this node start a claim, and
-// whether they let it go on claiming or leading (rule O2).
+// Whether this node may start a claim for leadership, and whether it may keep its claim or lease.
+// In a group with older releases, both require that this node is the nominated leader (rule O2).
 bool legacy_steady_allows_claim(const struct engine *e);
 bool legacy_steady_allows_lease(const struct engine *e);
 

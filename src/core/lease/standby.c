@@ -124,8 +124,9 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.wish.prefer > nodes_get(&e->nodes, leader)->wish.prefer;
 }
 
-// The deputy sets an immediate timer after each heartbeat. The timer shows that its receive queue
-// was empty, so a later release cannot have waited there long (rule L5).
+// Handles the leader's heartbeat as a follower. The backup leader also sets an immediate timer,
+// whose firing proves that its receive queue was empty and a later hand-over message is fresh (rule
+// L5).
 static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
@@ -144,9 +145,9 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     }
 }
 
-// The leader has named this node as its successor (rule L5). The other nodes hold back for the
-// announced duration plus one gap (the maximum latency). The release was sent less than a gap
-// before this node's last timer, so a prompt claim reaches them while they still wait.
+// Handles the leader's hand-over to this node (rule L5). The node may lead at once only while the
+// other nodes still wait for it. That deadline is counted from the last time the receive queue was
+// empty, because the message may have been queued since then.
 static void handle_succession(struct engine *e, const struct message *release)
 {
     struct standby *standby = &e->standby;

@@ -9,14 +9,15 @@
 void standby_init(struct engine *e);
 void standby_link_down(struct engine *e);
 
-// Notes, before an input is handled, whether this node could have claimed until now.
+// Records the current time if this node may not claim leadership yet. Call before each input.
 void standby_note_blocked(struct engine *e);
 
-// Notes a current lease message of another process.
+// Handles another node's lease message as a follower, and schedules any response.
 void standby_received(struct engine *e, node_id sender, const struct message *m);
 void standby_init_received(struct engine *e);
 
-// Acts only at a timer, which comes after all queued messages have been read.
+// Sends a follower's due responses and claims. Call only from a timer, when the receive queue is
+// empty.
 void standby_due(struct engine *e, struct effects *fx);
 int64_t standby_due_ns(const struct engine *e);
 

@@ -71,8 +71,8 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
     }
 }
 
-// Whether to ignore a leader that cannot receive, which must not block the nodes that can
-// communicate (rule F6). A leader that names a deputy evidently does receive, and is not ignored.
+// Whether to ignore a heartbeat because its sender cannot receive and must not block the other
+// nodes (rule F6). A heartbeat that names a backup leader shows that the sender does receive.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&

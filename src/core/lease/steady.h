@@ -15,7 +15,7 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
 // Ends the claim, or hands the role over: this node is disabled, has no value, or stops.
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Notes any message, after the other rules have handled it.
+// Applies the steady leader's rules to a received message. Call after all other handlers.
 void steady_received(struct engine *e, const struct message *m, struct effects *fx);
 
 // Handles the inputs that concern only the steady leader, and INPUT_PEER_GONE.
@@ -27,7 +27,7 @@ void steady_params_changed(struct engine *e);
 // Called before each input: ends an expired lease or hand-over.
 void steady_expire(struct engine *e, struct effects *fx);
 
-// Called after each input.
+// Runs the steady leader's due timers. Called after each input.
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 

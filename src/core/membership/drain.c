@@ -31,8 +31,8 @@ void drain_settled(struct engine *e)
     }
 }
 
-// Also called for an outdated member list: it shows that a partition has healed, and that members
-// on the other side had work assigned.
+// Marks the members of a stable list as possibly still working. Also called when an outdated list
+// arrives, which shows that a network partition has healed.
 void drain_new_view(struct engine *e)
 {
     for (uint32_t i = 0; i < e->ranks.count && e->drain.was_settled; i++) {
@@ -150,8 +150,7 @@ void drain_mark_undrained(struct engine *e)
     e->drain.due_ns = NEVER;
 }
 
-// The application's report is ignored while this node has an index, because the index gives it new
-// work.
+// Ignored while this node has a shard index, because it then still has work assigned.
 bool drain_done(struct engine *e)
 {
     if (e->index.end_ns != NEVER || !e->drain.undrained) {
@@ -162,7 +161,7 @@ bool drain_done(struct engine *e)
     return true;
 }
 
-// All awaited members respond to the same member list, so each adds a random delay.
+// The confirmation is sent after a random delay, so that the members do not all respond at once.
 void drain_adopt(struct engine *e, const struct members *members)
 {
     uint16_t rank = nodes_get(&e->nodes, SELF)->rank;

@@ -41,7 +41,7 @@ const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX +
 // do so.
 bool drain_has_stale_work(const struct engine *e);
 
-// Call when this node gets an index, and with it work that must be stopped later.
+// Call when this node gets a shard index, and with it work that must be stopped later.
 void drain_mark_undrained(struct engine *e);
 
 // Call when the application has stopped its work. Returns true if that confirmation was

@@ -247,9 +247,9 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     }
 }
 
-// Expires silent members while this node is the only one that takes turns. It then renews before
-// anyone can miss a turn (rule E1), so dead members would otherwise stay forever. A live member
-// that can lead would have taken a turn or announced itself (rule D2).
+// Expires silent members while this node is the only one that takes turns. Missed turns (rule E1)
+// cannot reveal dead members then, because this node always renews first. A live member that can
+// lead would have sent something (rule D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
     if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
@@ -286,7 +286,8 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
         return;
     }
     if (id == e->order.expected && id != SELF) {
-        // A node that is alone renews its turn before any other could miss one.
+        // Stop waiting for this long-silent node to join the rotation. A leader that is alone
+        // renews too early to ever count a missed turn.
         order_expect_nobody(e);
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
@@ -308,7 +309,8 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
         return;
     }
     if (gives_up && m->type == MESSAGE_VERS && m->unready) {
-        // A node ends its turn before it announces that it leaves (rule J2).
+        // The leader reports that it is no longer ready, so it has already ended its turn (rule
+        // J2).
         handover_start(e, true);
     }
     note_alive(e, id, m, fx);

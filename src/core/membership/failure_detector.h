@@ -30,8 +30,8 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx);
 // The lease of a leader has timed out (rule L1).
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx);
 
-// Notes a received member list. It shows that the sender's heartbeats, which use the same channel,
-// can get through (rule L2).
+// Clears the lease timeout mark of a member list's sender. Lists and heartbeats share a channel, so
+// its heartbeats can get through too (rule L2).
 void failure_detector_view_received(struct engine *e, const struct message *view);
 
 // Records what a message shows about its sender: liveness, readiness and preference. A history

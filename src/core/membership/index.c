@@ -52,7 +52,7 @@ int64_t index_settle_ns(const struct engine *e)
     return later(e->config.settle_ns, least_ns);
 }
 
-// How long an index lasts without confirmation.
+// How long a shard index lasts without confirmation.
 static int64_t index_lifetime_ns(const struct engine *e)
 {
     return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
@@ -147,9 +147,8 @@ void index_cancel_view_wait(struct engine *e)
     e->index.view_due_ns = NEVER;
 }
 
-// Whether a full turn has ended without a member list; with a short cycle that happens before the
-// wait times out. A turn that was cut short does not count. Latency can make a regular turn seem a
-// gap (the maximum latency) shorter, and its list can take 2 gaps to arrive.
+// Whether a full-length turn has ended without its leader publishing a member list. Turns that were
+// cut short do not count; the threshold allows for message latency.
 static bool has_passed_without_view(const struct engine *e)
 {
     int64_t two_gaps_ns = 2 * e->params.gap_ns;
@@ -174,8 +173,8 @@ void index_forget_misses(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->viewless = 0;
 }
 
-// The previous turn's last member list may arrive during this turn. In older releases a list does
-// not identify its sender.
+// Credits a received member list to its sender, which may be the previous turn's leader. Older
+// releases do not identify the sender, so the current leader is assumed.
 void index_view_received(struct engine *e, const struct message *m)
 {
     bool is_due = e->index.view_due_ns != NEVER;
@@ -191,7 +190,7 @@ void index_view_received(struct engine *e, const struct message *m)
     }
 }
 
-// A turn holder that is gone or has handed over publishes nothing.
+// A missing member list is not counted during a hand-over, because the old leader has stopped.
 void index_view_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
@@ -227,8 +226,8 @@ bool index_may_be_stale(const struct engine *e)
     return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns;
 }
 
-// A member list that is read after a suspend may be old, but it arrived after the last beacon that
-// was read promptly. The index is therefore renewed from the time of that beacon.
+// Renews the shard index after a suspend. The member list may have waited in the queue, so the
+// renewal counts from the last beacon that was read on time.
 static void renew_after_waking(struct engine *e)
 {
     const struct head *head = &e->turn.head;
@@ -237,8 +236,8 @@ static void renew_after_waking(struct engine *e)
     }
 }
 
-// After a partition heals, the other side may still use its old indexes, so the new index waits
-// until `usable_ns`.
+// A new shard index is not taken before `usable_ns`, because nodes from a healed network partition
+// may still use their old indexes.
 void index_acquire(struct engine *e, struct effects *fx)
 {
     if (!view_matches_members(e) || e->now_ns < e->index.usable_ns ||

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// This node's index, by which applications divide work: its position in a stable member list (rule
-// S2). The index lasts until membership changes or the list is no longer confirmed.
+// This node's shard index, by which applications divide work: its position in a stable member list
+// (rule S2). The index lasts until membership changes or the list is no longer confirmed.
 #ifndef CORE_MEMBERSHIP_INDEX_H
 #define CORE_MEMBERSHIP_INDEX_H
 
@@ -30,20 +30,22 @@ void index_cancel_view_wait(struct engine *e);
 // lists do not.
 bool index_channel_is_partitioned(const struct engine *e);
 
-// Gives up the index and restarts the settle time, after a change of membership or member list.
+// Gives up the shard index and restarts the wait for stable membership. Call when the members
+// change.
 void index_invalidate(struct engine *e, struct effects *fx);
 
-// Gives up the index if it has expired.
+// Gives up the shard index if it has expired.
 void index_expire(struct engine *e, struct effects *fx);
 
 // Whether messages received now may have been queued: after a suspend (rule J4) or a long silence.
 bool index_may_be_stale(const struct engine *e);
 
-// Call when the member list changes: blocks a new index while other nodes may still hold one from
-// the previous list.
+// Delays taking a new shard index until all indexes from the previous member list have expired.
+// Call when the list changes.
 void index_await_old_indexes(struct engine *e);
 
-// Takes or renews the index, if allowed, when the current member list is reported as settled.
+// Takes or renews this node's shard index, if allowed. Call when the member list is reported as
+// stable.
 void index_acquire(struct engine *e, struct effects *fx);
 
 // How long membership must stay unchanged for a member list to settle (rule S1).

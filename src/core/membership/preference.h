@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Chooses the first node of the member list (index 1): the incumbent if it may stay, otherwise by
-// the members' preferences (rule S3).
+// Chooses the member that gets shard index 1: the current owner if it may stay, otherwise the
+// member with the highest preference (rule S3).
 #ifndef CORE_MEMBERSHIP_PREFERENCE_H
 #define CORE_MEMBERSHIP_PREFERENCE_H
 

@@ -25,8 +25,8 @@ void ranks_relocate(struct engine *e, void *memory)
     memcpy(e->ranks.ids, from, e->ranks.count * sizeof *from);
 }
 
-// Whether the node counts as a member. Python nodes never do, because they use no index. For a
-// silent node that is not known to have left, the member list decides: a newcomer learns of the
+// Whether the node counts as a member. Python nodes never do, because they use no shard index. For
+// a silent node that is not known to have left, the member list decides: a newcomer learns of the
 // others only one by one, and a node that was suspended does not know who died meanwhile.
 static bool is_member(const struct node *node)
 {

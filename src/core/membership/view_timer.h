@@ -19,8 +19,8 @@ void view_timer_tagged(struct engine *e);
 // Cancels the publication when this node has no turn.
 void view_timer_untagged(struct engine *e);
 
-// Schedules the answer to an outdated member list: staggered by position in the turn order, at most
-// once in 2 gaps (maximum latencies).
+// Schedules sending the current member list to a node that sent an outdated one. The delay differs
+// per node, and the rate is limited to one per two maximum latencies.
 void view_timer_schedule_response(struct engine *e);
 
 // Cancels the answer, as when another node has sent the current member list.
