@@ -162,7 +162,8 @@ static int play_scenario(const struct sim_options *options)
 
 // --- Replaying a record --------------------------------------------------------------------------
 
-// A record with an impossible state trips an assertion in the engine.
+// SIGABRT handler: reports a corrupt record, whose impossible state trips an assertion in the
+// engine.
 static void on_abort(int signal)
 {
     static const char words[] = "actor-sim: the record contains an invalid node state\n";

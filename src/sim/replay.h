@@ -7,9 +7,9 @@
 
 enum replay { REPLAY_SAME, REPLAY_DIFFERS, REPLAY_UNREADABLE };
 
-// Prints each input and the recorded decisions, and re-executes them up to the first difference. A
-// record that was written under other rules is printed in full and gives REPLAY_DIFFERS. An error
-// message goes to `errors`; `path` names the file there.
+// Prints each recorded input and decision, and re-executes the inputs up to the first difference. A
+// record from another protocol version is only printed, and gives REPLAY_DIFFERS. Errors are
+// written to `errors`, with `path` as the file name.
 enum replay replay(FILE *file, const char *path, FILE *out, FILE *errors);
 
 #endif

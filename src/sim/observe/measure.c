@@ -11,7 +11,8 @@ struct node_stats {
     uint64_t turns;
     uint64_t head; // hash of the name of the turn holder that this node last reported
     bool full;
-    size_t total; // number of members when the node got its index; 0 without an index (rule S2)
+    // number of members when the node got its shard index; 0 without a shard index (rule S2)
+    size_t total;
 };
 
 // State of the current run.
@@ -23,8 +24,9 @@ struct run {
     uint64_t ring_full_slots;
     struct node_stats *nodes;
     int node_count;
-    int64_t healed_ns;  // when a partition healed; NEVER once all nodes agree on the turn holder
-    int64_t changed_ns; // time of the last membership change; NEVER once all nodes have an index
+    int64_t healed_ns; // when a partition healed; NEVER once all nodes agree on the turn holder
+    // time of the last membership change; NEVER once all nodes have a shard index
+    int64_t changed_ns;
 };
 
 struct measure {
@@ -133,7 +135,7 @@ static uint64_t message_bytes(const struct message *m)
     case MESSAGE_WAIT:
         return bytes + node + lease_bytes(m);
     case MESSAGE_TELL:
-        break; // an engine never sends this message type
+        break; // the engine never sends this message type, so it has no size here
     }
     return 0;
 }
@@ -219,8 +221,8 @@ static size_t count_up(const struct run *run, int partition)
     return count;
 }
 
-// Returns whether every running node has an index, and sees as many members as are running in its
-// partition.
+// Returns whether every running node has a shard index, and sees as many members as are running in
+// its partition.
 static bool have_all_an_index(const struct run *run)
 {
     int partition = -1;

@@ -13,16 +13,18 @@ struct run_stats {
     // Fraction of time with zero, one and several turn holders, after the first turn.
     double tagged_share[3];
     struct distribution first_tag_s; // time from the first node's start to the first turn
-    // Turns until every turn order had its full size, in the worst run; 0 if never.
+    // Number of turns until every node's list of rotating leaders was full, in the worst run; 0 if
+    // never.
     uint64_t ring_full_slots;
     struct distribution takeover_s; // time from a turn holder's exit to the next turn
     double steady_share[3];         // fraction of time with zero, one and several steady leaders
     struct distribution first_steady_s, steady_takeover_s;
     // Time from the end of a partition until all agree on the turn holder.
     struct distribution heal_s;
-    struct distribution settled_s; // time from a membership change until all nodes have an index
-    struct distribution turns;     // number of turns that each ready node got
-    double bytes_per_day;          // average sent per node
+    // time from a membership change until all nodes have a shard index
+    struct distribution settled_s;
+    struct distribution turns; // number of turns that each ready node got
+    double bytes_per_day;      // average sent per node
     uint64_t deliveries;
     double virtual_s;
 };

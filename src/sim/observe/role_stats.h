@@ -17,7 +17,7 @@ struct role_stats { // zero-initialize before use
     int holder_count;
     // When this run's first node started and its first leader began, or NEVER.
     int64_t started_ns, first_ns;
-    int64_t counted_ns;  // held_ns is up to date until this time
+    int64_t counted_ns;  // the time up to which `held_ns` has been accumulated
     int64_t orphaned_ns; // when the leader exited, if not yet replaced; or NEVER
     // Totals over all runs: the time with zero, one and several leaders, and samples in seconds of
     // the time from the start to the first leader and from a leader's exit to its successor.
@@ -25,17 +25,18 @@ struct role_stats { // zero-initialize before use
     struct samples firsts, takeovers;
 };
 
-void role_stats_begin(struct role_stats *stats, const struct world *world); // starts a run
+// call at the start of each run
+void role_stats_begin(struct role_stats *stats, const struct world *world);
 void role_stats_end(struct role_stats *stats);
 void role_stats_free(struct role_stats *stats);
 
 // Call before handling any event. Ends the leadership of nodes whose time is up, even if they are
 // frozen and cannot report that.
 void role_stats_advance(struct role_stats *stats, int64_t now_ns);
-void role_stats_node_started(struct role_stats *stats, int64_t now_ns); // a node has started
+void role_stats_node_started(struct role_stats *stats, int64_t now_ns);
 // Records that the node acquired or renewed the role until `until_ns` on its own clock.
 void role_stats_acquired(struct role_stats *stats, int node, int64_t now_ns, int64_t until_ns);
-void role_stats_released(struct role_stats *stats, int node); // the node gave up the role
+void role_stats_released(struct role_stats *stats, int node);
 // Records that the node has exited. Returns whether it had the role.
 bool role_stats_node_exited(struct role_stats *stats, int node, int64_t now_ns);
 

@@ -16,8 +16,9 @@ static bool has_another(const struct referee *r, const struct partition *partiti
     return i < r->node_count;
 }
 
-// Expects a successor in time only if the node sent the last beacon, without a collision, in a
-// stable group. Only then do all nodes agree on who is next.
+// Returns the hand-over to expect when this node stops. A fast takeover is required only if the
+// node was the undisputed leader of a stable group, because only then do all nodes agree on who is
+// next.
 static struct handover begin_handover(struct referee *r, int node)
 {
     const struct partition *partition = partition_of(r, node);
@@ -66,7 +67,7 @@ struct handover handover_after(struct referee *r, const struct world_event *worl
     return none;
 }
 
-// An absent successor cannot take over at once.
+// Returns whether the named successor, if there is one, is reachable and able to lead.
 static bool is_successor_present(const struct referee *r, struct name heir)
 {
     int i = 0;
@@ -76,8 +77,8 @@ static bool is_successor_present(const struct referee *r, struct name heir)
     return heir.len == 0 || (i < r->node_count && may_lead(r, i));
 }
 
-// Whether the holder's beacon may arrive after its later status message. The beacon implies that
-// its sender can lead, and would override a message that says the opposite.
+// Whether reordering could deliver the leader's beacon after its "not ready" message. Peers would
+// then believe that it can still lead.
 static bool may_be_overtaken(const struct referee *r, const struct handover *handover,
                              const struct message *vers)
 {
@@ -115,10 +116,10 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-// Returns the deadline for the next turn, if the other nodes were notified between `first_ns` and
-// `last_ns`. The first node in the election order sends its beacon once notified, but not within a
-// gap (the maximum latency) of the last beacon. The second node waits a gap longer. If the second
-// node was notified that much earlier, the two beacons may collide, and the better beacon wins.
+// Returns the deadline for a new leader, if the other nodes learned of the old leader's death
+// between `first_ns` and `last_ns`. The first candidate acts once notified, but at least one
+// maximum latency after the last beacon. The bound also covers a collision with the second
+// candidate, which waits one latency longer but may have been notified earlier.
 static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns, int64_t first_ns,
                                      int64_t last_ns)
 {
@@ -130,7 +131,7 @@ static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns,
     if (late_ns - early_ns + tolerance_ns(r) > gap_ns - latency_ns) {
         by_ns += latency_ns;
     }
-    // Timers are so late that nodes pause before they send or lead (rule J4).
+    // Very late timers make nodes pause before they send or lead (rule J4), so allow extra time.
     bool quiet = r->config.late_ns > params_slack_ns(params);
     return by_ns + tolerance_ns(r) + (quiet ? gap_ns / 5 : 0);
 }
@@ -152,9 +153,9 @@ static int64_t notified_deadline_ns(const struct referee *r, const struct partit
                : successor_deadline_ns(r, partition->handover.beacon_ns, first_ns, last_ns);
 }
 
-// Returns the deadline that follows from the leader's own announcement. A named successor leads as
-// soon as it may send, a gap (the maximum latency) earlier than any other node, unless another node
-// sends its regular beacon before receiving the announcement.
+// Returns the deadline for a new leader after the old one announced its resignation. A named
+// successor must take over one maximum latency sooner than other nodes, unless a regular beacon
+// crosses the announcement.
 static int64_t resigned_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     const struct handover *handover = &partition->handover;

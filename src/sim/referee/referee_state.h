@@ -15,10 +15,11 @@ struct node_state {
     bool tagged;
     int64_t until_ns; // when the node's turn ends, on the simulation's clock
     uint64_t slot;    // number of the last turn that the node reported
-    // Checked for overlapping turns only from this time, once its queued input is read (invariant
-    // I1).
+    // The check for two leaders (invariant I1) ignores this node before this time, while it may
+    // still have unread input.
     int64_t counts_ns;
-    // Checked for overlapping turns only from this time, once it has converged with its partition.
+    // The check for two leaders ignores this node before this time, to let it catch up with its
+    // partition after a network change.
     int64_t met_ns;
     int64_t ready_ns;      // eligible to lead since this time, or NEVER
     bool unable;           // running, but not eligible to lead
@@ -29,22 +30,23 @@ struct node_state {
     uint64_t ring, head;
     int64_t cycle_ns, gap_ns; // the node's current cycle and gap; 0 until reported
     struct params params;     // all of the node's current parameters
-    // The partition's turn count at this node's last turn, or at the last fault.
+    // The partition's turn counter when this node last led, or at the last injected fault. Used to
+    // detect starvation.
     uint64_t slots_seen;
     int64_t led_ns;          // when the node's last turn started
     int64_t beacon_ns;       // time of the last beacon
     int64_t notified_ns;     // when notified that the last leader is gone, or NEVER
     bool on_ring;            // the node believes that it is in the turn order
-    int at, side;            // current and previous partition
+    int at, side;            // the node's current and previous network partition
     bool recovered;          // the node has reported a healed partition since it moved here
     int64_t steady_ns;       // end of the steady leader's lease; 0 if not the leader
     int64_t promised_ns;     // end of the last reported lease, kept even after the process dies
     int64_t reported_ns;     // when the node last reported its lease
     int64_t epoch, epoch_ns; // the node's last epoch as leader, and when that epoch began
-    uint32_t index;          // the node's work index, or 0 if it has none (rule S2)
-    bool settling;           // the node last reported that it is waiting for an index
-    uint64_t shares;    // hash of the member list in which the node last had an index (rule S4)
-    int64_t settled_ns; // when the node last got an index
+    uint32_t index;          // the node's shard index, or 0 if it has none (rule S2)
+    bool settling;           // the node last reported that it is waiting for a shard index
+    uint64_t shares; // hash of the member list in which the node last had a shard index (rule S4)
+    int64_t settled_ns; // when the node last got a shard index
     int64_t began_ns;   // start of the process
     int64_t linked_ns;  // when the link last came up
     int64_t frozen_ns, thawed_ns;
@@ -70,17 +72,18 @@ struct partition {
     int64_t check_ns;
     // Deadline for merged partitions to agree on one turn holder, or NEVER (invariant I4).
     int64_t merge_by_ns;
-    int64_t moved_ns;      // when nodes last entered or left the partition
-    uint64_t turns;        // turns taken since nodes last entered or left
-    bool can_detect_merge; // both sides took enough turns to detect the merge (invariant I4)
-    int64_t overlap_ns;    // since when two nodes hold the turn at once, or NEVER (invariant I8)
-    uint64_t left_slot;    // number of the turn in which a node last dropped out
-    int last_sender;       // sender of the last beacon, or NOBODY
+    int64_t moved_ns; // when nodes last entered or left the partition
+    uint64_t turns;   // turns taken since nodes last entered or left
+    // both sides ran apart long enough that they must report the merge (invariant I4)
+    bool can_detect_merge;
+    int64_t overlap_ns; // since when two nodes hold the turn at once, or NEVER (invariant I8)
+    uint64_t left_slot; // number of the turn in which a node last dropped out
+    int last_sender;    // sender of the last beacon, or NOBODY
     struct handover handover;
     struct slots slots;        // turn counts for the whole run
     struct slots steady;       // turn counts since the last fault
     bool is_late;              // the current turn began late because a node stayed silent
-    int64_t settles_ns;        // deadline for all nodes to have an index (invariant I12)
+    int64_t settles_ns;        // deadline for all nodes to have a shard index (invariant I12)
     int64_t converge_by_ns;    // deadline for the parameters to converge (invariant I16)
     int64_t steady_overlap_ns; // two steady leaders since this time, or NEVER (invariant I17)
     // When a steady leader last reported that it leads or has stopped (invariant I19).
@@ -95,11 +98,11 @@ struct referee {
     int node_count;
     struct partition partitions[PARTITIONS_MAX];
     int partition_count;
-    int64_t index_check_ns; // time of the next check for duplicate indexes (invariant I10)
+    int64_t index_check_ns; // time of the next check for duplicate shard indexes (invariant I10)
     struct views *views;
     // A node has become the steady leader, so check for a second one (invariant I17).
     bool steady_check_is_due;
-    int *holders; // scratch array: the owner of each index
+    int *holders; // scratch array: the owner of each shard index
     int *tagged;  // the nodes that hold a turn now
     int tagged_count;
     int64_t begin_ns, now_ns;
@@ -167,7 +170,8 @@ void observe_settling(struct referee *r, int node);
 // --- referee_steady.c ---
 void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
 void observe_unsteady(struct referee *r, int node);
-// Call after a fault or action on the node, before its partition is marked as disturbed.
+// Sets the deadline for a new steady leader after a fault or action on the node. Call before its
+// partition is marked as disturbed.
 void expect_failover(struct referee *r, int node);
 void check_failover(struct referee *r, struct partition *partition);
 void check_steady_leaders(struct referee *r);

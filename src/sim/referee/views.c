@@ -3,12 +3,12 @@
 
 #include "sim/world/xalloc.h"
 
-enum { VIEWS_MAX = 64 }; // more member lists than a group publishes before one reaches all nodes
+enum { VIEWS_MAX = 64 }; // history size; more lists than can be in flight at once
 
 struct published {
     int64_t view; // 0 for an unused entry
     uint64_t publisher;
-    int first; // the node that is first in this member list (index 1)
+    int first; // the node that has shard index 1 in this member list
     int64_t at_ns;
 };
 
@@ -48,7 +48,8 @@ static bool names(const struct views *views, const struct members *members, int 
     return found;
 }
 
-// Returns whether `second` may take index 1 from `first` while `first` is still a member (rule S3).
+// Returns whether the preferences allow shard index 1 to move from member `first` to `second` (rule
+// S3).
 static bool may_follow(const struct views *views, int first, int second)
 {
     struct preference before = world_preference(views->world, first),
@@ -56,9 +57,8 @@ static bool may_follow(const struct views *views, int first, int second)
     return first == second || before.never || (after.preempt && after.prefer > before.prefer);
 }
 
-// Finds the node from which this member list wrongly takes index 1. Several lists may have the
-// preceding number, and the actual predecessor is unknown, so the change is legal if any of them
-// allows it.
+// Returns the node that wrongly loses shard index 1 in this member list, or -1. If several lists
+// have the preceding number, the change is legal if any of them allows it.
 static int find_displaced(const struct views *views, const struct message *view, int first,
                           int64_t *since_ns)
 {

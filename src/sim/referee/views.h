@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Remembers the published member lists, so that the referee can track which node is first (index 1)
-// in each.
+// Remembers the published member lists, so that the invariant checker can track which node has
+// shard index 1 in each.
 #ifndef SIM_REFEREE_VIEWS_H
 #define SIM_REFEREE_VIEWS_H
 
@@ -11,8 +11,8 @@ struct views;
 struct views *views_new(const struct world *world);
 void views_free(struct views *views); // NULL is allowed
 
-// Records a published member list. If the list takes index 1 from an eligible node that is still a
-// member (invariant I13), returns that node and sets *since_ns to when it was given the index.
+// Records a published member list. If the list reassigns shard index 1 although its holder remains
+// eligible (invariant I13), returns that holder and sets *since_ns to when it got the index.
 // Otherwise returns -1.
 int views_observe(struct views *views, const struct message *view, int64_t now_ns,
                   int64_t *since_ns);

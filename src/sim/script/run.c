@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-// Larger groups start staggered, because every start is broadcast to all nodes.
+// Groups larger than STARTS_AT_ONCE start staggered, because every start is broadcast to all nodes.
 enum { STARTS_AT_ONCE = 100, DOWN_CYCLES = 3 };
 
 // The default keepalive, used in runs with a broker, which acknowledges packets.

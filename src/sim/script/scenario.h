@@ -99,7 +99,6 @@ int scenario_parse(struct scenario *scenario, const char *bytes, size_t len);
 int scenario_parse_file(struct scenario *scenario, const char *path);
 void scenario_free(struct scenario *scenario);
 
-bool action_is_expectation(
-    const struct action *action); // true for an expectation, false for an action
+bool action_is_expectation(const struct action *action);
 
 #endif

@@ -12,9 +12,10 @@ struct heap_entry {
     uint64_t order;
     void *packet; // NULL for a timer
     uint32_t node;
-    // Which run of the node the entry is for; entries for an earlier run are stale.
+    // The node's restart count when the entry was queued, to discard entries from before a restart.
     uint32_t incarnation;
-    // With several links: which link, and which of its successive connections.
+    // With redundant links: the link number, and that link's connection count when the entry was
+    // queued.
     uint32_t link, connection;
 };
 

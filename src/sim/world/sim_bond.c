@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sends each packet on every link, with a latency of its own on each.
+// Simulates redundant links: each packet is sent on every link, with an independent latency.
 #include "sim_bond.h"
 
 static bool works(const struct member_link *link)

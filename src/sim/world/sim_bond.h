@@ -17,7 +17,8 @@ bool sim_bond_set_up(struct world *w, int node, int link, bool up);
 // NULL message is a request for an acknowledgement.
 void sim_bond_send(struct world *w, int from, const struct message *message);
 
-// Whether a queued packet arrives: its connection must not have been replaced or have failed.
+// Whether a queued packet can be delivered: false if its link has failed or reconnected since it
+// was sent.
 bool sim_bond_arrives(const struct world *w, const struct heap_entry *entry);
 
 #endif

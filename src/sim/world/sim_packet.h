@@ -10,8 +10,8 @@ struct sim_packet;
 struct sim_packet *sim_packet_new(const struct message *message); // the caller owns one reference
 struct sim_packet *sim_packet_new_presence(const struct peer *peer,
                                            bool here); // creates a presence notification
-// Creates a pseudo-packet by which the application reports that its old work has stopped (rule S4).
-// `works` is the number of indexes that the node has lost so far, which identifies the report.
+// Creates a pseudo-packet by which the simulated application reports that its old work has stopped
+// (rule S4). `works` identifies the report: it counts how often the node has lost its shard index.
 struct sim_packet *sim_packet_new_drained(uint64_t works);
 // The number given to sim_packet_new_drained(); 0 for other packets.
 uint64_t sim_packet_drain_id(const struct sim_packet *packet);
@@ -24,8 +24,8 @@ int64_t sim_packet_sent_ns(const struct sim_packet *packet);
 // Records that a node receives the packet; works for the first 64 nodes. Returns false for a second
 // copy, which the library's replay protection would drop (rule B1).
 bool sim_packet_is_new_to(struct sim_packet *packet, int node);
-struct sim_packet *sim_packet_ref(struct sim_packet *packet); // adds a reference
-void sim_packet_unref(struct sim_packet *packet);             // NULL is allowed
+struct sim_packet *sim_packet_ref(struct sim_packet *packet);
+void sim_packet_unref(struct sim_packet *packet); // NULL is allowed
 // Converts the packet to an engine input.
 struct input sim_packet_input(const struct sim_packet *packet);
 

@@ -6,9 +6,9 @@ void slots_end(struct slots *slots)
     slots->is_over = true;
 }
 
-// Returns the minimum time between the starts of two turns. A node that is alone starts its next
-// turn early, by the maximum latency plus two safety margins. In a long cycle that is more than two
-// latencies (rule D1).
+// Returns the minimum time between the starts of two turns: one cycle, less the most by which a
+// turn can start early. That is two latencies, or a lone leader's early renewal if larger (rule
+// D1).
 static int64_t min_ns(const struct params *params)
 {
     int64_t gap_ns = params->gap_ns, lone_ns = gap_ns + 3 * params_slack_ns(params);

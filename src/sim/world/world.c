@@ -55,7 +55,7 @@ static void arm_timer(struct world *w, int index)
         at_ns += prng_between(&w->prng, 0, w->config.late_ns);
     }
     if (at_ns >= member->timer_ns) {
-        return; // the timer is set again when the earlier one fires
+        return; // an earlier timer is queued, and rearms this one when it fires
     }
     member->timer_ns = at_ns;
     event_heap_push(&w->queue, (struct heap_entry){.at_ns = at_ns,
@@ -73,8 +73,8 @@ static void deliver_ack(struct world *w, int index, int64_t sent_ns)
     }
 }
 
-// Without a slow broker, packets are acknowledged at once, because a round trip is short compared
-// with the lease.
+// Acknowledges a node's packet. Without a slow broker that happens at once, because a round trip is
+// short compared with the lease.
 static void acknowledge(struct world *w, int index, bool is_requested)
 {
     if (w->config.links > 0) {
@@ -90,8 +90,8 @@ static void acknowledge(struct world *w, int index, bool is_requested)
     }
 }
 
-// Lets the simulated application of a node that has lost its index begin to stop its work (rule
-// S4).
+// Lets the simulated application of a node that has lost its shard index begin to stop its work
+// (rule S4).
 static void start_drain(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -165,7 +165,8 @@ static void step(struct world *w, int index, struct input input)
 
 // --- Links ---------------------------------------------------------------------------------------
 
-// With a slow broker, the node receives its peers' presence notifications before its link comes up.
+// Brings a node's link up. With a slow broker, the node first receives its peers' presence
+// notifications.
 static void raise_link(struct world *w, int index)
 {
     if (w->config.broker_ns == 0) {
@@ -524,7 +525,7 @@ static void defer_packet(struct member *member, struct sim_packet *packet)
 }
 
 // Delivers the application's report that its old work has stopped. The report is dropped if the
-// application is frozen, has an index again, or has lost another index since.
+// application is frozen, has a shard index again, or has lost another shard index since.
 static void report_drained(struct world *w, int index, uint64_t drain_id)
 {
     const struct member *member = &w->nodes[index];
@@ -545,7 +546,8 @@ static void receive(struct world *w, int index, struct sim_packet *packet)
     }
 }
 
-// A frozen node does not receive acknowledgements.
+// Delivers a packet or acknowledgement on one of several links. A frozen node misses
+// acknowledgements.
 static void receive_on_link(struct world *w, const struct heap_entry *entry)
 {
     int index = (int)entry->node;
@@ -584,7 +586,8 @@ static void run_timer(struct world *w, int index)
     step(w, index, (struct input){.type = INPUT_TIMER});
 }
 
-// A frozen or stopped node does not receive the acknowledgement.
+// Forwards a packet that leaves the broker's queue, and acknowledges it unless its sender is frozen
+// or stopped.
 static void run_broker(struct world *w, int from, struct sim_packet *packet)
 {
     const struct member *member = &w->nodes[from];

@@ -21,8 +21,8 @@ struct presence_model {
     int64_t silence_ns; // time to detect that a node is frozen, cut off or partitioned
 };
 
-// Models an application that loses its index (rule S4). It takes `span` to stop its work, and may
-// then report that.
+// Models how an application reacts to losing its shard index (rule S4): it takes `span` to stop its
+// work, and may then report that.
 struct drain_model {
     bool given; // enables this model
     struct latency span;
@@ -39,7 +39,7 @@ enum world_event_type {
     WORLD_RECONNECTED, // the cut has ended
     WORLD_SEND_ONLY,   // the node stops receiving but can still send, and is not notified
     WORLD_RECEIVES_AGAIN,
-    // The node's side channel was partitioned; see world_split_view_channel().
+    // The channel for member lists and leases was partitioned; see world_split_view_channel().
     WORLD_VIEW_CHANNEL_SPLIT,
     WORLD_LINK_UP,
     WORLD_LINK_DOWN,
@@ -48,11 +48,12 @@ enum world_event_type {
     WORLD_ENABLED,
     WORLD_DISABLED,
     WORLD_PARAMS,
-    WORLD_HANDS_OVER,        // the node hands over its turn or its steady role
-    WORLD_AWAY,              // the node announces an absence (rule S5)
-    WORLD_DRAINED,           // the application reported that it has drained (rule S4)
-    WORLD_PRESENCE_INJECTED, // a presence notification about the node was injected, true or false
-    WORLD_NOTIFIED_GONE,     // the node is notified that `about` is gone
+    WORLD_HANDS_OVER, // the node hands over its turn or its steady role
+    WORLD_AWAY,       // the node announces an absence (rule S5)
+    WORLD_DRAINED,    // the application reported that it has drained (rule S4)
+    // the test injected a possibly false presence notification about the node
+    WORLD_PRESENCE_INJECTED,
+    WORLD_NOTIFIED_GONE, // the node is notified that `about` is gone
 };
 
 struct world_event {
@@ -64,7 +65,7 @@ struct world_event {
 };
 
 typedef void world_watch_fn(void *context, const struct world_event *world_event);
-// Lets an adversary choose a message's latency. A negative result drops the message.
+// Callback that lets a test choose each message's latency. A negative result drops the message.
 typedef int64_t world_latency_fn(void *context, int from, int to);
 
 struct world_config {
@@ -91,8 +92,9 @@ struct world_config {
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // when a node may take over from a turn holder that is gone (rule H2)
     bool has_roster;        // nodes publish member lists (rule S1)
-    int64_t settle_ns; // how long membership must be stable before indexes are assigned (rule S1)
-    int64_t drain_ns;  // how long members may take to stop their old work (rule S4)
+    // how long membership must be stable before shard indexes are assigned (rule S1)
+    int64_t settle_ns;
+    int64_t drain_ns; // how long members may take to stop their old work (rule S4)
     struct drain_model work;
     uint32_t capacity;                // size of each node table; 0 means ENGINE_NODES_MIN
     world_latency_fn *choose_latency; // if NULL, latency is random
@@ -108,7 +110,8 @@ struct world;
 struct world *world_new(const struct world_config *config);
 void world_free(struct world *world);
 
-// Adds a stopped node and returns its number, counting from 0. A negative value means null.
+// Adds a stopped node and returns its number, counting from 0. A negative `value` gives the node no
+// election value, so that it cannot lead.
 int world_add(struct world *world, const char *name, int value);
 
 void world_start(struct world *world, int node); // starts a new process, with its link up
@@ -120,21 +123,21 @@ void world_cut(struct world *world, int node, bool cut);
 // Makes a node send-only: it receives nothing, not even presence notifications, but its messages
 // are delivered.
 void world_set_send_only(struct world *world, int node, bool send_only);
-// Partitions only the side channel (GROUP/@): its packets pass only between nodes of the same part.
-// All nodes start in part 0.
+// Partitions only the channel for member lists and leases: its packets pass only between nodes with
+// the same `part`. All nodes start in part 0.
 void world_split_view_channel(struct world *world, int node, int part);
 void world_link(struct world *world, int node, bool up);
 // Connects or disconnects one of several links of a node that is not frozen. The node is notified.
 void world_bond_link(struct world *world, int node, int link, bool up);
-// Moves one of several links of a node to a segment, and silences the link if `cut`. A link carries
-// packets only within a segment; all start in segment 0. The node is not notified.
+// Moves one of a node's redundant links to a network segment; with `cut`, the link drops all
+// packets. Packets pass only within a segment, initially segment 0. The node is not notified.
 void world_bond_route(struct world *world, int node, int link, int segment, bool cut);
 // Moves a node to a network partition. Nodes in different partitions cannot communicate. All nodes
 // start in partition 0.
 void world_set_partition(struct world *world, int node, int partition);
 void world_set_value(struct world *world, int node, int value);
 void world_set_preference(struct world *world, int node,
-                          // Takes effect at the node's next start (rule S3).
+                          // The preference takes effect at the node's next start (rule S3).
                           struct preference preference);
 // Sets the node's initial parameters, which apply at its next start (rule V1).
 void world_set_initial_params(struct world *world, int node, const struct params *params);
@@ -143,11 +146,11 @@ void world_enable(struct world *world, int node, bool enabled);
 void world_away(struct world *world, int node, int64_t span_ns);
 // Reports that the node's old work has stopped (rule S4).
 void world_drained(struct world *world, int node);
-// Passes the turn on (rule H2).
+// Makes the node hand its turn as rotating leader over to `successor` (rule H2).
 void world_hand_over_turn(struct world *world, int node, int successor);
-// Passes the lease on (rule L5).
+// Makes the node hand steady leadership over to `successor` (rule L5).
 void world_hand_over_steady(struct world *world, int node, int successor);
-// Sends a presence notification, true or false, to one node.
+// Tells node `to` that node `about` is present (`here`) or gone, whether or not that is true.
 void world_notify_presence(struct world *world, int about, int to, bool here);
 void world_set_params(struct world *world, int node, const struct params *params);
 // Broadcasts a copy of a message from outside the simulation to partition 0, with normal latency.

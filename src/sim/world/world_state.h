@@ -8,12 +8,12 @@
 #include "sim_packet.h"
 #include "world.h"
 
-// Marks queue entries of the network itself. Entries for a node carry the number of its run, which
-// counts from 1, so these values are free.
+// Special `incarnation` values for queue entries that belong to the network and not to a node. A
+// node's own values count up from 1.
 #define INCARNATION_CHECK 0u
 #define INCARNATION_BROKER UINT32_MAX
 
-// One of several links at one node.
+// The state of one of a node's redundant network links.
 struct member_link {
     bool is_down, is_cut;
     int segment;
@@ -25,18 +25,18 @@ struct member {
     uint64_t nonce;
     bool *notified; // for each peer, whether it was last told that this node is present (rule H1)
     int notified_capacity;
-    bool dropped;          // timed out by the network; the node will find its link down (rule H1)
-    void *memory;          // the memory that holds the engine
+    bool dropped; // the network timed the node out; its link drops when it resumes (rule H1)
+    void *memory; // the memory that holds the engine
     struct engine *engine; // NULL while not running
     uint8_t value[2];
     struct preference preference;
     struct params params; // used at the next start
     bool has_index;
-    uint64_t drain_id; // number of indexes that the node has lost (rule S4)
+    uint64_t drain_id; // how often the node has lost its shard index (rule S4)
     bool enabled, frozen, cut, send_only, up;
     int partition, part;
     int skew_ppm;
-    uint32_t incarnation;        // counts the node's runs; packets for an earlier run are dropped
+    uint32_t incarnation;        // counts restarts; packets sent before a restart are dropped
     int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
     struct sim_packet **waiting; // packets that arrived while frozen
     size_t waiting_count, waiting_capacity;
