@@ -63,7 +63,7 @@ struct field {
         TIME(path.end_ns), DUE(path.gone_ns), FLAG(path.is_leader)
 // NOLINTEND(bugprone-macro-parentheses)
 
-_Static_assert(LEASE_WAITS_MAX == 8, "the table below lists each wait");
+_Static_assert(LEASE_WAITS_MAX == 8, "update the field table when this limit changes");
 
 // The engine fields that a checkpoint stores. The initial settings (config.params, config.value,
 // config.enabled) are omitted. The node table and the members' positions have separate memory and

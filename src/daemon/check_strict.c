@@ -30,8 +30,9 @@ static int number_of(const struct settings *settings, const struct group_setting
 
 // --- File systems --------------------------------------------------------------------------------
 
-#define VOLATILE \
-    "a reboot erases this member's votes and log, and calls are lost if a majority reboots"
+#define VOLATILE                                                                                \
+    "a reboot erases this member's votes and log, and committed writes are lost if a majority " \
+    "reboots"
 #define REMOTE "SQLite's locks and flushes are not reliable there, so the store can be corrupted"
 
 static const struct file_system {

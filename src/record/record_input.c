@@ -125,7 +125,7 @@ static const char *read_message(const struct record_input *recorded,
             : codec_decode(recorded->bytes, recorded->len, message);
     input->message = message;
     return drop != DROP_NONE               ? drop_text(drop)
-           : message->type == MESSAGE_TELL ? "a tell message is not an engine input"
+           : message->type == MESSAGE_TELL ? "application (\"tell\") messages cannot be replayed"
                                            : NULL;
 }
 
@@ -150,7 +150,7 @@ static const char *read_limits(const struct record_input *recorded, struct input
 {
     const int64_t *numbers = recorded->numbers;
     if (numbers[3] < 0 || numbers[3] > ENGINE_NODES_MAX) {
-        return "crowd must be 0 to 65536";
+        return "the field \"crowd\" must be 0 to 65536";
     }
     input->limits = (struct link_limits){numbers[0], (size_t)numbers[1], (size_t)numbers[2],
                                          (uint32_t)numbers[3]};

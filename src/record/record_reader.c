@@ -40,7 +40,8 @@ static int load_checkpoint(struct record_reader *reader, const char *hex,
                              : NULL;
     }
     free(image);
-    return reader->engine != NULL ? 0 : fail(reader, "image is not a valid checkpoint");
+    return reader->engine != NULL ? 0
+                                  : fail(reader, "the field \"image\" is not a valid checkpoint");
 }
 
 static int read_header(struct record_reader *reader, const json_t *header,
@@ -104,7 +105,7 @@ int record_reader_next(struct record_reader *reader, struct step *step, struct i
         return fail(reader, error);
     }
     if (input->now_ns < reader->now_ns || input->now_ns < 0 || input->now_ns > TIME_MAX_NS) {
-        return fail(reader, "at_ns decreases or is out of range");
+        return fail(reader, "the timestamp at_ns decreases or is out of range");
     }
     reader->now_ns = input->now_ns;
     reader->has_refused_line = false;
@@ -170,7 +171,8 @@ int record_reader_print_rest(struct record_reader *reader, FILE *out)
         bool is_step = print_step(line, out);
         json_decref(line);
         if (!is_step) {
-            return fail(reader, "not a step: expected a JSON object with at_ns, input and did");
+            return fail(reader, "invalid step: expected a JSON object with the fields \"at_ns\", "
+                                "\"input\" and \"did\"");
         }
         reader->has_refused_line = false;
         reader->steps_read++;

@@ -111,7 +111,7 @@ static int read_type(const json_t *line, enum input_type *type, char *error)
             return 0;
         }
     }
-    return fail(error, "input must be a known input type, such as timer or message");
+    return fail(error, "the field \"input\" must be a known input type, such as timer or message");
 }
 
 static int read_bytes(const json_t *line, const struct record_input_keys *keys,
@@ -158,7 +158,9 @@ static int check_decoded(const json_t *line, const struct message *message, char
     trace_text_received(text, message);
     return hears == NULL || strcmp(hears, text) == 0
                ? 0
-               : fail(error, "hears does not match the packet, which decodes to: %.150s", text);
+               : fail(error,
+                      "the field \"hears\" does not match the packet, which decodes to: %.150s",
+                      text);
 }
 
 static int read_randoms(const json_t *line, struct step *step, char *error)
@@ -166,7 +168,7 @@ static int read_randoms(const json_t *line, struct step *step, char *error)
     const json_t *draws = json_object_get(line, "draws");
     step->random_count = json_array_size(draws);
     if (step->random_count > STEP_RANDOMS_MAX) {
-        return fail(error, "draws must have at most %d numbers", STEP_RANDOMS_MAX);
+        return fail(error, "the field \"draws\" must have at most %d numbers", STEP_RANDOMS_MAX);
     }
     for (size_t i = 0; i < step->random_count; i++) {
         step->draws[i] = (uint32_t)json_integer_value(json_array_get(draws, i));
@@ -184,13 +186,15 @@ static int read_effects(const json_t *line, struct step_buffer *buffer, struct s
         const json_t *item = json_array_get(did, i);
         size_t len = json_string_length(item);
         if (len + 1 > sizeof buffer->did - step->effects_len || !json_is_string(item)) {
-            return fail(error, "did must contain only strings, within the size limit of a step");
+            return fail(
+                error,
+                "the field \"did\" must contain only strings, within the size limit of a step");
         }
         memcpy(buffer->did + step->effects_len, json_string_value(item), len);
         step->effects_len += len;
         buffer->did[step->effects_len++] = '\n';
     }
-    return json_is_array(did) ? 0 : fail(error, "did must be a list");
+    return json_is_array(did) ? 0 : fail(error, "the field \"did\" must be a list");
 }
 
 static int read_step(const json_t *line, struct step_buffer *buffer, struct step *step,

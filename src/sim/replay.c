@@ -96,10 +96,11 @@ static enum replay print_rest(struct record_reader *reader, FILE *out)
     fprintf(out, "%s in group %s: %" PRId64 " inputs, printed as recorded. ", reader->node,
             reader->group, reader->steps_read);
     if (reader->is_foreign) {
-        fprintf(out,
-                "The record cannot be re-executed from line %d on: actord %s wrote it under other "
-                "rules than those of this build. Use the actor-sim that came with that actord.\n",
-                line, reader->version);
+        fprintf(
+            out,
+            "The record cannot be re-executed from line %d on: actord %s wrote it with different "
+            "protocol rules than this build has. Use the actor-sim that came with that actord.\n",
+            line, reader->version);
     } else {
         fprintf(out, "Re-execution stopped at the difference in line %d.\n", line);
     }
@@ -132,7 +133,7 @@ enum replay replay(FILE *file, const char *path, FILE *out, FILE *errors)
                              ? play_all(&player, out)
                              : REPLAY_UNREADABLE;
     if (result == REPLAY_SAME) {
-        fprintf(out, "%s in group %s: %" PRId64 " inputs, and the same decisions\n",
+        fprintf(out, "%s in group %s: %" PRId64 " inputs replayed, all with the same decisions\n",
                 player.reader.node, player.reader.group, player.reader.steps_read);
     } else if (result == REPLAY_UNREADABLE) {
         fprintf(errors, "actor-sim: %s: %s\n", path, player.reader.why);

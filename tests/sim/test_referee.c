@@ -1381,7 +1381,7 @@ START_TEST(the_first_violation_is_kept_with_its_time)
 {
     i1_while_another_is_tagged(true);
     int64_t at_ns = NS_PER_S + 2 * ns(10.015) + NS_PER_S;
-    ck_assert_str_eq(first_text(), "n0 and n1 are tagged at once");
+    ck_assert_str_eq(first_text(), "n0 and n1 are both leader at the same time");
     ck_assert_int_eq(referee_first(referee)->at_ns, at_ns);
     untag(1);
     untag(1);

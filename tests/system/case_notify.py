@@ -40,7 +40,7 @@ def notify_receivers(world: World) -> None:
     world.wait("third try", 10, lambda: len(busy.told) >= 3)
     busy.status = 200
     world.wait("word at the one that was in trouble", 6, lambda: node.said(
-        "receives this node's address again"))
+        "accepts this node's address again"))
     redis.ask("SADD", "actor:g:notify", late.url, "no URL")
     world.wait("word at one that came later", 5, lambda: told(late) == [first])
     tries = len(busy.told)

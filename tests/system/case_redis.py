@@ -77,7 +77,7 @@ def redis_killed(world: World) -> None:
         time.sleep(3)
         shelf.await_right(redis.start(), "its restart")
         world.await_word(shelf.a, "Redis at 127.0.0.1: the server closed the connection")
-        world.await_word(shelf.a, "Redis accepts the directory again")
+        world.await_word(shelf.a, "directory to Redis works again")
     live_through(world, shelf, die)
 
 
@@ -148,7 +148,7 @@ def redis_impostors(world: World) -> None:
             impostor.close()
             shelf.await_right(redis.start(), what)
     live_through(world, shelf, meet)
-    world.await_word(shelf.a, "Redis accepts the directory again")
+    world.await_word(shelf.a, "directory to Redis works again")
 
 
 @case(seconds=30)
@@ -198,7 +198,7 @@ def redis_passwords(world: World) -> None:
     world.wait("sentence of a wrong one", 5, lambda: wrong.said("WRONGPASS"))
     secret.write_text("secret\n")
     back = now()
-    world.wait("end of it", RIGHT, lambda: wrong.said("accepts the directory again"))
+    world.wait("end of it", RIGHT, lambda: wrong.said("directory to Redis works again"))
     check_time(now() - back <= RIGHT + allowance(), f"it took {now() - back:.2f} s")
     check("secret" not in "".join((*without.log, *wrong.log)).replace(str(secret), ""),
           "a password is in the log")

@@ -141,7 +141,7 @@ def storage_restore(world: World) -> None:
     causes = {
         "flipped.db": "fails its checksum",
         "text": "not a store",
-        "empty": "no data of a cluster",
+        "empty": "no cluster data",
         ".": "not a regular file",
         "b.db": "own store",
         "link.db": "own store",

@@ -12,7 +12,7 @@ from processes import Node
 from world import NAMED, World
 
 TURNS = 20
-WARNING = r"(^<4>|warning: )g: I1: a peer runs an older protocol revision -> .* \({}\)$"
+WARNING = r"(^<4>|warning: )g: I1: a peer runs an older protocol revision, so .* \({}\)$"
 
 
 class Versions:

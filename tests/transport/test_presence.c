@@ -318,8 +318,8 @@ START_TEST(who_does_not_answer_is_given_up)
     start_host(&b, "b");
     RUN_UNTIL(contains(b.peers, "+a {}\n") && contains(b.peers, "+ghost {}\n"), SOON_MS);
     RUN_UNTIL(contains(b.peers, "-ghost \n"), FORGOTTEN_MS);
-    ck_assert_str_eq(b.logs,
-                     "clearing the stale retained presence of ghost, which does not respond\n");
+    ck_assert_str_eq(
+        b.logs, "clearing the stale retained presence message of ghost, which does not respond\n");
     ck_assert(!contains(b.peers, "-a "));
     settle(&b); // the broker has cleared the presence
     assert_kept("+a {}\n");

@@ -143,8 +143,9 @@ START_TEST(says_that_a_key_is_wanted)
     prepare_host(&a, "a", agents.all[0].rpc_port);
     host_open(&a); // also without a group
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_str_eq(a.reasons,
-                     "the agent requires a key: put its rpc_auth into the URL, serf://:KEY@HOST\n");
+    ck_assert_str_eq(
+        a.reasons,
+        "the Serf agent requires a key: put its rpc_auth into the URL, serf://:KEY@HOST\n");
     host_stop(&a);
 }
 END_TEST
@@ -155,9 +156,10 @@ START_TEST(says_that_the_key_is_wrong)
     serf_agents_run(&agents, 0, "");
     open_host(&a, 0, "wrong");
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    ck_assert_str_eq(a.reasons,
-                     "the agent refuses the key (\"Invalid authentication token\"): the key must "
-                     "match the agent's rpc_auth; omit it if the agent has none\n");
+    ck_assert_str_eq(
+        a.reasons,
+        "the Serf agent refuses the key (\"Invalid authentication token\"): the key must "
+        "match the agent's rpc_auth; omit it if the agent has none\n");
     start_host(&b, 0);
     ck_assert_int_eq(a.downs, 1);
     host_stop(&a);
@@ -221,9 +223,10 @@ static void expect_refusal(const char *refused, const char *words, const char *r
 
 START_TEST(says_that_the_agent_is_too_old)
 {
-    expect_refusal("handshake", "Unsupported IPC version",
-                   "the agent does not speak version 1 of Serf's RPC protocol (\"Unsupported IPC "
-                   "version\"): the agent's version is incompatible\n");
+    expect_refusal(
+        "handshake", "Unsupported IPC version",
+        "the Serf agent does not speak version 1 of Serf's RPC protocol (\"Unsupported IPC "
+        "version\"): the agent's version is incompatible\n");
 }
 END_TEST
 
@@ -232,9 +235,9 @@ START_TEST(says_that_a_stream_is_refused)
 {
     expect_refusal(
         "stream", "no\nsuch \x1b[31mthing\xff",
-        "the agent refuses to stream the user event actor.g (\"no?such ?[31mthing?\")\n");
+        "the Serf agent refuses to stream the user event actor.g (\"no?such ?[31mthing?\")\n");
     expect_refusal("stop", "never heard of it",
-                   "the agent refuses a standard RPC request (\"never heard of it\")\n");
+                   "the Serf agent refuses a standard RPC request (\"never heard of it\")\n");
 }
 END_TEST
 
@@ -279,7 +282,8 @@ START_TEST(says_that_nobody_answers)
     fake.ignored = "handshake";
     host_open(&a);
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    snprintf(reason, sizeof reason, "127.0.0.1 port %d: the agent does not answer\n", fake.port);
+    snprintf(reason, sizeof reason, "127.0.0.1 port %d: the Serf agent does not answer\n",
+             fake.port);
     ck_assert_str_eq(a.reasons, reason);
     fake.ignored = NULL;
     RUN_UNTIL(a.is_up, SOON_MS);
@@ -313,11 +317,11 @@ START_TEST(says_how_the_agent_was_lost)
     host_join(&a, "g");
     RUN_UNTIL(a.is_up, SOON_MS);
     serf_agents_signal(&agents, 0, SIGSTOP);
-    RUN_UNTIL(contains(a.reasons, "the agent does not answer\n"), 3000);
+    RUN_UNTIL(contains(a.reasons, "the Serf agent does not answer\n"), 3000);
     serf_agents_signal(&agents, 0, SIGCONT);
     RUN_UNTIL(a.is_up, SOON_MS);
     serf_agents_kill(&agents, 0);
-    RUN_UNTIL(contains(a.reasons, "the connection to the agent is lost\n"), 2000);
+    RUN_UNTIL(contains(a.reasons, "the connection to the Serf agent is lost\n"), 2000);
     host_stop(&a);
 }
 END_TEST
@@ -338,25 +342,25 @@ static void expect_loss(const void *bytes, size_t len, const char *reason)
 
 START_TEST(leaves_an_agent_that_talks_nonsense)
 {
-    static const char no_answer[] = "the agent sent a malformed response\n";
+    static const char no_answer[] = "the Serf agent sent a malformed response\n";
     expect_loss("\xc1", 1, no_answer);
     expect_loss("\x05", 1, no_answer);
     expect_loss("\x91\x91\x91\x91\x91\x01", 6, no_answer);
     expect_loss("\x82\xa5"
                 "Error\xa0\xa3"
                 "Seq\x08",
-                13, "the agent sent an unexpected response\n");
+                13, "the Serf agent sent an unexpected response\n");
     expect_loss("\x82\xa5"
                 "Error\xa0\xa3"
                 "Seq\x03\x81\xa4"
                 "Name\xa1g",
-                21, "the agent sent a malformed user event\n");
+                21, "the Serf agent sent a malformed user event\n");
 }
 END_TEST
 
 START_TEST(takes_no_more_than_64_kib_at_once)
 {
-    static const char reason[] = "the agent sends a message of over 64 KiB\n";
+    static const char reason[] = "the Serf agent sends a message of over 64 KiB\n";
     expect_loss("\xdd\xff\xff\xff\xff", 5, reason);
     expect_loss("\xdf\xff\xff\xff\xff", 5, reason);
     expect_loss("\xc6\x00\x01\x00\x00", 5, reason);
@@ -455,8 +459,9 @@ START_TEST(tells_that_an_event_is_refused)
     start_host(&a, 0);
     int64_t sent_ns = now_ns();
     ck_assert_int_eq(host_send(&a, "g", packet, sizeof packet), 0);
-    RUN_UNTIL(contains(a.logs, "the agent refuses an event (\"user event exceeds configured limit "
-                               "of 100 bytes before encoding\"), so the event is lost: 1 so far\n"),
+    RUN_UNTIL(contains(a.logs,
+                       "the Serf agent refuses an event (\"user event exceeds configured limit "
+                       "of 100 bytes before encoding\"), so the event is lost: 1 so far\n"),
               SOON_MS);
     ck_assert_int_lt(a.proved_ns, sent_ns);
     host_say(&a, "g", "short");
@@ -580,7 +585,7 @@ START_TEST(asks_by_itself_whether_the_agent_is_there)
     ck_assert_int_eq(a.downs, 0);
     fake.ignored = "stop";
     RUN_UNTIL(a.downs == 1, 2000);
-    ck_assert_str_eq(a.reasons, "the agent does not answer\n");
+    ck_assert_str_eq(a.reasons, "the Serf agent does not answer\n");
     stop_fake(&a, &fake);
 }
 END_TEST

@@ -103,8 +103,9 @@ START_TEST(takes_what_its_agent_has_room_for)
     start_host(&b, "b", 0);
     announce(&a, about);
     RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5,\"groups\":[\"g\"]}\n"), TOLD_MS);
-    RUN_UNTIL(contains(a.logs, "the agent's tags have room for 32 of the 641 bytes that this node "
-                               "announces; the announcement is truncated\n"),
+    RUN_UNTIL(contains(a.logs,
+                       "the Serf agent's tags have room for 32 of the 641 bytes that this node "
+                       "announces; the announcement is truncated\n"),
               TOLD_MS);
     announce(&a, "{\"incarnation\":5}");
     RUN_UNTIL(contains(b.peers, "+a {\"incarnation\":5}\n"), TOLD_MS);
@@ -245,8 +246,9 @@ START_TEST(leaves_out_what_stands_last)
     RUN_UNTIL(contains(fake.set, "actor/@/a {\"incarnation\":5}\n"), SOON_MS);
     fake.tag_max = 5;
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(a.logs, "the agent refuses this node's presence tag (\"Encoded length of "
-                               "tags exceeds limit of 512 bytes\")\n"),
+    RUN_UNTIL(contains(a.logs,
+                       "the Serf agent refuses this node's presence tag (\"Encoded length of "
+                       "tags exceeds limit of 512 bytes\")\n"),
               SOON_MS);
     fake.tag_max = 0;
     announce(&a, "no object");
@@ -421,7 +423,7 @@ START_TEST(goes_on_without_a_list)
 {
     struct host a;
     static const char reason[] =
-        "the agent refuses a standard RPC request (\"Unsupported command\")";
+        "the Serf agent refuses a standard RPC request (\"Unsupported command\")";
     prepare_fake(&a);
     fake.refused = "members-filtered";
     fake.words = "Unsupported command";
@@ -447,9 +449,10 @@ START_TEST(goes_on_without_a_tag)
     fake.words = "the file is read-only";
     host_open(&a);
     announce(&a, ABOUT);
-    RUN_UNTIL(contains(a.logs,
-                       "the agent refuses this node's presence tag (\"the file is read-only\")\n"),
-              SOON_MS);
+    RUN_UNTIL(
+        contains(a.logs,
+                 "the Serf agent refuses this node's presence tag (\"the file is read-only\")\n"),
+        SOON_MS);
     list_again();
     hosts_run_for(4500);
     ck_assert_int_eq(count_lines(a.logs, "read-only"), 1);
@@ -466,12 +469,12 @@ static const struct nonsense {
     size_t len;
     const char *reason;
 } nonsense[] = {
-    {"\xc1", 1, "the agent sent a malformed response"},
-    {"\xdd\xff\xff\xff\xff", 5, "the agent sends a message of over 512 KiB"},
+    {"\xc1", 1, "the Serf agent sent a malformed response"},
+    {"\xdd\xff\xff\xff\xff", 5, "the Serf agent sends a message of over 512 KiB"},
     {"\x82\xa5"
      "Error\xa0\xa3"
      "Seq\x08",
-     13, "the agent sent an unexpected response"},
+     13, "the Serf agent sent an unexpected response"},
 };
 
 START_TEST(leaves_an_agent_that_talks_nonsense)
@@ -508,7 +511,7 @@ START_TEST(leaves_an_agent_that_lists_nonsense)
     list_again();
     fake_agent_answer(&fake, no_lists[_i].bytes, no_lists[_i].len);
     fake.ignored = NULL;
-    expect_loss(&a, "the agent sent a malformed member list");
+    expect_loss(&a, "the Serf agent sent a malformed member list");
     stop_fake(&a);
 }
 END_TEST

@@ -113,7 +113,8 @@ START_TEST(a_busy_one_is_asked_for_all_again)
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_3_1_1);
     ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_NONE);
     mqtt_negotiation_accepted(&negotiation, prompt_ns + 1, text, sizeof text);
-    ck_assert_ptr_nonnull(strstr(text, "the broker is busy, and has answered MQTT 3.1.1 first"));
+    ck_assert_ptr_nonnull(strstr(
+        text, "the broker is busy, and answered the MQTT 3.1.1 attempt before the MQTT 5 attempt"));
     mqtt_negotiation_begin(&negotiation, minute_ns);
     ck_assert_int_eq(negotiation.connect_params.version, MQTT_5);
     ck_assert_int_eq(negotiation.connect_params.will, MQTT_WILL_EMPTY);

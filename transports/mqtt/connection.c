@@ -85,8 +85,8 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
     char reason[HOST_REASON_MAX];
     // MQTT 3.1.1 acknowledges a publish even if the ACL denies it.
     const char *rights = transport->negotiation.connect_params.version == MQTT_5
-                             ? "write there, but not read"
-                             : "not read there, or not write";
+                             ? "publish to that topic, but not subscribe"
+                             : "lack read or write access to that topic";
     snprintf(reason, sizeof reason,
              "the broker accepts messages on %s but does not deliver them; check the ACL: this "
              "user may %s",

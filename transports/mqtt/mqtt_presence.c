@@ -162,7 +162,7 @@ static void clear(struct mqtt_presence *p, const char *name)
 static void clear_stale(struct mqtt_presence *p, const char *name)
 {
     host_log(p->config, ACTOR_LOG_NOTICE,
-             "clearing the stale retained presence of %s, which does not respond", name);
+             "clearing the stale retained presence message of %s, which does not respond", name);
     clear(p, name);
     host_report_peer(p->config, name, NULL);
 }

@@ -201,11 +201,12 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
     negotiation->is_busy = negotiation->unanswered > 0 && took_ns > LATE_NS;
     enum mqtt_version version = negotiation->connect_params.version;
     bool has_no_will = negotiation->connect_params.will == MQTT_WILL_NONE;
-    const char *version_text = version == negotiation->logged_version ? ""
-                               : version == MQTT_5                    ? "the broker speaks MQTT 5"
-                               : negotiation->is_busy
-                                   ? "the broker is busy, and has answered MQTT 3.1.1 first"
-                                   : "the broker supports MQTT 3.1.1 but not MQTT 5";
+    const char *version_text =
+        version == negotiation->logged_version ? ""
+        : version == MQTT_5                    ? "the broker speaks MQTT 5"
+        : negotiation->is_busy
+            ? "the broker is busy, and answered the MQTT 3.1.1 attempt before the MQTT 5 attempt"
+            : "the broker supports MQTT 3.1.1 but not MQTT 5";
     const char *will =
         has_no_will && !negotiation->is_will_logged
             ? "the broker accepts no will: other nodes detect a crash of this node only by timeout"
@@ -312,8 +313,8 @@ void mqtt_describe_cause(int code, const char *client_id, char *text, size_t siz
         break;
     default:
         snprintf(text, size,
-                 "another client with the same identifier (%s) or user, a topic that is not "
-                 "allowed, a packet that is too large, or another limit of the broker",
+                 "duplicate client ID (%s) or user, forbidden topic, oversized packet, or another "
+                 "broker limit",
                  client_id);
     }
 }

@@ -164,7 +164,7 @@ static void check_timeouts(struct serf_rpc *rpc, uint64_t now_ms)
     } else if (oldest == NULL) {
         set_timer(rpc, rpc->received_ms + response_timeout_ms / 2);
     } else if (now_ms - later_of(oldest->requested_ms, rpc->woke_ms) >= response_timeout_ms) {
-        fail(rpc, "the agent does not answer");
+        fail(rpc, "the Serf agent does not answer");
     } else {
         set_timer(rpc, later_of(oldest->requested_ms, rpc->woke_ms) + response_timeout_ms);
     }
@@ -430,7 +430,7 @@ static void sanitize(char *error_message, size_t size, const msgpack_object_str 
 
 static void fail_protocol(struct serf_rpc *rpc)
 {
-    fail(rpc, rpc->has_answered ? "the agent sent a malformed response"
+    fail(rpc, rpc->has_answered ? "the Serf agent sent a malformed response"
                                 : "the server is not a Serf agent");
 }
 
@@ -453,7 +453,7 @@ static void handle_header(struct serf_rpc *rpc, const msgpack_object *header)
     } else if (seq->via.u64 % 2 == 1 && seq->via.u64 < rpc->seq + 2) {
         rpc->record_of = error->via.str.size == 0 ? seq->via.u64 : 0;
     } else {
-        fail(rpc, "the agent sent an unexpected response");
+        fail(rpc, "the Serf agent sent an unexpected response");
     }
 }
 
@@ -500,7 +500,7 @@ static void handle_members(struct serf_rpc *rpc, const msgpack_object *response)
     if (good) {
         handle_response(rpc, "");
     } else {
-        fail(rpc, "the agent sent a malformed member list");
+        fail(rpc, "the Serf agent sent a malformed member list");
     }
 }
 
@@ -520,7 +520,7 @@ static void handle_record(struct serf_rpc *rpc, const msgpack_object *record)
     }
     rpc->record_of = 0;
     if (name == NULL || time == NULL || payload == NULL) {
-        fail(rpc, "the agent sent a malformed user event");
+        fail(rpc, "the Serf agent sent a malformed user event");
         return;
     }
     event.name = name->via.str.ptr;
@@ -567,7 +567,7 @@ static void parse_input(struct serf_rpc *rpc)
         fail_protocol(rpc);
     } else if (size > rpc->config.message_max) {
         char reason[REASON_MAX];
-        snprintf(reason, sizeof reason, "the agent sends a message of over %zu KiB",
+        snprintf(reason, sizeof reason, "the Serf agent sends a message of over %zu KiB",
                  rpc->config.message_max / 1024);
         fail(rpc, reason);
     }
@@ -586,7 +586,7 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     struct serf_rpc *rpc = stream->data;
     (void)buffer;
     if (count < 0) {
-        fail(rpc, rpc->has_answered ? "the connection to the agent is lost"
+        fail(rpc, rpc->has_answered ? "the connection to the Serf agent is lost"
                                     : "the connection was closed before a response arrived");
         return;
     }

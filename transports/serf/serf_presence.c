@@ -156,7 +156,7 @@ static void on_tag_refused(struct serf_presence *p, const char *error_message)
     } else if (strcmp(p->logged_tag_error, error_message) != 0) {
         snprintf(p->logged_tag_error, sizeof p->logged_tag_error, "%s", error_message);
         host_log(p->config, ACTOR_LOG_WARNING,
-                 "the agent refuses this node's presence tag (\"%s\")", error_message);
+                 "the Serf agent refuses this node's presence tag (\"%s\")", error_message);
     }
 }
 
@@ -172,8 +172,8 @@ static void on_tag_set(struct serf_presence *p)
     }
     if (tag_len < all && !p->cut) {
         host_log(p->config, ACTOR_LOG_NOTICE,
-                 "the agent's tags have room for %zu of the %zu bytes that this node announces; "
-                 "the announcement is truncated",
+                 "the Serf agent's tags have room for %zu of the %zu bytes that this node "
+                 "announces; the announcement is truncated",
                  tag_len, all);
     }
     p->cut = tag_len < all;
@@ -448,7 +448,7 @@ static void on_response(void *context, const struct serf_response *response)
         on_accepted(p, response->request);
     } else {
         char reason[ERROR_MAX];
-        snprintf(reason, sizeof reason, "the agent refuses a standard RPC request (\"%s\")",
+        snprintf(reason, sizeof reason, "the Serf agent refuses a standard RPC request (\"%s\")",
                  response->error);
         retry_later(p, reason);
     }

@@ -151,8 +151,8 @@ static bool choose_named(const struct udp_endpoint *endpoint, const struct ifadd
         return host_error(error_text, "%s has no IPv%c address that can be used", endpoint->iface,
                           is_ipv6(endpoint) ? '6' : '4');
     }
-    return error == 0 || host_error(error_text, "%s cannot be reached by %s: %s", endpoint->text,
-                                    endpoint->iface, strerror(error));
+    return error == 0 || host_error(error_text, "cannot reach %s through interface %s: %s",
+                                    endpoint->text, endpoint->iface, strerror(error));
 }
 
 static bool choose_by_route(const struct udp_endpoint *endpoint, const struct ifaddrs *all,

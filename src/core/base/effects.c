@@ -94,52 +94,55 @@ void emit_ack_request(struct effects *fx)
 // --- Texts for logs, events and traces -----------------------------------------------------------
 
 static const char *const note_texts[] = {
-    [NOTE_JOIN_LISTEN] = "J1: link is up -> listen for the current leader",
-    [NOTE_JOIN_FIRST] = "J1: no beacon received -> start the first turn",
-    [NOTE_JOIN_RING] = "J1: received a turn -> adopt its ring",
-    [NOTE_DUPLICATE] = "F4: duplicate of the leader's beacon -> only restart the timers",
-    [NOTE_REPEAT_TURN] = "F4: the leader takes another turn -> follow",
-    [NOTE_NEXT_TURN] = "F1: the next turn begins -> follow",
-    [NOTE_ON_SCHEDULE] =
-        "Y1: the next turn begins on schedule -> follow, and keep the tag until it ends",
-    [NOTE_MERGE] = "F3: beacon from another partition -> follow",
+    [NOTE_JOIN_LISTEN] = "J1: link is up; listening for the current leader",
+    [NOTE_JOIN_FIRST] = "J1: no beacon received from a leader; starting the first turn",
+    [NOTE_JOIN_RING] = "J1: found a leader; adopting its rotation order",
+    [NOTE_DUPLICATE] = "F4: duplicate of the leader's beacon; only restarting the timers",
+    [NOTE_REPEAT_TURN] = "F4: the leader takes another turn; still following it",
+    [NOTE_NEXT_TURN] = "F1: the next turn begins; following the new leader",
+    [NOTE_ON_SCHEDULE] = "Y1: the next turn begins on schedule; following the new leader, but "
+                         "finishing this node's own turn",
+    [NOTE_MERGE] = "F3: beacon from another partition; following its sender",
     [NOTE_COLLISION_WON] =
-        "F2: two beacons collided and the earlier one wins -> keep the current leader",
-    [NOTE_COLLISION_LOST] = "F2: two beacons collided and the later one wins -> follow its sender",
-    [NOTE_NO_VALUE] = "F1: out-of-order beacon from a node that cannot lead -> ignore",
+        "F2: two beacons collided and the earlier one wins; keeping the current leader",
+    [NOTE_COLLISION_LOST] = "F2: two beacons collided and the later one wins; following its sender",
+    [NOTE_NO_VALUE] = "F1: ignoring an out-of-order beacon from a node that cannot lead",
     [NOTE_SEND_ONLY] =
-        "F6: a peer does not receive this node's messages -> mark the peer as send-only",
-    [NOTE_STILL_SEND_ONLY] = "F6: beacon from a send-only peer -> ignore",
-    [NOTE_HIST_ADOPTED] = "F5: a peer reports a turn that this node missed -> adopt its ring",
-    [NOTE_SUSPENDED] =
-        "J4: a timer fired late (process suspended or overloaded) -> send nothing for one gap",
-    [NOTE_DUPLICATE_NAME] = ("J5: another node uses this node's name -> announce this process; "
-                             "node names must be unique"),
-    [NOTE_PARAMS_OLD] = "V1: a peer uses outdated parameters -> send the current ones",
+        "F6: a peer does not receive this node's messages; marking the peer as send-only",
+    [NOTE_STILL_SEND_ONLY] = "F6: ignoring a beacon from a send-only peer",
+    [NOTE_HIST_ADOPTED] =
+        "F5: a peer reports a turn that this node missed; adopting its rotation order",
+    [NOTE_SUSPENDED] = "J4: a timer fired late (process suspended or overloaded); sending nothing "
+                       "for one gap interval",
+    [NOTE_DUPLICATE_NAME] = ("J5: another node uses this node's name; announcing this process to "
+                             "it; node names must be unique"),
+    [NOTE_PARAMS_OLD] = "V1: a peer uses outdated parameters; sending it the current ones",
     [NOTE_PARAMS_LOCKED] =
-        ("V1: the group uses other parameters, but the local ones are locked -> two nodes may lead "
-         "at once; configure the same parameters on all nodes"),
-    [NOTE_LEGACY_RULES] = ("I1: a peer runs an older protocol revision -> two nodes may briefly "
+        ("V1: the group uses other parameters, but the local ones are locked, so two nodes may "
+         "lead at once; configure the same parameters on all nodes"),
+    [NOTE_LEGACY_RULES] = ("I1: a peer runs an older protocol revision, so two nodes may briefly "
                            "lead at once; upgrade the peer"),
-    [NOTE_NO_ACK] = "J3: no acknowledgement from the link -> do not lead this turn",
-    [NOTE_VIEW_NEW] = "S1: received a new member list -> adopt it",
-    [NOTE_VIEW_SEND_ONLY] = "F6: member list from a send-only peer -> ignore",
-    [NOTE_VIEW_MISSED] = ("S2: no member list received from the turn leader -> no index; check "
-                          "that the transport delivers the channel GROUP/@"),
-    [NOTE_VIEW_LOWER] =
-        "S1: received an outdated member list -> keep the current list and give up the index",
+    [NOTE_NO_ACK] = "J3: no acknowledgement from the link; skipping this turn as leader",
+    [NOTE_VIEW_NEW] = "S1: received a new member list; adopting it",
+    [NOTE_VIEW_SEND_ONLY] = "F6: ignoring a member list from a send-only peer",
+    [NOTE_VIEW_MISSED] = ("S2: no member list received from the turn leader, so this node has no "
+                          "shard index; check that the transport delivers the channel GROUP/@"),
+    [NOTE_VIEW_LOWER] = "S1: received an outdated member list; keeping the current list and giving "
+                        "up the shard index",
     [NOTE_VIEW_TOO_LONG] =
-        ("S1: the member list exceeds the limit of 512 members or one packet -> no index and "
-         "no steady leader; split the group or shorten the node names"),
-    [NOTE_VIEW_NO_CANDIDATE] = "S3: no member is eligible for index 1 -> publish no member list",
-    [NOTE_CLAIM] = "L2: no heartbeat from a steady leader -> claim the role",
-    [NOTE_INHERIT] = "L5: the steady leader hands over to this node -> take the role",
-    [NOTE_LEASE_EXPIRED] = "L1: the steady leader's lease has timed out -> treat it as gone",
-    [NOTE_OTHER_LEADER] =
-        ("L4: a partition has healed, and the other steady leader has the higher epoch -> "
-         "release the role"),
-    [NOTE_FORCED_OUT] = "L6: another node was notified that this one is gone -> release the role",
-    [NOTE_NO_SUCCESSOR] = "L5: the successor does not answer -> keep the role",
+        ("S1: the member list exceeds the limit of 512 members or one packet, so there are no "
+         "shard indexes and no steady leader; split the group or shorten the node names"),
+    [NOTE_VIEW_NO_CANDIDATE] =
+        "S3: no member is eligible for index 1; not publishing a member list",
+    [NOTE_CLAIM] = "L2: no heartbeat from a steady leader; claiming the role",
+    [NOTE_INHERIT] = "L5: the steady leader hands over to this node; taking the role",
+    [NOTE_LEASE_EXPIRED] =
+        "L1: the steady leader's lease has timed out; assuming that it has failed",
+    [NOTE_OTHER_LEADER] = ("L4: a partition has healed, and the other steady leader has the higher "
+                           "epoch; stepping down"),
+    [NOTE_FORCED_OUT] =
+        "L6: another node was notified that this one is gone; stepping down as leader",
+    [NOTE_NO_SUCCESSOR] = "L5: the successor does not answer; this node remains the leader",
 };
 
 const char *note_text(enum note note)

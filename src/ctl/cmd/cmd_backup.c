@@ -201,5 +201,6 @@ bool cmd_backup_download(const struct agent *agent, const struct args *args, con
     } else if (args->is_json) {
         puts("{\"result\": \"done\", \"answer\": null, \"index\": 0}");
     }
-    return !download.is_unsupported || fall_back_to_agent("the agent is too old to send its store");
+    return !download.is_unsupported ||
+           fall_back_to_agent("the agent's version is too old to send its store");
 }

@@ -27,7 +27,7 @@ static void print_report(const json_t *report, const char *result)
     size_t i;
     json_array_foreach(json_object_get(report, "left"), i, item)
     {
-        print_line("group ", item, " was left, which ends this node's roles in it");
+        print_line("group ", item, " was left, so this node gave up its roles in that group");
     }
     if (json_array_size(json_object_get(report, "left")) > 0) {
         puts("a running group keeps its cycle and gap; change those with \"actorctl set\"");

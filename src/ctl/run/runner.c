@@ -173,7 +173,7 @@ static const char *explain_unlock(const char *reason)
         {"held", "it is held by another program (--wait queues for it)"},
         {"timeout", "the timeout has expired"},
         {"no-leader", "the group had no leader within the timeout (see actorctl strict status)"},
-        {"lease", "the cluster's leader has not renewed it within its ttl"},
+        {"lease", "the cluster's leader has not renewed the lock within its ttl"},
         {"stop", "the agent is stopping, or has left the group"},
         {"busy", "the agent has too many requests, or the cluster's memory is full"},
         {"unknown", "the agent's session with the cluster has ended"},

@@ -43,7 +43,7 @@ static void remove_address(const void *context)
         error = netdev_remove_address(&device, &vip->address);
     }
     if (error != 0 && error != -ENODEV && error != -ENXIO) { // ENXIO: IPv6 is off on the device
-        vip_log(vip, "cannot remove the address, which is left to expire", error);
+        vip_log(vip, "cannot remove the address; it stays until its lifetime expires", error);
     }
 }
 

@@ -66,7 +66,7 @@ void maintenance_store(const struct agent *agent, const char *group, enum partic
     if (error != 0) {
         log_printf(
             ACTOR_LOG_WARNING,
-            "cannot update %s: %s -> the effect of actorctl %s is lost when the agent restarts",
-            path, strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
+            "cannot update %s: %s; the effect of actorctl %s is lost when the agent restarts", path,
+            strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
     }
 }

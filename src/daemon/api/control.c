@@ -121,7 +121,7 @@ void control_epoch(struct agent_group *group, const json_t *body, struct respons
     int error = epoch >= 0 ? actor_raise_epoch(group->actor, (uint64_t)epoch) : ACTOR_EINVAL;
     if (error == ACTOR_EUNSUPPORTED) {
         response_error(response, CONFLICT,
-                       "the epoch of a strict group is its term, and cannot be set");
+                       "the epoch of a strict group is its Raft term, and cannot be set");
     } else if (error == ACTOR_EINVAL) {
         response_error(response, BAD_REQUEST,
                        "the epoch must be a whole number from 0 to 2^53 - 1");

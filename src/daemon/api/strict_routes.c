@@ -560,7 +560,7 @@ void strict_routes_change(struct agent_group *group, const json_t *body, struct 
         create(group, response);
     } else if (strcmp(action, "solo") == 0) {
         respond_done(actor_strict_solo(group->strict),
-                     "this node is not in a cluster, or has none of its data", response);
+                     "this node is not in a cluster, or has none of the cluster's data", response);
     } else if (strcmp(action, "handover") == 0) {
         node = json_string_value(json_object_get(body, "what"));
         respond_done(actor_hand_over(group->actor, node != NULL ? node : ""),

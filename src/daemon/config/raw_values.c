@@ -287,8 +287,8 @@ static void check_groups(const struct settings *settings, struct diagnostics *di
         }
         if (shares_output_file(settings, group)) {
             diagnostics_add(diagnostics, where,
-                            "--peers and --hosts must name a different file for each group (see "
-                            "sections in actord.conf(5))");
+                            "--peers and --hosts must name a different file for each group (set "
+                            "them in each group's section; see actord.conf(5))");
         }
     }
 }

@@ -71,7 +71,7 @@ static void on_response(void *context, int status, const char *cause)
     char text[24];
     snprintf(text, sizeof text, "status %d", status);
     if (status >= 200 && status < 300) {
-        log_failure_end(&receiver->failure, "%s receives this node's address again",
+        log_failure_end(&receiver->failure, "%s accepts this node's address again",
                         hook_action_name(&receiver->task).text);
         mark_delivered(receiver);
     } else if (status >= 300 && status < 500 && status != 408 && status != 429) {

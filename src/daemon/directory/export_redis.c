@@ -240,7 +240,7 @@ static void finish_writing(struct exporter *exporter, struct group_export *state
         uint64_t retry_ms = RETRY_MS + RETRY_PER_KB_MS * exporter->written / 1024;
         uv_timer_start(&exporter->retry, on_retry, retry_ms, 0);
     } else {
-        log_failure_end(&exporter->writing, "Redis accepts the directory again");
+        log_failure_end(&exporter->writing, "writing the member directory to Redis works again");
     }
 }
 

@@ -48,7 +48,8 @@ static const char *find_ip(const char *reported, const char *client_ip, struct r
     if (is_loopback(client_ip) || reported == NULL || strcmp(reported, client_ip) == 0) {
         return reported != NULL ? reported : client_ip;
     }
-    response_error(response, 403, "a request from %s may report only that address", client_ip);
+    response_error(response, 403, "a request from %s may report only its own source address",
+                   client_ip);
     return NULL;
 }
 

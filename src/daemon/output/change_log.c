@@ -22,7 +22,7 @@ static const char *self_suffix(const struct actor_event *event, const char *name
 
 static void log_leader(const struct steady_leader *steady, const struct actor_event *event)
 {
-    char history[160] = "the first since this node joined";
+    char history[160] = "the first leader since this node joined";
     if (steady->name[0] == '\0') {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s%s is no longer the steady leader: %s",
                    event->group, steady->previous, self_suffix(event, steady->previous),

@@ -78,7 +78,7 @@ static void print(void *self, struct agent_group *group, const struct actor_even
     struct line_stamp stamp = {group->number, event->time_ms, event->mono_ns};
     if (!async_writer_write(&printer->output, &stamp, json)) {
         log_line(NULL, ACTOR_LOG_WARNING,
-                 "standard output is not read -> the oldest events are dropped");
+                 "standard output is not read fast enough; the oldest events are dropped");
     }
 }
 

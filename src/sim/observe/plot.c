@@ -132,7 +132,7 @@ void plot_print(struct plot *plot, FILE *out)
     int nodes = plot->nodes, shown = nodes < ROWS_MAX ? nodes : ROWS_MAX;
     memset(all, '0', COLUMNS);
     all[COLUMNS] = '\0';
-    fprintf(out, "tagged (#), %d columns a cycle, the last one at %.1f s:\n", COLUMNS_A_CYCLE,
+    fprintf(out, "leader over time (#), %d columns per cycle, ending at %.1f s:\n", COLUMNS_A_CYCLE,
             (double)plot->end_ns / 1e9);
     for (int node = 0; node < nodes; node++) {
         draw_node(plot, node, first_ns, line);

@@ -144,7 +144,8 @@ static void on_tag(struct referee *r, int node, const struct event *event)
 static void on_untag(struct referee *r, int node)
 {
     if (!r->nodes[node].tagged) {
-        add_violation(r, INVARIANT_I5, "%s releases a tag that it does not hold", name_at(r, node));
+        add_violation(r, INVARIANT_I5, "%s gives up a leadership turn that it does not hold",
+                      name_at(r, node));
     }
     remove_tagged(r, node);
 }
@@ -158,7 +159,7 @@ static void on_slot(struct referee *r, int node, const struct event *event)
     // collision that was detected late.
     if (event->slot < node_state->slot ||
         (event->slot == node_state->slot && ring == node_state->ring)) {
-        add_violation(r, INVARIANT_I5, "%s reports the same slot twice, or an earlier slot",
+        add_violation(r, INVARIANT_I5, "%s reports the same time slot twice, or an earlier one",
                       name_at(r, node));
     }
     node_state->slot = event->slot;

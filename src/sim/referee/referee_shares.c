@@ -105,7 +105,8 @@ void observe_view(struct referee *r, int node, const struct message *view)
     const struct node_state *node_state = &r->nodes[displaced];
     if (node_state->touched_ns < since_ns && node_state->left_ns < since_ns &&
         r->nodes[node].touched_ns < since_ns) {
-        add_violation(r, INVARIANT_I13, "%s publishes a view that takes index 1 from %s",
+        add_violation(r, INVARIANT_I13,
+                      "%s publishes a member list that takes index 1 away from %s",
                       name_at(r, node), name_at(r, displaced));
     }
 }
@@ -247,7 +248,8 @@ void observe_settled(struct referee *r, int node, const struct event *event)
 void observe_settling(struct referee *r, int node)
 {
     if (r->nodes[node].settling) {
-        add_violation(r, INVARIANT_I5, "%s reports twice that it is settling", name_at(r, node));
+        add_violation(r, INVARIANT_I5, "%s reports twice that it is waiting for stable membership",
+                      name_at(r, node));
     }
     if (r->nodes[node].index > 0) {
         // The node has just thawed; its work stopped when it froze.

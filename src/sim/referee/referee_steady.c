@@ -114,7 +114,7 @@ static void check_epoch(struct referee *r, int node, int64_t epoch)
         if (node_state->epoch >= epoch && node_state->at == r->nodes[node].at &&
             was_linked_before(r, node, node_state->epoch_ns - gaps_ns(r, 10)) &&
             has_met(r, i, node_state->epoch_ns) && has_met(r, node, node_state->epoch_ns)) {
-            add_violation(r, INVARIANT_I20, "%s leads with an epoch that is not above that of %s",
+            add_violation(r, INVARIANT_I20, "%s became leader without a higher epoch than %s",
                           name_at(r, node), name_at(r, i));
         }
     }

@@ -23,13 +23,13 @@ static void check_overlap(struct referee *r, int a, int b)
 {
     struct partition *partition = partition_of(r, a);
     if (!r->config.lossy) {
-        add_violation(r, INVARIANT_I1, "%s and %s are tagged at once", name_at(r, a),
+        add_violation(r, INVARIANT_I1, "%s and %s are both leader at the same time", name_at(r, a),
                       name_at(r, b));
         r->nodes[a].until_ns = r->now_ns; // report this violation only once
     } else if (partition->overlap_ns == NEVER) {
         partition->overlap_ns = r->now_ns;
     } else if (r->now_ns - partition->overlap_ns > r->config.params.cycle_ns) {
-        add_violation(r, INVARIANT_I8, "%s and %s have both been tagged for more than a cycle",
+        add_violation(r, INVARIANT_I8, "%s and %s have both been leader for more than a cycle",
                       name_at(r, a), name_at(r, b));
         partition->overlap_ns = r->now_ns;
     }
@@ -75,7 +75,7 @@ void check_ready(struct referee *r)
     for (int i = 0; i < r->tagged_count; i++) {
         int node = r->tagged[i];
         if (r->nodes[node].unable) {
-            add_violation(r, INVARIANT_I5, "%s is tagged but not eligible to lead",
+            add_violation(r, INVARIANT_I5, "%s is leader but not eligible to lead",
                           name_at(r, node));
             r->nodes[node].unable = false; // report this violation only once
         }
@@ -127,7 +127,7 @@ void check_leaderless(struct referee *r, struct partition *partition)
     }
     int64_t since_ns = r->now_ns - leaderless_bound_ns(r, 2 + send_only_turns(r, partition));
     if (had_leader(r, partition, since_ns)) {
-        add_violation(r, INVARIANT_I2, "no node has been tagged in partition %d since %.3f",
+        add_violation(r, INVARIANT_I2, "no node has been leader in partition %d since %.3f",
                       (int)(partition - r->partitions),
                       (double)(partition->turn_ns != NEVER ? partition->turn_ns : 0) / 1e9);
     }
@@ -167,7 +167,8 @@ static void check_steady(struct referee *r, const struct partition *partition)
         return;
     }
     if (quick || (steady->count >= STEADY_SLOTS && steady->collided * 100 >= steady->count * 3)) {
-        add_violation(r, INVARIANT_I3, "%d slots of %d had more than one beacon in a steady group",
+        add_violation(r, INVARIANT_I3,
+                      "%d of %d time slots had colliding beacons although the group was stable",
                       (int)steady->collided, (int)steady->count);
     }
 }
@@ -270,7 +271,7 @@ void check_merge(struct referee *r, struct partition *partition)
         return;
     }
     if (r->now_ns > partition->merge_by_ns) {
-        add_violation(r, INVARIANT_I4, "partition %d did not form one ring in time",
+        add_violation(r, INVARIANT_I4, "partition %d did not agree on one rotation order in time",
                       (int)(partition - r->partitions));
         end_merge(r, partition);
     } else if (is_one_ring(r, partition)) {
@@ -295,7 +296,8 @@ void check_turns(struct referee *r, const struct partition *partition)
     for (int i = 0; i < r->node_count; i++) {
         if (is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
             partition->slots.count - r->nodes[i].slots_seen > max) {
-            add_violation(r, INVARIANT_I11, "%s had no turn for %d slots", name_at(r, i), (int)max);
+            add_violation(r, INVARIANT_I11, "%s had no turn as leader for %d time slots",
+                          name_at(r, i), (int)max);
             r->nodes[i].slots_seen = partition->slots.count;
         }
     }
@@ -316,7 +318,7 @@ void check_lease(struct referee *r, int node)
     if (r->config.lease_ns > 0 && node_state->cut_ns != NEVER && is_awake(r, node) &&
         node_state->until_ns > r->now_ns &&
         r->now_ns - node_state->cut_ns > r->config.lease_ns + tolerance_ns(r)) {
-        add_violation(r, INVARIANT_I6, "%s is still tagged long after its link was cut",
+        add_violation(r, INVARIANT_I6, "%s is still leader long after its link was cut",
                       name_at(r, node));
         r->nodes[node].until_ns = r->now_ns;
     }

@@ -287,7 +287,7 @@ static bool check_hints(struct reader *r)
         hints->silence_ns = s->lease_ns > 0 ? s->lease_ns / 2 * 3 : s->params.cycle_ns;
     }
     return (hints->latency.max_ns <= max_ns && hints->silence_ns <= max_ns) ||
-           fail(r, "invalid settings: both times of \"hints\" (latency, and time to detect a "
+           fail(r, "invalid settings: both arguments of \"hints\" (latency, and time to detect a "
                    "silent node) must be at most 10 cycles");
 }
 
@@ -328,8 +328,8 @@ static bool check_settings(struct reader *r)
     }
     int64_t max_ns = SCENARIO_DELAY_CYCLES * s->params.cycle_ns;
     if (s->settle_ns > max_ns || s->drain_ns > max_ns) {
-        return fail(
-            r, "invalid settings: the times of \"roster\" and \"drain\" must be at most 10 cycles");
+        return fail(r, "invalid settings: the \"roster\" settle time and the \"drain\" timeout "
+                       "must be at most 10 cycles");
     }
     r->params = s->params;
     r->cycle_min_ns = s->params.cycle_ns;
@@ -434,7 +434,7 @@ static bool read_away(struct reader *r, struct action *action)
 {
     return read_node(r, action) && read_time(r, &action->span_ns) &&
            (action->span_ns <= AWAY_MAX_S * NS_PER_S ||
-            fail(r, "the time of \"away\" must be at most a week"));
+            fail(r, "the duration after \"away\" must be at most a week"));
 }
 
 static bool read_presence(struct reader *r, struct action *action)

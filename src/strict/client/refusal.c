@@ -70,10 +70,10 @@ static const char *ttl_range(const struct objects_operation *spec)
 {
     for (int i = 0; i < spec->count; i++) {
         if (spec->arguments[i] == OBJECTS_ENTRY) {
-            return "; ttl is 1 s to 30 days";
+            return "; ttl must be 1 s to 30 days";
         }
         if (spec->arguments[i] == OBJECTS_TAKE_LOCK) {
-            return "; ttl is 1 s to 1 hour";
+            return "; ttl must be 1 s to 1 hour";
         }
     }
     return "";
@@ -101,8 +101,10 @@ int refusal_explain(const char *object, const char *operation, bool is_read, cha
                         is_printable ? operation : "", operations.text);
     }
     if (is_read && !spec->reads) {
-        return snprintf(text, size, "\"%s\" changes the object, so it needs a call (reads: %s)",
-                        operation, operations.text);
+        return snprintf(
+            text, size,
+            "\"%s\" changes the object, so use \"call\", not \"read\" (read-only operations: %s)",
+            operation, operations.text);
     }
     objects_usage(spec, usage, sizeof usage);
     return snprintf(text, size, "invalid arguments (use %s%s%s%s)", operation,

@@ -491,8 +491,8 @@ bool membership_admit(struct membership *m, uint64_t id)
     const char *name = membership_name(m, id);
     if (name != NULL) {
         snprintf(text, sizeof text,
-                 "cannot add node %s: it runs release 0.2.0, which does not support this "
-                 "cluster's logged memory limit; upgrade the node",
+                 "cannot add node %s: it runs release 0.2.0, which does not support a cluster-wide "
+                 "memory limit; upgrade the node",
                  name);
     } else {
         snprintf(text, sizeof text,

@@ -48,9 +48,9 @@ static const char *find_reason(const struct membership *m, uint64_t id, const ch
         return is_silent(m, id, now_ns) ? "connected, but not responding" : NULL;
     }
     const char *failure = mesh_failure(mesh, id, address);
-    return membership_is_replaced(m, peer) ? "the node has come back without its store"
+    return membership_is_replaced(m, peer) ? "the node has restarted without its stored data"
            : failure != NULL               ? failure
-           : peer == NULL                  ? "not heard on the group's transport"
+           : peer == NULL                  ? "no messages received over the group's transport"
            : **address == '\0'             ? "the node has no address"
                                            : "connecting";
 }
@@ -143,8 +143,9 @@ static void describe_bootstrap(const struct membership *m, char *text, size_t si
                  "the cluster cannot form: %" PRIu32 " of %" PRIu32 " required nodes connected",
                  census.connected, census.quorum);
     } else {
-        snprintf(text, size,
-                 "the cluster is forming; if that lasts, upgrade nodes of release 0.2.0");
+        snprintf(
+            text, size,
+            "the cluster is forming; if this persists, upgrade any nodes that run release 0.2.0");
     }
 }
 

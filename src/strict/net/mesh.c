@@ -72,7 +72,8 @@ static const struct {
     [MESH_DROP_BROKEN] = {"broken", "invalid handshake or corrupted frame"},
     [MESH_DROP_SLOW] = {"slow", "the peer did not authenticate in time"},
     [MESH_DROP_MANY] = {"many", "too many unauthenticated connections"},
-    [MESH_DROP_DUPLICATE] = {"duplicate", "two processes have one member id; a store was copied"},
+    [MESH_DROP_DUPLICATE] = {"duplicate",
+                             "two processes use the same member id; a store was copied"},
 };
 
 const char *mesh_drop_name(enum mesh_drop drop)
@@ -277,7 +278,8 @@ static void refuse_rival(struct mesh *m, struct mesh_peer *peer, struct conn *ri
     if (is_copy && conn_send(rival, MESH_FRAME_DUPLICATE, NULL, 0)) {
         conn_flush(rival);
     }
-    conn_close(rival, is_copy ? MESH_DROP_DUPLICATE : MESH_DROPS, "another process has this id");
+    conn_close(rival, is_copy ? MESH_DROP_DUPLICATE : MESH_DROPS,
+               "another process uses the same member id");
     conn_probe(first);
     if (m->on_freed == NULL) {
         set_timer(m);
@@ -685,7 +687,7 @@ void mesh_set_cluster(struct mesh *m, uint64_t cluster)
     struct conn *c;
     m->host.local.cluster = cluster;
     while ((c = find_unaware(m)) != NULL) {
-        conn_close(c, MESH_DROPS, "this member's cluster has changed");
+        conn_close(c, MESH_DROPS, "this member now belongs to a different cluster");
     }
 }
 

@@ -18,7 +18,8 @@ enum {
     THIS_VERSION = 1,
     LENGTH_BYTES = 4,
 };
-_Static_assert(TAG_BYTES >= crypto_generichash_BYTES_MIN, "as long as a tag must be");
+_Static_assert(TAG_BYTES >= crypto_generichash_BYTES_MIN,
+               "the tag must be at least as long as libsodium's shortest hash");
 
 static const char magic[] = "actwire";
 

@@ -43,7 +43,8 @@ void memory_limit_poll(struct replica *r)
     if (logged != 0) {
         char text[128];
         snprintf(text, sizeof text,
-                 "the memory limit changes from %zu to %zu MiB, the setting of this leader",
+                 "the memory limit changes from %zu to %zu MiB to match this node's configuration, "
+                 "because it now leads",
                  logged >> 20, r->config.memory >> 20);
         r->config.callbacks->log(r->config.context, LOG_WARNING, text);
     }

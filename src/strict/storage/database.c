@@ -228,7 +228,7 @@ static void skip_close_checkpoint(struct database *d, bool skip)
 // directories. The page size affects only a new file.
 static bool lock(struct database *d)
 {
-    _Static_assert(SCHEMA_PAGE_BYTES == 1024, "as in the SQL");
+    _Static_assert(SCHEMA_PAGE_BYTES == 1024, "the page size must match the SQL text below");
     skip_close_checkpoint(d, true);
     return run_text(d, "PRAGMA page_size = 1024; PRAGMA locking_mode = EXCLUSIVE;"
                        "PRAGMA synchronous = FULL; PRAGMA secure_delete = OFF;"
@@ -241,7 +241,7 @@ static bool check_pages(struct database *d)
 {
     uint64_t is_intact;
     return query_number(d, "SELECT quick_check = 'ok' FROM pragma_quick_check", &is_intact) &&
-           (is_intact || set_corrupt(d, "its pages are inconsistent"));
+           (is_intact || set_corrupt(d, "its database pages are inconsistent"));
 }
 
 static bool check_tables(struct database *d)
@@ -490,7 +490,7 @@ bool database_read_values(struct database *d,
     int code = SQLITE_ERROR;
     while (rows != NULL && (code = sqlite3_step(rows)) == SQLITE_ROW) {
         if (!is_row_intact(rows)) {
-            set_corrupt(d, "a named value fails its checksum");
+            set_corrupt(d, "a metadata record fails its checksum");
             break;
         }
         const uint8_t *data = sqlite3_column_blob(rows, 1); // NULL if the value is empty

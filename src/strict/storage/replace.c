@@ -123,7 +123,7 @@ bool replace_damaged(const char *file, const struct store_batch *batch, char *er
     struct store_metadata me;
     struct store_snapshot snapshot;
     if (!create_temporary(&temporary, file)) {
-        return fail("create a file beside the store", errmsg, errmsg_size);
+        return fail("create a temporary file in the store's directory", errmsg, errmsg_size);
     }
     // The link keeps a store under the name at all times: a missing store means a new member.
     bool ok = database_open(&database, temporary.text, &me, &snapshot, errmsg, errmsg_size) == 0 &&
@@ -195,7 +195,7 @@ static bool prepare_copy(const char *copy, const struct store_verifier *verifier
     if (database_open(&database, copy, &me, &snapshot, errmsg, errmsg_size) != 0) {
         return false;
     }
-    snprintf(errmsg, errmsg_size, "the file holds no data of a cluster");
+    snprintf(errmsg, errmsg_size, "the file contains no cluster data");
     bool ok = me.cluster != 0 && snapshot.index != 0 &&
               verify(database, verifier, errmsg, errmsg_size) && database_disown(database);
     return finish(database, ok, errmsg, errmsg_size);
@@ -209,7 +209,7 @@ bool store_restore(const char *file, const char *backup, const struct store_veri
         return false;
     }
     if (!create_temporary(&temporary, file)) {
-        return fail("create a file beside the store", errmsg, errmsg_size);
+        return fail("create a temporary file in the store's directory", errmsg, errmsg_size);
     }
     bool ok = copy_backup(backup, temporary.text, errmsg, errmsg_size) &&
               prepare_copy(temporary.text, verifier, errmsg, errmsg_size) &&

@@ -45,7 +45,7 @@ const char schema_verify[] =
 const char schema_reformat[] = "PRAGMA journal_mode = DELETE; PRAGMA page_size = 1024; VACUUM";
 
 _Static_assert(SCHEMA_APPLICATION == 1633907795 && SCHEMA_FORMAT == 2 && SCHEMA_PAGE_BYTES == 1024,
-               "as in the SQL");
+               "these constants must match the SQL text above");
 
 // FNV-1a over each value's type, followed by the integer or by the length and the bytes. Each step
 // of FNV-1a is invertible, so a change within one byte always changes the result.
