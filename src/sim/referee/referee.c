@@ -257,8 +257,8 @@ static void reset_node(struct referee *r, int node)
                                       .linked_ns = node_state->linked_ns};
 }
 
-// A node that dies stops working at once, but the other nodes cannot know that and must still wait
-// for the drain timeout.
+// Updates the tracked state when a node's process starts or dies. A dead node's work stops at once,
+// but its peers cannot know that and must still wait for the drain timeout.
 static void on_process(struct referee *r, int node, bool starts)
 {
     struct node_state *node_state = &r->nodes[node];
@@ -292,16 +292,16 @@ static void on_send_only(struct referee *r, int node)
     } else if (node_state->cut_ns == NEVER) {
         node_state->cut_ns = r->now_ns;
     }
-    // The other nodes treat this node as unable to receive until its beacon names one of them,
-    // which may take another turn (rule F6).
+    // Allow one more turn for recovery: peers believe that this node cannot receive until its
+    // beacon names one of them (rule F6).
     int64_t trusted_ns = node_state->send_only ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
     node_state->send_only = world_is_send_only(r->world, node);
     node_state->met_ns = r->now_ns + merge_bound_ns(r) + trusted_ns;
     r->index_check_ns = node_state->met_ns;
 }
 
-// Returns whether a partition has taken enough turns for the other side to recognize it as
-// separate. With fewer, it looks as if it had only missed some turns.
+// Returns whether a network partition has run on its own long enough to be recognized as one when
+// it heals. A shorter split looks like a few lost messages.
 static bool has_past(const struct referee *r, const struct partition *partition)
 {
     return partition->turns > 4 && partition->turns > (uint64_t)r->config.params.splits;
@@ -315,7 +315,7 @@ static void change_members(struct referee *r, struct partition *from, struct par
     }
     if (from->moved_ns != r->now_ns) {
         end_merge(r, from);
-        from->can_detect_merge = false; // nodes that return at once need not report a merge
+        from->can_detect_merge = false; // a split that heals immediately need not be reported
     }
     from->moved_ns = to->moved_ns = r->now_ns;
     from->failover_by_ns = NEVER;
@@ -363,7 +363,7 @@ static void on_change(struct referee *r, const struct world_event *world_event)
         break;
     case WORLD_LINK_UP:
         r->nodes[world_event->node].linked_ns = r->now_ns;
-        // A turn holder must still report that its turn has ended.
+        // Keep the state of a current leader, which must still report the end of its turn.
         if (!r->nodes[world_event->node].tagged) {
             reset_node(r, world_event->node);
         }
@@ -439,7 +439,7 @@ void referee_check_deadlines(struct referee *r, int64_t now_ns)
     if (now_ns > r->now_ns) {
         check_indices(r);
         check_steady_leaders(r);
-        check_tagged(r); // ignores overlaps that begin and end within one instant
+        check_tagged(r); // checked only when time advances, so zero-length overlaps pass
         check_ready(r);
     }
     r->now_ns = now_ns;

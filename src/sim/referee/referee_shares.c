@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Checks the assignment of indexes, which divide work among the members (invariants I10, I12 to
-// I14).
+// Checks the assignment of shard indexes, which divide work among the members (invariants I10, I12
+// to I14).
 #include "referee_state.h"
 
 // --- I10: no duplicate indexes ---------
 
-// Returns how long indexes may take to be assigned after a change: the members must be discovered,
-// the list must become stable, and a turn holder must publish it.
+// Returns how long shard indexes may take to be assigned after a change: the members must be
+// discovered, the list must become stable, and a turn holder must publish it.
 static int64_t settling_ns(const struct referee *r)
 {
     const struct params *params = &r->config.params;
@@ -22,8 +22,8 @@ void expect_settled(struct referee *r, struct partition *partition)
     }
 }
 
-// Returns whether the node's index must be unique in its partition. Nodes that are cut off, frozen
-// or newly arrived are exempt.
+// Returns whether the node's shard index must be unique in its partition. Nodes that are cut off,
+// frozen or newly arrived are exempt.
 static bool shares(const struct referee *r, int node)
 {
     const struct node_state *node_state = &r->nodes[node];
@@ -64,8 +64,8 @@ void check_indices(struct referee *r)
 
 // --- Ownership of index 1, and draining (invariants I13, I14) ------------------------------------
 
-// Checks that index 1 respects the preferences. Called once all nodes have an index and the group
-// is stable.
+// Checks that shard index 1 belongs to the node that the configured preferences select. Called once
+// all nodes have an index and the group is stable.
 static void check_first(struct referee *r, const struct partition *partition, int64_t since_ns)
 {
     int first = 0;
@@ -74,7 +74,7 @@ static void check_first(struct referee *r, const struct partition *partition, in
         first++;
     }
     if (first == r->node_count || !world_is_ready(r->world, first)) {
-        return; // the first node is absent, or may never have announced its preference
+        return; // no reachable owner, or its preference may be unknown to the group
     }
     struct preference leader = world_preference(r->world, first);
     for (int i = 0; i < r->node_count; i++) {
@@ -92,9 +92,9 @@ static void check_first(struct referee *r, const struct partition *partition, in
     }
 }
 
-// Checks that a published member list does not take index 1 from a node that may keep it. A node
-// without a link is exempt, because it may have been forgotten or have lost its state. So is a
-// disabled node, which may never have announced its preference.
+// Checks that a published member list does not reassign shard index 1 while its holder remains
+// eligible. Disconnected and disabled holders are exempt, because the group may not know them or
+// their preference.
 void observe_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
@@ -144,10 +144,9 @@ static bool has_met_since(const struct referee *r, const struct partition *parti
     return met;
 }
 
-// Returns whether `node` must know that `owner` had an index, and so must wait for its work to
-// stop. If partitions merged after the owner got its index, that wait may have begun earlier. A
-// newcomer may also be unaware of a node that is disabled, or that died before the newcomer
-// finished joining (rule J1).
+// Returns whether `node` can be expected to know that `owner` had a shard index, and so must wait
+// for its work to stop. Not after a partition merge, and not if `node` is a newcomer that never
+// heard from a disabled or dead owner (rule J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
     const struct node_state *node_state = &r->nodes[owner], *observer = &r->nodes[node];
@@ -159,8 +158,8 @@ static bool knows_of(const struct referee *r, int node, int owner)
            !has_met_since(r, &r->partitions[node_state->at], node_state->settled_ns);
 }
 
-// Checks that earlier index owners have stopped their work or timed out. A frozen or cut-off node
-// gives up its index by timeout, so it is not waited for.
+// Checks that earlier shard index owners have stopped their work or timed out. A frozen or cut-off
+// node gives up its shard index by timeout, so it is not waited for.
 static void check_drained(struct referee *r, int node, const struct event *event)
 {
     bool is_claimed = !r->config.lossy && r->now_ns > r->nodes[node].thawed_ns;
@@ -182,8 +181,8 @@ static void check_drained(struct referee *r, int node, const struct event *event
 
 // --- An index in time (invariant I12) ------------------------------------------------------------
 
-// Returns whether any node may be first in the member list; otherwise no node gets an index. A node
-// that is not ready may have been forgotten (rule H4).
+// Returns whether any node may be first in the member list; otherwise no node gets a shard index. A
+// node that is not ready may have been forgotten (rule H4).
 static bool may_lead_any(const struct referee *r, const struct partition *partition)
 {
     bool any = false;
@@ -194,8 +193,8 @@ static bool may_lead_any(const struct referee *r, const struct partition *partit
     return any;
 }
 
-// Returns whether a node that should have an index has none. A node that was never enabled sends
-// nothing, so without presence it is unknown to the group.
+// Returns whether a node that should have a shard index has none. A node that was never enabled
+// sends nothing, so without presence it is unknown to the group.
 static bool lacks_index(const struct referee *r, int node, const struct partition *partition,
                         int64_t since_ns)
 {
@@ -232,7 +231,7 @@ void observe_settled(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     check_drained(r, node, event);
     node_state->shares = shares_hash(&event->roster);
-    node_state->drain_start_ns = NEVER; // a node with an index has no old work left to stop
+    node_state->drain_start_ns = NEVER; // a node with a shard index has no old work left to stop
     node_state->settled_ns = r->now_ns;
     if (node_state->index > 0 || event->index == 0 || event->index > event->roster.count) {
         add_violation(r, INVARIANT_I5,

@@ -43,9 +43,9 @@ static bool counts(const struct referee *r, int node)
            has_met(r, node, r->now_ns);
 }
 
-// Returns whether the successor must wait for the old leader's lease, on which the applications of
-// a frozen or killed leader still rely. Only a presence notification may shorten the lease (rule
-// L6). A newcomer may not know of a lease longer than 2 gaps (rule L1).
+// Returns whether the new leader had to wait for the old leader's lease to expire. Exceptions: the
+// old leader was reported as gone (rule L6), or the new one joined too late to know of a lease
+// longer than two maximum latencies (rule L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct node_state *node_state = &r->nodes[old];
@@ -70,7 +70,8 @@ static void check_until(struct referee *r, int successor)
     }
 }
 
-// Returns the next steady leader after node `after`, or NOBODY.
+// Returns the first node numbered above `after` that is a steady leader in the partition, or
+// NOBODY.
 static int find_leader(const struct referee *r, const struct partition *partition, int after)
 {
     int i = after + 1;
@@ -166,9 +167,8 @@ static int64_t election_ns(const struct referee *r)
     return leaderless_bound_ns(r, 3) + merge_bound_ns(r) + failover_ns(r, true);
 }
 
-// Sets the deadline for the next steady leader. The tight bound holds when only the leader fails,
-// in a stable group that has a successor. Each candidate that failed unnoticed adds a quarter gap
-// (the maximum latency).
+// Sets the deadline for the next steady leader. It applies only if the leader alone fails, in a
+// stable group that has a successor. Candidates that failed unnoticed extend it.
 void expect_failover(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);

@@ -2,7 +2,7 @@
 // Checks turns: which node holds the turn, when, and for how long (invariants I1 to I6, I8, I11).
 #include "referee_state.h"
 
-enum { STEADY_SLOTS = 100 }; // minimum sample for the collision rate
+enum { STEADY_SLOTS = 100 }; // minimum number of turns for judging the collision rate
 
 // --- Overlapping turns (invariants I1, I8) -------------------------------------------------------
 
@@ -158,7 +158,8 @@ void check_first_leader(struct referee *r)
 
 // --- One beacon per turn (invariant I3) ----------------------------------------------------------
 
-// Collisions are allowed only if latency can exceed half a gap, and then in under 3% of turns.
+// Checks the rate of turns that two nodes claim at once. None is allowed if latency stays within
+// half of its configured bound, and otherwise under 3%.
 static void check_steady(struct referee *r, const struct partition *partition)
 {
     const struct slots *steady = &partition->steady;
@@ -173,9 +174,8 @@ static void check_steady(struct referee *r, const struct partition *partition)
     }
 }
 
-// Returns whether the group is stable. Every ready node has had a turn since the last disturbance,
-// because without presence only a turn reveals a node outside the turn order. Every node that left
-// silently has missed its turn twice.
+// Returns whether the group has stabilized since the last fault: every ready node has had a turn,
+// so that all know of it, and every node that left silently has missed its turn twice.
 bool is_steady(const struct referee *r, const struct partition *partition)
 {
     uint64_t ring_size = (uint64_t)params_ring_size(&r->config.params);
@@ -229,15 +229,15 @@ static bool is_one_ring(const struct referee *r, const struct partition *partiti
     return true;
 }
 
-// Returns whether the node is in its own turn order, and so would report a healed partition (rule
-// F3).
+// Returns whether the node believes that it is in the leader rotation. Only such nodes report a
+// healed partition (rule F3).
 bool has_ring(const struct referee *r, int node)
 {
     return is_present(r, node) && world_is_ready(r->world, node) && r->nodes[node].on_ring;
 }
 
-// Returns whether a node has reported the merge, or one side has no node left that could. A node
-// that reported may have dropped off the turn order since.
+// Returns whether the healed partition was reported as required: by any node, or by none if one
+// side has no node left that could report it.
 static bool is_merge_reported(const struct referee *r, const struct partition *partition)
 {
     int sides[2] = {-1, -1};

@@ -471,7 +471,8 @@ static bool read_param(struct reader *r, struct action *action)
     return true;
 }
 
-// The message carries the group's current parameters. Without a nonce, it imitates a Python node.
+// Parses the action that injects a status message with the group's current parameters. Without a
+// nonce, the message imitates a Python peer.
 static bool read_inject_vers(struct reader *r, struct action *action)
 {
     action->message = MESSAGE_VERS;
