@@ -202,8 +202,9 @@ static void hand_over(struct group_runners *state, const struct agent_group *gro
         if (actor_hand_over_steady(group->actor, successor->node) == ACTOR_OK) {
             log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
                        group->settings->name,
-                       now < state->placement.backoff_end_ns ? "a command has failed on this node"
-                                                             : "a runner is missing on this node",
+                       now < state->placement.backoff_end_ns
+                           ? "a command has failed on this node"
+                           : "no runner (actorctl run, vip or unit) is connected on this node",
                        successor->node);
             state->move_ns = now + 9 * gap_ns / 4;
             successor->retry_ns = now + 4 * gap_ns;

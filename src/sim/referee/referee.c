@@ -124,7 +124,7 @@ static void on_tag(struct referee *r, int node, const struct event *event)
     struct partition *partition = partition_of(r, node);
     bool renews = event->type == EVENT_RENEW;
     if (node_state->tagged != renews) {
-        add_violation(r, INVARIANT_I5, "%s reports a %s while it is%s tagged", name_at(r, node),
+        add_violation(r, INVARIANT_I5, "%s reports a %s while it is%s the leader", name_at(r, node),
                       renews ? "renewal" : "tag", renews ? " not" : "");
     }
     if (!node_state->tagged) {
