@@ -18,15 +18,19 @@ enum command_type {
 
 struct command {
     enum command_type type;
-    uint64_t session;                     // CALL, END, LINES_OVER, LEASE_OVER
-    uint64_t number, confirmed, late_ack; // CALL; LINES_OVER: `number` is the last call to cancel
-    struct span request;                  // CALL: input for request_read()
-    uint64_t nonce;                       // OPEN
-    struct span node;                     // OPEN
-    uint64_t token; // LEASE_OVER: identifies the lease if `object` is not empty
+    uint64_t session; // the session that a call, a session end or an expiry refers to
+    // For a call: see struct objects_call. For the expiry of waits: `number` is the last call to
+    // cancel.
+    uint64_t number, confirmed, late_ack;
+    struct span request; // for a call: the encoded request, which request_read() decodes
+    // For opening a session: the client's random tag, which identifies a resent command.
+    uint64_t nonce;
+    struct span node; // for opening a session: the name of the client's node
+    // For a lease expiry: the token that identifies the lease of `object`, if one is named.
+    uint64_t token;
     struct span object, key;
-    uint64_t version; // VERSION
-    uint64_t limit;   // LIMIT
+    uint64_t version; // for a version command: the new code version
+    uint64_t limit;   // for a limit command: the new memory limit in bytes
 };
 
 // Decodes a command, setting only the fields of its type. Invalid input yields COMMAND_NONE.
@@ -35,7 +39,8 @@ void command_read(struct span bytes, struct command *command);
 // Encodes the expiry of a lease: of a session if `object` is empty, otherwise of an object or key.
 size_t command_write_ttl_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
                                  struct span object, struct span key);
-// Encodes the cancellation of a silent session's blocked calls, up to call `number`.
+// Encodes the command that cancels the blocked calls, up to call `number`, of a session that has
+// stopped sending keepalives.
 size_t command_write_waits_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t number);
 
 #endif

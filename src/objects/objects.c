@@ -141,8 +141,9 @@ static void execute_call(struct objects *objects, struct session *session,
     int result = request_read(command->request, &request)
                      ? request_run(objects, session, command->number, &request, &reads)
                      : OBJECTS_BAD;
-    // At the memory limit, only a successful call may cache a response value, because the call may
-    // have removed that value from its object. A value as short as a lock holder's name is exempt.
+    // At the memory limit, a failed call's response value is not cached, unless it is as short as a
+    // lock holder's name. A successful call's value is always cached, because the call may have
+    // removed that value from its object.
     size_t exempt_len = objects->limit != 0 ? OBJECTS_KEY_MAX + VARINT_BYTES_MAX : 0;
     if (!reads && result != OBJECTS_DONE && objects->reply.len > exempt_len &&
         !has_memory(objects, objects->reply.len)) {
@@ -274,8 +275,8 @@ static void end_session(struct objects *objects, uint64_t id)
 
 // --- Leases ------------------------------------------------------------------------------------
 
-// A lease that was replaced or released since the proposal has a different token or no longer
-// exists, and the command is then ignored.
+// Applies a lease expiry. The command is ignored if the lease was released or replaced after the
+// leader proposed it; the lease is then missing or has another token.
 static void apply_ttl_expired(struct objects *objects, const struct command *command)
 {
     if (command->object.len == 0) {
@@ -404,7 +405,8 @@ void objects_save_begin(struct objects *objects)
     bytes_add(&head, span_of(RECORD_HEADER));
     bytes_add_varint(&head, objects->index);
     bytes_add_varint(&head, objects->version);
-    if (objects->limit != 0) { // otherwise the snapshot has the format of release 0.2.0
+    // Without a logged memory limit, keep the snapshot format of release 0.2.0.
+    if (objects->limit != 0) {
         bytes_add_varint(&head, objects->limit);
     }
     objects->has_save_failed = false;

@@ -50,17 +50,17 @@ enum objects_result {
 };
 
 enum {
-    OBJECTS_COMMAND_MAX = 64 * 1024,  // bytes in a command
-    OBJECTS_RESPONSE_MAX = 64 * 1024, // bytes in a response
-    OBJECTS_KEY_MAX = 256,            // bytes in a dict key or an object name
+    OBJECTS_COMMAND_MAX = 64 * 1024,  // maximum size of a command, in bytes
+    OBJECTS_RESPONSE_MAX = 64 * 1024, // maximum size of a response, in bytes
+    OBJECTS_KEY_MAX = 256,            // maximum length of a dict key or an object name, in bytes
     OBJECTS_MAX = 10000,
     OBJECTS_SESSIONS_MAX = 1024,
     OBJECTS_SESSION_TTL_S = 600, // a session expires after this long without a keepalive
     // After this long without a keepalive, a session's blocked calls are cancelled, so that locks
     // and queue values go to other waiters.
     OBJECTS_WAIT_TTL_S = 10,
-    // Limits per session: cached responses (all calls after `confirmed`), the total bytes of those
-    // responses, and blocked calls.
+    // Limits per session: the number of cached (unacknowledged) responses, their total size in
+    // bytes, and the number of blocked calls.
     OBJECTS_CALLS_MAX = 16384,
     OBJECTS_CACHED_BYTES_MAX = 4 * 1024 * 1024,
     OBJECTS_WAITING_MAX = 1024,
@@ -68,21 +68,22 @@ enum {
 
 #define OBJECTS_LIMIT_MAX (UINT64_C(1) << 30) // the highest memory limit, in bytes
 
-// The response to a call. `value` is borrowed, and is either one CBOR item or empty (len 0).
-// If `number` is 0, the response concerns the session itself. OBJECTS_DONE: the session requested
-// with `mark` is open. OBJECTS_FULL: there are too many sessions (`session` is 0). OBJECTS_ENDED:
-// the session was closed or has expired.
+// The response to a call. `value` is borrowed, and is either one CBOR item or empty (len 0). If
+// `number` is 0, the response concerns the session itself. OBJECTS_DONE: the session requested with
+// `nonce` is open. OBJECTS_FULL: there are too many sessions (`session` is 0). OBJECTS_ENDED: the
+// session was closed or has expired.
 struct objects_response {
-    uint64_t session, number; // identify the call
+    uint64_t session, number; // the session and the call number that this response belongs to
     int result;
     const uint8_t *value;
     size_t len;
-    uint64_t index; // the log entry that produced the response; for a lock, the fencing token
+    // Log index of the entry that produced the response; for a lock, the fencing token.
+    uint64_t index;
     uint64_t nonce; // echoed from objects_command_open()
 };
 
 struct objects_config {
-    size_t bytes_max; // memory limit for all objects until the log sets one
+    size_t bytes_max; // memory limit for all objects, used until a log entry sets another
     // Behaves like realloc(); len 0 frees. Must not fail: terminate the process if memory runs out.
     void *(*resize)(void *context, void *old, size_t len);
     // Called on every member for the responses of all sessions. May be NULL.
@@ -115,7 +116,7 @@ size_t objects_bytes(const struct objects *objects);
 size_t objects_limit(const struct objects *objects);
 // Replaces `bytes_max` of the configuration. Must be called before any entry is applied.
 void objects_set_default_limit(struct objects *objects, size_t bytes_max);
-// Returns the index of the last entry applied or loaded from a snapshot.
+// Returns the log index of the last entry applied or loaded from a snapshot.
 uint64_t objects_index(const struct objects *objects);
 // Returns the active code version: 0 until objects_command_version() raises the version.
 uint32_t objects_version(const struct objects *objects);
@@ -130,8 +131,9 @@ struct objects_call {
     // Cumulative acknowledgement: the caller has all responses up to this number, counting
     // OBJECTS_WAITING as a response. Members drop the acknowledged responses from their cache.
     uint64_t confirmed;
-    // Acknowledges the final response of one blocked call that completed after `confirmed` had
-    // passed its number; 0: none. Each such call must be acknowledged once, in any later call.
+    // The number of one blocked call whose final response this call acknowledges; 0: none. A
+    // blocked call needs this if it completed after `confirmed` had passed its number. Each such
+    // call must be acknowledged once, in any later call.
     uint64_t late_ack;
     const char *object, *operation; // `object` is "KIND/NAME" or the name of a custom object
     // A CBOR array, or NULL for no arguments. Any items that item_read() accepts are allowed. They
@@ -141,8 +143,9 @@ struct objects_call {
 };
 size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_call *call);
 
-// Opens a session for the named node; the session id is the entry's log index. `mark` is a non-zero
-// nonce chosen by the caller: a resent command is answered again and opens no second session.
+// Opens a session for the named node; the session id is the entry's log index. `nonce` is a
+// non-zero number chosen by the caller: a resent command is answered again and opens no second
+// session.
 size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t nonce);
 // Closes a session. Its locks pass to the next waiters immediately.
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
@@ -176,7 +179,8 @@ void objects_set_time(struct objects *objects, int64_t now_ns);
 // leases is expiring, or this member is not the leader. Acknowledging during an expiry would let
 // the node keep using a lock that is passing to the next holder.
 bool objects_keepalive(struct objects *objects, uint64_t session, int64_t now_ns);
-// Returns a lower bound of the TTLs that depend on a session's keepalives, on any member.
+// Returns a lower bound of the TTLs of all leases that the session's keepalives renew. Works on any
+// member, not only the leader.
 int64_t objects_shortest_ttl_ns(const struct objects *objects, uint64_t session);
 int64_t objects_due_ns(struct objects *objects); // next lease expiry; INT64_MAX: none
 // Writes the command that ends one expired lease and returns its length. Call repeatedly until the

@@ -97,7 +97,7 @@ static int change_object(struct call *call, const struct object_type *type, stru
     struct objects *objects = call->objects;
     if (call->object == NULL) {
         bool is_exempt =
-            type == &type_lock && objects->limit != 0; // OBJECTS_MAX bounds their memory
+            type == &type_lock && objects->limit != 0; // OBJECTS_MAX bounds the memory of locks
         call->is_over_limit = objects->registry.count >= OBJECTS_MAX ||
                               (!is_exempt && !has_memory(objects, registry_cost(name)));
         call->object = registry_add(objects, type, name);

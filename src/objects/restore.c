@@ -9,7 +9,7 @@
 #include <string.h>
 
 struct loading {
-    struct buffer bytes; // received bytes that do not form a complete record yet
+    struct buffer bytes; // received snapshot bytes that do not form a complete record yet
     uint64_t checksum;
     uint64_t answers;      // response records still expected for the current session
     struct object *object; // the object being loaded
@@ -131,8 +131,9 @@ static bool take_record(struct span *bytes, struct span *record, bool *is_good)
 {
     struct span rest = *bytes;
     uint64_t len;
-    // No valid record exceeds the highest memory limit plus an allowance for metadata. The current
-    // limit is no bound, because it may have been lowered.
+    // A valid record is at most as long as the highest possible memory limit plus metadata. The
+    // current limit cannot serve as the bound, because it may have been lowered after the data was
+    // written.
     const uint64_t longest = OBJECTS_LIMIT_MAX + 2 * (uint64_t)OBJECTS_COMMAND_MAX;
     if (!span_take_varint(&rest, &len)) {
         *is_good = bytes->len < VARINT_BYTES_MAX;

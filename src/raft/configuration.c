@@ -117,8 +117,8 @@ void configuration_reset(struct raft *r, const struct raft_snapshot *snapshot)
     r->configuration.members = r->configuration.before = snapshot->members;
 }
 
-// Finds the latest configuration at or before `index`, falling back to the snapshot's. Returns the
-// index of that configuration.
+// Finds the latest configuration (member list) at or before log index `index`, falling back to the
+// snapshot's. Returns the log index of that configuration.
 static uint64_t find_latest(const struct raft *r, uint64_t index, struct raft_members *members)
 {
     for (; index > r->durable.log.base; index--) {

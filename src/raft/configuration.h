@@ -18,7 +18,8 @@ uint32_t configuration_voter_count(const struct raft_members *members);
 // `reached`.
 uint64_t configuration_quorum_value(uint64_t *reached, uint32_t count);
 
-// Q7: adds or removes one member, or changes its role. At most one vote changes.
+// Adds or removes one member, or changes its role, so that the set of voters changes by at most one
+// (rule Q7).
 enum raft_result configuration_change(struct raft_members *members, uint64_t id,
                                       enum raft_role role);
 
@@ -26,16 +27,19 @@ enum raft_result configuration_change(struct raft_members *members, uint64_t id,
 uint32_t configuration_encode(const struct raft_members *members, uint8_t *bytes);
 bool configuration_decode(struct raft_members *members, const uint8_t *bytes, uint32_t len);
 
-// Q7: the current configuration is the latest member list in the log, committed or not.
+// These functions track the current configuration, which is the latest member list in the log,
+// committed or not (rule Q7).
 void configuration_reset(struct raft *r, const struct raft_snapshot *snapshot);
-void configuration_on_append(struct raft *r);   // call after each append
-void configuration_on_truncate(struct raft *r); // call after a truncation
-// Returns the configuration in effect at `index`, ignoring later changes (Q8).
+void configuration_on_append(struct raft *r);   // call after appending a log entry
+void configuration_on_truncate(struct raft *r); // call after truncating the log
+// Returns the member list in effect at log index `index`, ignoring later changes (rule Q8).
 void configuration_at(const struct raft *r, uint64_t index, struct raft_members *members);
-// Call before compacting the log up to `index`.
+// Saves the member list in effect at log index `index`. Call it before discarding the log up to
+// there.
 void configuration_on_compact(struct raft *r, uint64_t index);
 
-// Q12: returns whether this member is one of two voters, and therefore part of every majority.
+// Returns whether this member is one of two voters, and therefore part of every majority (rule
+// Q12).
 bool configuration_is_pair(const struct raft *r);
 
 #endif

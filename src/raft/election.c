@@ -13,8 +13,10 @@ static uint64_t last_term(const struct raft *r)
     return raft_log_term(&r->durable.log, r->durable.log.last);
 }
 
-// Q12: the leader of two voters can change the members without the other, so only the last leader
-// knows that the pair is current. The other voter cannot have led since without this member's vote.
+// Returns whether this member is one of exactly two voters and was the last leader. Only that
+// member can be sure that the pair is still the current member list, because a leader of two can
+// change the list alone. The other voter cannot have led since without this member's vote (rule
+// Q12).
 static bool leads_pair(const struct raft *r)
 {
     return r->term.has_led_last && configuration_is_pair(r);
@@ -66,8 +68,9 @@ static void count_votes(struct raft *r)
     }
 }
 
-// Q2: starts a pre-vote. A new leader must append an entry, so a member with a full log does not
-// campaign. Q13: neither does a member whose term or vote is still being written.
+// Starts a pre-vote when the election deadline has passed (rule Q2). A member does not campaign
+// while its log is full, because a new leader must append an entry, or while its term or vote is
+// being written to disk (rule Q13).
 void election_poll(struct raft *r, struct raft_effects *fx)
 {
     if (r->now_ns < r->term.election_deadline_ns) {
@@ -115,7 +118,7 @@ static bool add_vote(const struct raft *r, struct tally *tally, const struct raf
     return is_valid;
 }
 
-// Q13: a vote counts however late it arrives, until this member leaves the term.
+// A vote counts however late it arrives, until this member leaves the term (rule Q13).
 void election_receive_response(struct raft *r, const struct raft_message *m,
                                struct raft_effects *fx)
 {
@@ -139,7 +142,8 @@ static bool is_up_to_date(const struct raft *r, const struct raft_message *m)
            (m->index_term == last_term(r) && m->index >= r->durable.log.last);
 }
 
-// Q10: a removed member that missed the notification learns of its removal when requesting a vote.
+// Tells a vote requester that is no longer a member of its removal, in case it missed the leader's
+// notice (rule Q10).
 static void notify_non_member(const struct raft *r, const struct raft_message *m,
                               struct raft_effects *fx)
 {
@@ -151,7 +155,8 @@ static void notify_non_member(const struct raft *r, const struct raft_message *m
 
 static bool grant_vote(struct raft *r, const struct raft_message *m)
 {
-    if (r->term.catch_up != 0 && !m->is_pair) { // Q12
+    // A member that has lost data must not vote (rule Q12).
+    if (r->term.catch_up != 0 && !m->is_pair) {
         return false;
     }
     if (m->is_pre_vote) {
@@ -173,7 +178,8 @@ static bool grant_vote(struct raft *r, const struct raft_message *m)
 
 void election_receive_request(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    if (!m->by_transfer && term_is_sticky(r)) { // Q3: leader stickiness
+    // No vote soon after hearing from a leader (rule Q3).
+    if (!m->by_transfer && term_is_sticky(r)) {
         notify_non_member(r, m, fx);
         return;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Elections: Q1 to Q4, and Q13.
+// Raft elections: pre-vote, voting and leader stickiness (rules Q1 to Q4, Q13).
 #ifndef RAFT_ELECTION_H
 #define RAFT_ELECTION_H
 
@@ -13,7 +13,8 @@ void election_receive_response(struct raft *r, const struct raft_message *m,
                                struct raft_effects *fx);
 // Counts the candidate's own vote once that vote is durable.
 void election_on_stored(struct raft *r);
-// Q9: campaigns immediately, without a pre-vote, at the leader's request.
+// Starts an election at once, without a pre-vote, because the leader is handing over to this member
+// (rule Q9).
 void election_campaign_now(struct raft *r, struct raft_effects *fx);
 
 #endif

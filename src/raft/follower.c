@@ -19,8 +19,9 @@ static void report_violation(struct raft_effects *fx, const char *text)
     output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
-// Q11: a leader of release 0.2.0 relies on its own T, which it does not tell. Two equal intervals
-// between its rounds reveal a tenth of that T.
+// Records a heartbeat round in order to infer the election timeout of a leader of release 0.2.0,
+// which does not report it. Two equal intervals between rounds are taken as a tenth of that timeout
+// (rule Q11).
 static void record_round(struct follower_state *f, const struct raft_message *m)
 {
     if (m->round_ns <= f->round_ns) {
@@ -36,8 +37,9 @@ static void record_round(struct follower_state *f, const struct raft_message *m)
     f->round_ns = m->round_ns;
 }
 
-// Accepts the sender as leader. Under a new leader, only committed entries are known to match.
-// Q12: a leader of release 0.2.0 would count a member that is catching up, and gets no response.
+// Accepts the sender as leader. Under a new leader, only committed entries are known to match its
+// log. A member that is catching up after data loss does not respond to a leader of release 0.2.0,
+// which would count it towards majorities (rule Q12).
 static bool accept_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.state == STATE_LEADER) {
@@ -87,8 +89,8 @@ static bool previous_entry_matches(const struct raft *r, const struct raft_messa
     return m->index <= r->committed || raft_log_term(&r->durable.log, m->index) == m->index_term;
 }
 
-// Q12: a member never drops an entry that it has acknowledged to the present leader, unless its
-// store was replaced with an older copy.
+// Returns whether this member lacks an entry that it has acknowledged to the current leader. That
+// happens only if its store was replaced with an older copy (rule Q12).
 static bool has_lost_entries(const struct raft *r, const struct raft_message *m)
 {
     return m->index_hint > r->durable.log.last ||
@@ -122,7 +124,7 @@ static bool store_entry(struct raft *r, uint64_t index, const struct raft_entry 
         configuration_on_truncate(r);
     }
     if (!raft_log_has_capacity(log, entry->len, false)) {
-        return false; // full until the next snapshot; the leader will resend the entry
+        return false; // the log is full until the next snapshot; the leader will resend the entry
     }
     raft_log_record_append(r, entry);
     configuration_on_append(r);
@@ -144,7 +146,8 @@ void follower_receive_append(struct raft *r, const struct raft_message *m, struc
         match++;
     }
     r->follower.matched = match > r->follower.matched ? match : r->follower.matched;
-    // Q8: entries beyond the range just compared may differ from the leader's.
+    // Commit no further than the entries just matched: later ones may differ from the leader's
+    // (rule Q8).
     raft_log_commit(r, m->commit < match ? m->commit : match);
     term_on_configuration(r);
     if (m->round_ns != 0 && (m->count == 0 || r->durable.stored >= r->follower.matched)) {
@@ -152,7 +155,8 @@ void follower_receive_append(struct raft *r, const struct raft_message *m, struc
     }
 }
 
-// Q15: each transaction is acknowledged at once, even if later entries are not durable yet.
+// Acknowledges entries to the leader after each disk write, even if later entries are not durable
+// yet (rule Q15).
 void follower_on_stored(struct raft *r, struct raft_effects *fx)
 {
     if (r->term.state == STATE_FOLLOWER && r->term.leader != 0 &&
@@ -161,7 +165,8 @@ void follower_on_stored(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// --- Snapshots (Q8) ------------------------------------------------------------------------------
+// --- Snapshots (rule Q8)
+// ------------------------------------------------------------------------------
 
 void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
                                const struct raft_snapshot *snapshot, struct raft_effects *fx)

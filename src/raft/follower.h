@@ -6,7 +6,7 @@
 #include "raft_state.h"
 
 void follower_init(struct raft *r);
-// `m` must come from the leader of the current term.
+// Handles an AppendEntries message, which must come from the leader of the current term.
 void follower_receive_append(struct raft *r, const struct raft_message *m, struct raft_effects *fx);
 void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
                                const struct raft_snapshot *snapshot, struct raft_effects *fx);

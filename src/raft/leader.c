@@ -13,13 +13,15 @@ enum { ENTRY_HEADER_BYTES = 16 };
 // Flow control: at most this many full appends may be unacknowledged per peer.
 enum { WINDOW_MESSAGES = 4 };
 
-// Q11: the member with the shortest T sets the pace.
+// Returns the heartbeat interval, which follows the shortest election timeout of all members (rule
+// Q11).
 static int64_t heartbeat_ns(const struct raft *r)
 {
     return r->leader.shortest_ns / 10;
 }
 
-// Q5: the lease lasts 0.9 T, which tolerates a clock rate error of 5 %: 0.9 / 0.95 < 1 / 1.05.
+// The leader's lease lasts 0.9 election timeouts from the start of a heartbeat round. That
+// tolerates a clock rate error of 5 %, because 0.9 / 0.95 < 1 / 1.05 (rule Q5).
 static int64_t lease_end_ns(int64_t round_ns, int64_t election_ns)
 {
     return round_ns + election_ns * 9 / 10;
@@ -47,7 +49,8 @@ const struct progress *leader_progress(const struct raft *r, uint64_t id)
     return NULL;
 }
 
-// Starts searching for the peer's match index with an append that begins at `next`.
+// Starts searching for the last entry at which the peer's log matches, with an append that begins
+// at log index `next`.
 static void probe(struct progress *peer, uint64_t next)
 {
     peer->mode = PROGRESS_PROBE;
@@ -55,8 +58,9 @@ static void probe(struct progress *peer, uint64_t next)
     peer->progress_ns = LONG_AGO_NS;
 }
 
-// Q12: a peer that is catching up counts towards no majority. Of two voters, the leader is part of
-// every majority, so nothing depends on what the peer has lost.
+// Returns whether the peer counts towards majorities. A peer that is catching up after data loss
+// does not, unless there are only two voters: the leader is then part of every majority, so the
+// peer's loss is harmless (rule Q12).
 static bool counts(const struct raft *r, const struct progress *peer)
 {
     return peer->barrier == 0 || configuration_is_pair(r);
@@ -120,7 +124,8 @@ void leader_begin(struct raft *r)
     r->leader.first = r->durable.log.last;
 }
 
-// --- Catching up (Q12) ---------------------------------------------------------------------------
+// --- Catching up (rule Q12)
+// ---------------------------------------------------------------------------
 
 // Forgets what the peer has acknowledged, and searches for its match index again.
 static void forget_match(struct raft *r, struct progress *peer)
@@ -132,7 +137,8 @@ static void forget_match(struct raft *r, struct progress *peer)
     r->leader.has_unsent = true;
 }
 
-// Returns false for a response that predates the peer's loss of data.
+// Tracks whether the peer is catching up after losing stored data. Returns false for a stale
+// response, sent before that loss.
 static bool track_catch_up(struct raft *r, struct progress *peer, const struct raft_message *m)
 {
     if (m->catch_up != 0 && m->catch_up != peer->catch_up) {
@@ -145,10 +151,10 @@ static bool track_catch_up(struct raft *r, struct progress *peer, const struct r
     return peer->barrier == 0 || m->catch_up != 0;
 }
 
-// The barrier is an entry written after the loss. Once a majority without the peer has the barrier,
-// no candidate that holds a forgotten vote of the peer can win. The peer must also have the
-// barrier, and with it all that it had acknowledged, and its forgotten promise (Q3) must have
-// expired.
+// Returns whether a peer that lost data may vote again. The barrier, a log entry written after the
+// loss, must be committed without the peer, so that no candidate can win with a vote that the peer
+// has forgotten. The peer must also have the barrier, and with it all that it once acknowledged.
+// Finally, its forgotten promise not to vote must have expired (rule Q3).
 static bool has_caught_up(const struct raft *r, const struct progress *peer)
 {
     return r->committed >= peer->barrier && peer->match >= peer->barrier &&
@@ -186,8 +192,8 @@ static void on_rejected(struct raft *r, struct progress *peer, const struct raft
     r->leader.has_unsent = true;
 }
 
-// Returns whether the peer has entries that were committed since its last commit index update,
-// which happens when faster peers formed the majority.
+// Returns whether the peer stores committed entries that it has not been told are committed. That
+// happens when faster peers formed the majority.
 static bool needs_commit_update(const struct raft *r, const struct progress *peer)
 {
     return peer->reported < r->committed && peer->reported < peer->match;
@@ -208,9 +214,9 @@ static void on_accepted(struct raft *r, struct progress *peer, uint64_t index)
     r->leader.has_unsent |= peer->next <= r->durable.log.last || needs_commit_update(r, peer);
 }
 
-// Q5: finds the latest heartbeat round that a majority has acknowledged, and the time until which a
-// majority is bound. Both stay valid after a membership change, because the majorities of
-// consecutive configurations overlap.
+// Finds the latest heartbeat round that a majority has acknowledged, and the time until which a
+// majority has promised to elect no other leader (rule Q5). Both stay valid after a membership
+// change, because the majorities of consecutive configurations overlap.
 static void update_quorum_round(struct raft *r)
 {
     uint64_t rounds[RAFT_VOTERS_MAX], promises[RAFT_VOTERS_MAX];
@@ -234,8 +240,9 @@ static void update_quorum_round(struct raft *r)
     }
 }
 
-// Q11: a peer is bound for its own T, and the lease uses no more than the leader's T. A peer of
-// release 0.2.0 does not tell its T, so the shortest known T is assumed.
+// By acknowledging a heartbeat round, a peer promises not to vote for one election timeout. The
+// lease relies on the shorter of the peer's timeout and the leader's. A peer of release 0.2.0
+// reports no timeout, so the shortest known one is assumed (rule Q11).
 static void on_round_acknowledged(struct raft *r, struct progress *peer, int64_t round_ns)
 {
     int64_t election_ns = peer->election_ns != 0 ? peer->election_ns : r->leader.shortest_ns;
@@ -260,7 +267,7 @@ void leader_receive_append_response(struct raft *r, const struct raft_message *m
     }
     bool is_new_round = m->round_ns > peer->round_ns;
     if (m->is_legacy && is_new_round && !m->ok && m->index <= peer->match) {
-        forget_match(r, peer); // release 0.2.0 does not notice that it has lost entries
+        forget_match(r, peer); // a peer of release 0.2.0 does not notice that it has lost entries
     }
     if (is_new_round && counts(r, peer)) {
         on_round_acknowledged(r, peer, m->round_ns);
@@ -300,8 +307,8 @@ static void send_removal_notice(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// Q8: entries of earlier terms are never committed by counting replicas. They commit together with
-// the first entry of this term.
+// Entries of earlier terms are never committed by counting replicas (rule Q8). They commit together
+// with the first entry of this term.
 void leader_advance_commit(struct raft *r, struct raft_effects *fx)
 {
     uint64_t stored[RAFT_VOTERS_MAX];
@@ -332,7 +339,7 @@ void leader_request_round(struct raft *r)
     r->leader.due_ns = r->now_ns;
 }
 
-// A round is identified by its start time, so round times must strictly increase.
+// A heartbeat round is identified by its start time, so round times must strictly increase.
 bool leader_start_round(struct raft *r)
 {
     if (r->now_ns < r->leader.due_ns) {
@@ -355,8 +362,8 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     if (peer->awaits_release && peer->barrier == 0) {
         m->catch_up = peer->catch_up;
     } else if (!peer->awaits_release && peer->barrier != 0) {
-        // Q12: the peer may have lost the record of its catch-up too. No log has this entry, so
-        // such a peer starts again.
+        // A peer that is catching up may have lost its record of that too. Naming a log index that
+        // no log has makes such a peer restart its catch-up (rule Q12).
         m->index_hint = RAFT_NUMBER_MAX - 1;
     } else {
         m->index_hint = peer->match;
@@ -399,14 +406,14 @@ static void send_entries(const struct raft *r, struct progress *peer, struct raf
         peer->progress_ns = r->now_ns;
     } else if (peer->mode == PROGRESS_PROBE) {
         peer->progress_ns = r->now_ns;
-        return; // `next` advances only with the response
+        return; // while probing, `next` advances only when the peer responds
     }
     peer->next += m->count;
     peer->reported = r->committed < peer->next ? r->committed : peer->next - 1;
 }
 
-// Returns whether entries may be sent to the peer now. After T/2 without progress, the peer returns
-// to probing and the unacknowledged entries are resent.
+// Returns whether entries may be sent to the peer now. After half an election timeout without
+// progress, the peer returns to probing and the unacknowledged entries are resent.
 static bool may_send(const struct raft *r, struct progress *peer)
 {
     const struct raft_log *log = &r->durable.log;
@@ -499,8 +506,9 @@ void leader_on_stored(struct raft *r)
     r->leader.outpaced_ns = RAFT_NEVER;
 }
 
-// Stepping down helps at once if the others commit without this disk. Otherwise their disks may be
-// just as slow, so the leader waits three times as long.
+// Returns whether the leader should step down because of its slow disk. If the others are
+// committing without this disk, stepping down helps at once. Otherwise their disks may be just as
+// slow, so the leader waits three times as long.
 bool leader_is_disk_stalled(const struct raft *r)
 {
     return r->now_ns - r->leader.outpaced_ns >= raft_log_stall_ns(r) ||

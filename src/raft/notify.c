@@ -24,7 +24,8 @@ static void report_lease(struct raft *r, enum raft_effect_type type, struct raft
     output_effect(fx, type)->until_ns = r->reported.until_ns;
 }
 
-// A renewal is reported only when the lease has grown by 0.3 T, so about three times per T.
+// Reports changes of the leader's lease. A renewal is reported only when the lease has grown by 0.3
+// election timeouts, which limits the rate of events.
 static void notify_lease(struct raft *r, struct raft_effects *fx)
 {
     bool may_act = leader_has_committed_in_term(r) && !r->transfer.is_timeout_now_sent &&

@@ -6,9 +6,9 @@
 
 #include "raft_state.h"
 
-// Q5: reports an expired lease. Must run first in a step.
+// Reports that the leader's lease has expired, if so (rule Q5). Must run first in raft_step().
 void notify_lease_expiry(struct raft *r, struct raft_effects *fx);
-// Reports all other changes. Must run last in a step.
+// Reports all changes other than a lease expiry. Must run last in raft_step().
 void notify_changes(struct raft *r, struct raft_effects *fx);
 
 #endif

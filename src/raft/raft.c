@@ -56,7 +56,8 @@ static void reject_stale(const struct raft *r, const struct raft_message *m,
     }
 }
 
-// Q10. A later append from a leader that still lists this member reverses the removal.
+// Handles the notice that this member was removed from the cluster (rule Q10). A later append from
+// a leader that still lists this member reverses the removal.
 static void receive_removal_notice(struct raft *r, const struct raft_message *m)
 {
     if (m->index > r->configuration.index ||
@@ -92,8 +93,8 @@ static void dispatch_message(struct raft *r, const struct raft_message *m, struc
     }
 }
 
-// Q1: adopts a higher term. Returns whether to process the message: a stale term is accepted only
-// in a pre-vote response (Q2), because the voter's term may lag.
+// Adopts the message's term if it is higher (rule Q1). Returns whether to process the message. A
+// stale term is accepted only in a pre-vote response, because the voter's term may lag (rule Q2).
 static bool enter_term(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (m->term < r->term.number) {

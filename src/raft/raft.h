@@ -49,12 +49,13 @@ struct raft_entry {
 // Metadata of an application snapshot, which covers all log entries up to `index`.
 struct raft_snapshot {
     uint64_t index, term;
-    struct raft_members members; // the configuration at `index`
+    struct raft_members members; // the member list as of log index `index`
 };
 
 struct raft_config {
     uint64_t id;
-    // Election timeout T: a member grants no vote for this long after hearing from a leader (Q3).
+    // Election timeout T: a member grants no vote for this long after hearing from a leader (rule
+    // Q3).
     int64_t election_ns;
     // Caller-owned memory for the log: `headers_max` entry headers of raft_header_bytes() each, and
     // a payload buffer of `bytes_max` bytes.
@@ -73,27 +74,33 @@ struct raft_config {
 struct raft_saved {
     uint64_t term, vote;
     struct raft_snapshot snapshot;
-    // The store was just created, so this member cannot have backed a leader's lease (Q4).
+    // The store was just created, so this member has made no promise to a leader and may vote at
+    // once (rule Q4).
     bool is_new;
-    int64_t promise_ns;  // Q11: the stored raft_promise_ns(); 0: none
-    bool is_catching_up; // Q12: the stored raft_is_catching_up(), or the store has lost data
+    int64_t promise_ns; // the persisted duration of the promise not to vote; 0 if none (rule Q11)
+    // The store has lost data, now or before a restart, and has not regained it (rule Q12).
+    bool is_catching_up;
 };
 
 // --- Messages ------------------------------------------------------------------------------------
 
 enum raft_message_type {
-    RAFT_REQUEST_VOTE,  // RequestVote. index, index_term: the sender's last entry; round_ns
-    RAFT_VOTE_RESPONSE, // RequestVote response. ok; round_ns is copied from the request
-    // AppendEntries. index, index_term: the preceding entry; commit, round_ns, count, entries.
-    // index_hint: the last entry that the receiver has acknowledged to this leader, or an entry
-    // beyond every log, which restarts a catch-up (Q12).
+    // Raft's RequestVote. `index` and `index_term` name the sender's last log entry, and `round_ns`
+    // is the time of the request.
+    RAFT_REQUEST_VOTE,
+    // The response to RequestVote. `ok` grants the vote; `round_ns` is copied from the request.
+    RAFT_VOTE_RESPONSE,
+    // Raft's AppendEntries. `index` and `index_term` name the log entry before `entries`; `commit`,
+    // `round_ns` and `count` are set too. `index_hint` is the last log index that the receiver has
+    // acknowledged to this leader, so that the receiver can detect data loss. A hint beyond every
+    // log makes the receiver restart its catch-up (rule Q12).
     RAFT_APPEND,
     // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
     // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
     // match.
     RAFT_APPEND_RESPONSE,
     RAFT_TIMEOUT_NOW,    // leadership transfer: the receiver must start an election at once
-    RAFT_REMOVAL_NOTICE, // the receiver is not a member of the configuration at entry `index`
+    RAFT_REMOVAL_NOTICE, // tells the receiver that the member list at log index `index` excludes it
     RAFT_MESSAGE_TYPES,
 };
 
@@ -107,35 +114,42 @@ struct raft_message {
     // the value. An append with 0 requests no response.
     int64_t round_ns;
     bool ok;
-    bool is_pre_vote;    // Q2: a pre-vote, which does not change the receiver's state
-    bool by_transfer;    // Q9: the election is part of a leadership transfer
-    bool is_pair;        // Q12: the candidate led last, and the receiver is the only other voter
-    bool is_legacy;      // the sender is of release 0.2.0, which knows neither Q11 nor Q12
-    int64_t election_ns; // Q11: the sender's T, in an append response; 0: unknown
-    // Q12: in an append response, the random id of the sender's catch-up. In an append, the id of a
-    // catch-up that is complete. 0: none.
+    // The request or response is a pre-vote, a trial that changes no state (rule Q2).
+    bool is_pre_vote;
+    bool by_transfer; // the election is part of a leadership transfer (rule Q9)
+    // In a vote request: the candidate was the last leader, and the receiver is the only other
+    // voter (rule Q12).
+    bool is_pair;
+    // The sender runs release 0.2.0, which neither reports its election timeout nor detects data
+    // loss (rules Q11, Q12).
+    bool is_legacy;
+    // In an append response: the sender's election timeout; 0: unknown (rule Q11).
+    int64_t election_ns;
+    // The random id of a catch-up, a member's recovery from data loss; 0: none. An append response
+    // names the sender's running catch-up, and an append names one that the leader declares
+    // complete (rule Q12).
     uint32_t catch_up;
-    uint32_t count; // number of entries from index + 1; the sender gets them from raft_entry()
-    const struct raft_entry *entries; // set only in received messages
+    // Number of entries, starting at log index `index` + 1; the sender gets them from raft_entry().
+    uint32_t count;
+    const struct raft_entry *entries; // the log entries of an append; set only in received messages
 };
 
 // --- Inputs --------------------------------------------------------------------------------------
 
 enum raft_input_type {
     RAFT_IN_TIMER,    // the deadline has passed; an early timer is harmless
-    RAFT_IN_MESSAGE,  // message: received from another member
-    RAFT_IN_STORED,   // save: the changes reported by raft_unsaved() are durable
-    RAFT_IN_PROPOSE,  // entry: propose a command
-    RAFT_IN_READ,     // ticket: confirm leadership for a read; tickets increase by one
-    RAFT_IN_CHANGE,   // change: propose a membership change
-    RAFT_IN_TRANSFER, // id: transfer leadership to this voter; 0: to the most up-to-date voter
+    RAFT_IN_MESSAGE,  // `message` has arrived from another member
+    RAFT_IN_STORED,   // the changes in `save`, reported by raft_unsaved(), are now durable
+    RAFT_IN_PROPOSE,  // propose the command in `entry`
+    RAFT_IN_READ,     // confirm leadership for the read numbered `ticket`; tickets increase by one
+    RAFT_IN_CHANGE,   // propose the membership change in `change`
+    RAFT_IN_TRANSFER, // transfer leadership to voter `id`, or to the most up-to-date voter if 0
     // The leader's `snapshot` has arrived; `message` is an append without entries.
     RAFT_IN_SNAPSHOT,
-    RAFT_IN_SNAPSHOT_SENT,   // id: sending the snapshot to this member has finished or failed
-    RAFT_IN_COMPACT,         // index: a snapshot that covers the log up to this index is durable
-    RAFT_IN_CONNECTION_LOST, // id: the connection to this member broke; messages in flight may be
-                             // lost
-    RAFT_IN_PEER_DOWN,       // id: a presence notification reports that this member has terminated
+    RAFT_IN_SNAPSHOT_SENT,   // sending the snapshot to member `id` has finished or failed
+    RAFT_IN_COMPACT,         // a snapshot that covers the log up to `index` is durable
+    RAFT_IN_CONNECTION_LOST, // the connection to member `id` broke; messages in flight may be lost
+    RAFT_IN_PEER_DOWN,       // a presence notification reports that member `id` has terminated
     RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once
 };
 
@@ -170,12 +184,13 @@ struct raft_input {
 
 // Result of proposing a command, a membership change or a leadership transfer.
 enum raft_result {
-    RAFT_ACCEPTED,   // accepted; raft_effects.index is the index of a new entry
-    RAFT_NOT_LEADER, // raft_leader() may know the leader
+    RAFT_ACCEPTED,   // accepted; raft_effects.index is the log index of the new entry
+    RAFT_NOT_LEADER, // this member is not the leader; raft_leader() may know which is
     RAFT_BUSY,       // the log is full until the next snapshot, or a transfer is in progress
     RAFT_TOO_LONG,   // the entry exceeds RAFT_ENTRY_MAX
-    // Q7: the previous change is uncommitted, no entry of this term is committed, a leadership
-    // transfer is in progress, or the new majority would need a voter that is catching up (Q12).
+    // A membership change must wait, for one of these reasons: the previous change is uncommitted,
+    // no entry of this term is committed (rule Q7), a leadership transfer is in progress, or the
+    // new majority would need a voter that is catching up after data loss (rule Q12).
     RAFT_CHANGING,
     RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
     RAFT_TOO_MANY,   // the limit of voters or members is reached
@@ -187,25 +202,28 @@ enum raft_lease_end {
     RAFT_END_NONE,
     RAFT_END_LEASE,    // no majority responded in time
     RAFT_END_TERM,     // another member has a higher term
-    RAFT_END_TRANSFER, // Q9: leadership transfer
+    RAFT_END_TRANSFER, // this member is handing leadership to another (rule Q9)
     RAFT_END_REMOVED,  // this member is no longer a voter
-    RAFT_END_DISK,     // Q14: this member's disk has stalled
+    RAFT_END_DISK,     // this member's disk has stalled (rule Q14)
 };
 
 enum raft_effect_type {
-    // Transmit `send.message` once a save with a `seq` of at least `send.after` is durable.
+    // Transmit `send.message`, but only after the state that it reveals is on disk: a save whose
+    // `seq` is at least `send.after` must have completed.
     RAFT_SEND,
-    RAFT_SEND_SNAPSHOT,    // id: send this member a snapshot, then report RAFT_IN_SNAPSHOT_SENT
+    RAFT_SEND_SNAPSHOT,    // send a snapshot to member `id`, then report RAFT_IN_SNAPSHOT_SENT
     RAFT_INSTALL_SNAPSHOT, // replace the application state with the snapshot of this input
-    RAFT_LEASE_ACQUIRED,   // Q5: lease acquired; this member is the only leader until `until_ns`
-    RAFT_LEASE_RENEWED,    // the lease is extended to `until_ns`
-    RAFT_LEASE_ENDED,      // why: the lease has ended
-    RAFT_LEADER,           // id: the known leader has changed; 0: none
-    RAFT_READS_READY,      // Q6: reads up to `ticket` may be served at the current commit index
-    RAFT_READS_FAILED,     // all pending reads fail because this member is not the leader
-    RAFT_MEMBERS_CHANGED,  // a new configuration is committed; see raft_members()
-    RAFT_REMOVED,          // this member was removed from the cluster
-    RAFT_SAFETY_VIOLATION, // text: a safety invariant is violated; this member must stop
+    // Lease acquired; this member is the only leader until `until_ns` (rule Q5).
+    RAFT_LEASE_ACQUIRED,
+    RAFT_LEASE_RENEWED, // the lease is extended to `until_ns`
+    RAFT_LEASE_ENDED,   // the leader's lease has ended, for the reason in `why`
+    RAFT_LEADER,        // the known leader has changed to member `id`; 0: none
+    RAFT_READS_READY,   // reads up to `ticket` may be served at the current commit index (rule Q6)
+    RAFT_READS_FAILED,  // all pending reads fail because this member is not the leader
+    RAFT_MEMBERS_CHANGED, // a new configuration is committed; see raft_members()
+    RAFT_REMOVED,         // this member was removed from the cluster
+    // The safety invariant named in `text` is violated; this member must stop.
+    RAFT_SAFETY_VIOLATION,
 };
 
 struct raft_effect {
@@ -258,18 +276,19 @@ bool raft_unsaved(const struct raft *raft, struct raft_save *save);
 
 uint64_t raft_term(const struct raft *raft);
 uint64_t raft_vote(const struct raft *raft);
-uint64_t raft_leader(const struct raft *raft); // 0: unknown
+uint64_t raft_leader(const struct raft *raft); // returns the leader's id; 0: unknown
 // Returns whether this member is elected. Acting as leader also requires RAFT_LEASE_ACQUIRED.
 bool raft_is_leader(const struct raft *raft);
-uint64_t raft_committed(const struct raft *raft);  // the commit index
-uint64_t raft_first(const struct raft *raft);      // index of the first entry in the log
-uint64_t raft_last(const struct raft *raft);       // below raft_first() if the log is empty
+uint64_t raft_committed(const struct raft *raft); // the commit index
+uint64_t raft_first(const struct raft *raft);     // returns the first log index in memory
+// Returns the last log index, which is below raft_first() if the log is empty.
+uint64_t raft_last(const struct raft *raft);
 uint64_t raft_bytes_used(const struct raft *raft); // payload bytes in the log
-// `index` must lie between raft_first() and raft_last().
+// Returns the log entry at `index`, which must lie between raft_first() and raft_last().
 struct raft_entry raft_entry(const struct raft *raft, uint64_t index);
 
-// Returns the expiry of this member's leader lease as of the last step (Q5), or 0 without a lease.
-// The caller must compare the result with the clock before acting as leader.
+// Returns the expiry of this member's leader lease as of the last step (rule Q5), or 0 without a
+// lease. The caller must compare the result with the clock before acting as leader.
 int64_t raft_lease_until_ns(const struct raft *raft);
 
 // Fills in the metadata for a snapshot taken after applying all entries up to `index`.
@@ -279,26 +298,31 @@ void raft_describe_snapshot(const struct raft *raft, uint64_t index,
 // Returns the latest configuration in the log and reports whether that configuration is committed.
 const struct raft_members *raft_members(const struct raft *raft, bool *committed);
 
-// Reports a peer's match index (0 while it is catching up) and the time of its last response.
-// Returns false if this member is not the leader or the peer is unknown.
+// Reports the highest log index that a peer is known to have stored (0 while it is catching up
+// after data loss), and the time of its last response. Returns false if this member is not the
+// leader or the peer is unknown.
 bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_t *heard_ns);
 
 // What the leader knows of another member's condition.
 struct raft_peer {
-    int64_t election_ns; // the peer's T; 0: no response yet, or a peer of release 0.2.0
-    bool is_catching_up; // Q12
+    // The peer's election timeout; 0: no response yet, or a peer of release 0.2.0.
+    int64_t election_ns;
+    bool is_catching_up; // the peer has lost stored data and is regaining it (rule Q12)
 };
 
-// Returns false if this member is not the leader or the peer is unknown.
+// Fills in `peer` for member `id`. Returns false if this member is not the leader or the peer is
+// unknown.
 bool raft_peer(const struct raft *raft, uint64_t id, struct raft_peer *peer);
 
-// Q11: returns how long this member must withhold its vote after its next start.
+// Returns how long this member must withhold its vote after its next start (rule Q11).
 int64_t raft_promise_ns(const struct raft *raft);
-// Q12: returns whether this member has lost acknowledged data and counts towards no majority.
+// Returns whether this member has lost acknowledged data and counts towards no majority (rule Q12).
 bool raft_is_catching_up(const struct raft *raft);
-// Returns since when changes have awaited a transaction's end, or RAFT_NEVER if all are durable.
+// Returns the time since which changes have been waiting for a disk write to finish, or RAFT_NEVER
+// if all are durable.
 int64_t raft_unsaved_since_ns(const struct raft *raft);
-// Q14: returns whether a transaction has been overdue for 3 T, and for at least 3 s.
+// Returns whether a disk write has been pending for three election timeouts, and for at least 3 s
+// (rule Q14).
 bool raft_is_disk_stalled(const struct raft *raft, int64_t now_ns);
 
 #endif

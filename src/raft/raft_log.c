@@ -128,7 +128,8 @@ uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64
     return i;
 }
 
-// --- Persistence (Q1) and commit index -----------------------------------------------------------
+// --- Persistence (rule Q1) and commit index
+// -----------------------------------------------------------
 
 void raft_log_durable_init(struct raft *r, const struct raft_saved *saved)
 {
@@ -180,8 +181,8 @@ void raft_log_record_compact(struct raft *r, uint64_t index)
     r->durable.stored = r->durable.stored > index ? r->durable.stored : index;
 }
 
-// A transaction that started before a truncation wrote entries that may have been replaced, so its
-// `last` is ignored.
+// Records that a disk write has finished. If the log was truncated after the write began, the
+// written entries may have been replaced, so they do not count as durable.
 void raft_log_on_stored(struct raft *r, const struct raft_save *save)
 {
     assert(save->seq <= r->durable.seq);
@@ -203,7 +204,8 @@ void raft_log_time_disk(struct raft *r)
     }
 }
 
-// A short T does not make the disk faster, hence the lower bound.
+// The stall limit scales with the election timeout, but has a minimum: a short timeout does not
+// make the disk faster.
 int64_t raft_log_stall_ns(const struct raft *r)
 {
     return 3 * (r->config.election_ns > NS_PER_S ? r->config.election_ns : NS_PER_S);

@@ -15,24 +15,27 @@ struct entry_header {
 
 struct raft_log {
     uint64_t base, base_term; // index and term of the last entry covered by the snapshot
-    uint64_t last;            // equals `base` if the log is empty
+    uint64_t last;            // the last log index; equals `base` if the log is empty
     struct entry_header *headers;
     uint32_t headers_max;
     uint8_t *bytes;
-    uint32_t bytes_max, end; // `end`: offset just past the last payload
+    uint32_t bytes_max, end; // size of the ring buffer, and the offset just past the last payload
 };
 
 void raft_log_init(struct raft_log *log, const struct raft_config *config);
 // Empties the log, which then continues after the snapshot at `base`.
 void raft_log_reset(struct raft_log *log, uint64_t base, uint64_t base_term);
 
-uint64_t raft_log_term(const struct raft_log *log, uint64_t index);         // 0: not in the log
-struct raft_entry raft_log_get(const struct raft_log *log, uint64_t index); // `index` > `base`
+// Returns the term of the entry at `index`, or 0 if it is not in the log.
+uint64_t raft_log_term(const struct raft_log *log, uint64_t index);
+// Returns the entry at `index`, which must exceed the log's `base`.
+struct raft_entry raft_log_get(const struct raft_log *log, uint64_t index);
 
-// With `reserve`, an eighth of the capacity stays free for the no-op and configuration entries that
-// a leader must be able to write.
+// Returns whether another entry fits in the log. With `reserve`, an eighth of the capacity stays
+// free for the no-op and configuration entries that a leader must be able to write.
 bool raft_log_has_capacity(const struct raft_log *log, uint32_t len, bool reserve);
-// Requires raft_log_has_capacity().
+// Appends an entry and marks it for writing to disk. The log must have room
+// (raft_log_has_capacity()).
 void raft_log_append(struct raft_log *log, const struct raft_entry *entry);
 // Truncates the log after `last`.
 void raft_log_truncate(struct raft_log *log, uint64_t last);
@@ -49,11 +52,12 @@ void raft_log_durable_init(struct raft *r, const struct raft_saved *saved);
 // Appends an entry loaded from the store, which is durable already.
 void raft_log_restore(struct raft *r, const struct raft_entry *entry);
 
-// Records a change of the term or the vote.
+// Records that the term or the vote has changed and must be written to disk.
 void raft_log_record_term_vote(struct raft *r);
 // Records a change of persistent state that no message has to wait for.
 void raft_log_record_lazily(struct raft *r);
-// Requires raft_log_has_capacity().
+// Appends an entry and marks it for writing to disk. The log must have room
+// (raft_log_has_capacity()).
 void raft_log_record_append(struct raft *r, const struct raft_entry *entry);
 // Truncates the log after `last`.
 void raft_log_record_truncate(struct raft *r, uint64_t last);
@@ -63,9 +67,10 @@ void raft_log_record_reset(struct raft *r, uint64_t index, uint64_t term);
 void raft_log_record_compact(struct raft *r, uint64_t index);
 
 void raft_log_on_stored(struct raft *r, const struct raft_save *save);
-// Q14: starts timing the disk if changes await a transaction. Called at the end of each step.
+// Starts the timer that detects a stalled disk, if changes are waiting to be written (rule Q14).
+// Called at the end of each step.
 void raft_log_time_disk(struct raft *r);
-// Q14: returns how long a transaction may take before the disk counts as stalled.
+// Returns how long a transaction may take before the disk counts as stalled (rule Q14).
 int64_t raft_log_stall_ns(const struct raft *r);
 
 // Raises the commit index, at or below which no member will ever replace an entry.

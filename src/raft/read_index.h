@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Q6: linearizable reads (ReadIndex). A read must confirm leadership, so each read waits for a
-// heartbeat round that starts after the request. Reads that arrive during a round share the next
+// Linearizable reads (ReadIndex) (rule Q6). A read must confirm leadership, so each read waits for
+// a heartbeat round that starts after the request. Reads that arrive during a round share the next
 // round.
 #ifndef RAFT_READ_INDEX_H
 #define RAFT_READ_INDEX_H

@@ -13,7 +13,8 @@ static bool may_change(const struct raft *r)
            r->transfer.to == 0;
 }
 
-// Q12: a configuration whose majority needs a voter that is catching up could never be committed.
+// Returns whether a majority of the voters is not catching up after data loss. Without such a
+// majority, the new member list could never be committed (rule Q12).
 static bool has_able_majority(const struct raft *r, const struct raft_members *members)
 {
     uint32_t able = 0;

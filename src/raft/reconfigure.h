@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Q7: membership changes, one member at a time.
+// Membership changes, one member at a time (rule Q7).
 #ifndef RAFT_RECONFIGURE_H
 #define RAFT_RECONFIGURE_H
 

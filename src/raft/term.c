@@ -7,8 +7,8 @@
 
 #include <assert.h>
 
-// Q7: a demoted or removed voter may campaign until the change is committed, because the other
-// members may lack entries that only this member has.
+// A demoted or removed voter may campaign until the change is committed, because the other members
+// may lack entries that only this member has (rule Q7).
 static bool may_campaign(const struct raft *r)
 {
     bool is_demotion_pending = r->configuration.index > r->committed && r->configuration.was_voter;
@@ -22,8 +22,9 @@ static void campaign_at(struct raft *r, int64_t at_ns)
     r->term.election_deadline_ns = may_campaign(r) ? at_ns : RAFT_NEVER;
 }
 
-// Sets the election deadline to a random time within `span_ns` after `from_ns`. Q3: a member never
-// campaigns during leader stickiness, even after learning of a higher term.
+// Sets the election deadline to a random time within `span_ns` after `from_ns`. A member never
+// campaigns within an election timeout of hearing from a leader, even after learning of a higher
+// term (rule Q3).
 static void campaign_after(struct raft *r, int64_t from_ns, int64_t span_ns)
 {
     int64_t sticky_ns = r->term.sticky_until_ns;
@@ -35,9 +36,9 @@ static uint32_t new_catch_up_id(const struct raft *r)
     return r->config.random_u32(r->config.random_context) | 1;
 }
 
-// Q4: a restart counts as contact with a leader, since the previous process may have just had such
-// contact. Q11: that process may have had a longer T, and a longer T is stored before a message
-// reveals it.
+// A restart counts as contact with a leader, because the previous process may have just promised
+// not to vote (rule Q4). That process may have had a longer election timeout, so the stored one
+// applies too. A longer timeout is stored before any message reports it (rule Q11).
 void term_init(struct raft *r, const struct raft_saved *saved)
 {
     int64_t election_ns = r->config.election_ns;
@@ -52,7 +53,8 @@ void term_init(struct raft *r, const struct raft_saved *saved)
     campaign_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
 }
 
-// Q11: stores a shorter T once no lease can rely on the longer one.
+// After a restart with a shorter election timeout, stores the new value once no leader's lease can
+// rely on the old one (rule Q11).
 static void shorten_promise(struct raft *r)
 {
     if (r->term.promise_ns > r->config.election_ns && r->now_ns >= r->term.promise_end_ns) {

@@ -6,8 +6,9 @@
 #include "output.h"
 #include "term.h"
 
-// Returns the other voter with the highest match index, or 0. The most recent response breaks ties.
-// Q12: a voter that is catching up cannot campaign.
+// Returns the other voter that has stored the most of the log, or 0. The most recent response
+// breaks ties. A voter that is catching up after data loss is skipped, because it cannot campaign
+// (rule Q12).
 static uint64_t best_successor(const struct raft *r)
 {
     const struct progress *found = NULL;
@@ -40,8 +41,8 @@ enum raft_result transfer_begin(struct raft *r, uint64_t to)
     return RAFT_ACCEPTED;
 }
 
-// Sends RAFT_TIMEOUT_NOW once the target has the whole log. The log does not grow during a
-// transfer.
+// Tells the successor to campaign (RAFT_TIMEOUT_NOW) once it has the whole log. The log does not
+// grow during a transfer.
 static void send_timeout_now(struct raft *r, struct raft_effects *fx)
 {
     const struct progress *peer = leader_progress(r, r->transfer.to);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Q9: leadership transfer. RAFT_TIMEOUT_NOW may arrive arbitrarily late, so sending that message
-// ends the lease for the rest of the term.
+// Leadership transfer (rule Q9). RAFT_TIMEOUT_NOW may arrive arbitrarily late, so sending that
+// message ends the lease for the rest of the term.
 #ifndef RAFT_TRANSFER_H
 #define RAFT_TRANSFER_H
 

@@ -9,11 +9,12 @@
 #include <stdint.h>
 
 struct allocator {
-    void *(*resize)(void *context, void *old, size_t len); // never fails; see objects.h
+    // Allocates like realloc(), but never fails.
+    void *(*resize)(void *context, void *old, size_t len);
     void *context;
 };
 
-void *allocator_new(const struct allocator *allocator, size_t len); // zero-initialized
+void *allocator_new(const struct allocator *allocator, size_t len); // returns zeroed memory
 void allocator_free(const struct allocator *allocator, void *block);
 // Grows an array with capacity *capacity to hold `least` elements of `size` bytes. The capacity at
 // least doubles when the array grows.
@@ -36,7 +37,8 @@ uint64_t span_hash(struct span bytes);          // identical on every platform
 // or malformed.
 bool span_take(struct span *from, size_t len, struct span *taken);
 bool span_take_varint(struct span *from, uint64_t *number);
-bool span_take_span(struct span *from, struct span *taken); // prefixed by a varint length
+// Consumes a varint length and that many bytes.
+bool span_take_span(struct span *from, struct span *taken);
 
 struct buffer {
     const struct allocator *allocator;

@@ -77,7 +77,8 @@ static void skip_pairs(struct span *from, uint64_t count)
     }
 }
 
-// Returns whether the keys are strictly ascending, which also excludes duplicates.
+// Returns whether the keys of an encoded CBOR map are strictly ascending, which also excludes
+// duplicates.
 static bool is_ascending(struct span pairs)
 {
     struct span last = {0};
@@ -105,7 +106,7 @@ static uint8_t *merge_pair(struct span *a, struct span *b, uint8_t *to)
     return to + (from->at - start);
 }
 
-// Merges neighbouring runs of `width` pairs.
+// One pass of a merge sort of key-value pairs: merges neighbouring sorted runs of `width` pairs.
 static void merge_runs(struct span from, uint8_t *to, uint64_t width)
 {
     while (from.len > 0) {

@@ -8,7 +8,7 @@
 enum { CELL_INLINE_MAX = 12 };
 
 union cell {
-    uint32_t len; // 0: no value
+    uint32_t len; // length of the value in bytes; 0: the cell is empty
     struct {
         uint32_t inline_len;
         uint8_t inline_bytes[CELL_INLINE_MAX];

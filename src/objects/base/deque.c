@@ -12,7 +12,7 @@ union cell *deque_at(const struct deque *deque, uint32_t position)
     return &deque->cells[(deque->first + position) & (deque->capacity - 1)];
 }
 
-// Reallocates the ring buffer with capacity `capacity`, moving the first value to index 0.
+// Reallocates the ring buffer to hold `capacity` values, moving the first value to index 0.
 static void set_capacity(const struct allocator *allocator, struct deque *deque, uint32_t capacity)
 {
     union cell *cells = allocator->resize(allocator->context, NULL, capacity * sizeof *cells);

@@ -6,7 +6,7 @@
 #include "cell.h"
 
 struct deque {
-    union cell *cells; // ring buffer; its capacity `capacity` is a power of two
+    union cell *cells; // ring buffer of `capacity` cells, a power of two
     uint32_t first, count, capacity;
 };
 

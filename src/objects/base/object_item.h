@@ -21,11 +21,12 @@ enum item_kind {
 
 struct item {
     enum item_kind type;
-    bool is_negative;    // ITEM_NUMBER: the value is -1 - number
-    bool is_shortest;    // the item uses its shortest encoding
-    uint64_t number;     // also the element count of an array or map, and 0 or 1 for ITEM_BOOL
-    double real;         // ITEM_FLOAT
-    struct span content; // ITEM_TEXT, ITEM_BYTES
+    bool is_negative; // for ITEM_NUMBER: the integer is negative and equals -1 - `number`
+    bool is_shortest; // the item uses its shortest encoding
+    // An integer's magnitude, the element count of an array or map, or 0 or 1 for ITEM_BOOL.
+    uint64_t number;
+    double real;         // the value of an ITEM_FLOAT
+    struct span content; // the string of an ITEM_TEXT or ITEM_BYTES
 };
 
 // Consumes one item. For an array or map, only the header is consumed; the elements follow as

@@ -20,7 +20,8 @@ struct cached_response {
 // Marks a read-only call. Its response is not cached; a retry executes the read again.
 enum { CACHED_READ = -1 };
 
-// The final response of a blocked call that completed after `confirmed` had passed its number.
+// The final response of a blocked call that completed after the client had acknowledged its interim
+// "waiting" response.
 struct late_response {
     uint64_t number;
     struct cached_response cached;
@@ -38,12 +39,13 @@ struct session {
     uint32_t late_count, late_capacity;
     uint32_t waiting; // number of blocked calls
     struct keepalive keepalive;
-    struct ttl ttl, wait_ttl; // `lines`: TTL of the blocked calls; active only if there are any
-    char node[];              // NUL-terminated
+    // Expiry timers of the session and, while there are any, of its blocked calls.
+    struct ttl ttl, wait_ttl;
+    char node[]; // name of the node that owns the session; NUL-terminated
 };
 
 struct sessions {
-    struct session **list; // sorted by id
+    struct session **list; // all sessions, sorted by id
     uint32_t count, capacity;
 };
 
@@ -57,26 +59,29 @@ struct waiter {
 struct object {
     struct snapshot_part part;
     const struct object_type *type;
-    struct object *next;          // hash chain
-    struct object *older, *newer; // list in creation order
-    size_t bytes;                 // this object's share of objects.bytes
-    struct waiter *waiters;       // wait queue, oldest first
+    struct object *next; // next object in the same hash bucket
+    // Neighbours in the list of all objects, which is in creation order.
+    struct object *older, *newer;
+    size_t bytes;           // memory accounted to this object; part of the total in objects.bytes
+    struct waiter *waiters; // wait queue, oldest first
     uint32_t waiting, waiters_capacity;
     uint32_t limit; // maximum length of a queue; 0: unlimited
     union {
-        int64_t number;         // counter
-        struct deque deque;     // list, queue
-        struct ordered_map map; // dict, set
-        struct ttl ttl;         // lock: the holder's lease; token 0 means free
+        int64_t number;         // the value of a counter
+        struct deque deque;     // the values of a list or queue
+        struct ordered_map map; // the entries of a dict or set
+        struct ttl ttl; // the lease of a lock's holder; its token is 0 while the lock is free
         struct {
             const struct objects_custom_ops *ops;
             void *custom;
-            bool *has_save_failed; // the flag in struct objects
-            size_t custom_bytes;   // last result of ops->bytes()
+            // Points to the flag in struct objects that marks a failed snapshot.
+            bool *has_save_failed;
+            // Memory usage that the custom object last reported through ops->bytes().
+            size_t custom_bytes;
         };
     };
     uint32_t len;
-    char name[]; // NUL-terminated
+    char name[]; // the object's name; NUL-terminated
 };
 
 struct registry {
@@ -89,7 +94,9 @@ struct objects {
     struct objects_config config;
     struct allocator allocator;
     size_t bytes; // memory accounted to all objects and cached responses
-    size_t limit; // the memory limit from the log; 0: config.bytes_max and the rules of 0.2.0 apply
+    // The memory limit set by a log entry; 0: none yet, so config.bytes_max applies as in release
+    // 0.2.0.
+    size_t limit;
     bool has_save_failed;
     uint64_t index;
     uint32_t version;

@@ -47,7 +47,7 @@ static void empty_slot(struct ordered_map *map, uint32_t slot)
 
 // --- Entries -----------------------------------------------------------------------------------
 
-// Rebuilds the map with capacity `capacity`, closing the gaps left by removed entries.
+// Rebuilds the map to hold `capacity` entries, closing the gaps left by removed entries.
 static void set_capacity(const struct allocator *allocator, struct ordered_map *map,
                          uint32_t capacity)
 {

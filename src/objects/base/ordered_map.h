@@ -10,22 +10,24 @@
 #define ORDERED_MAP_END UINT32_MAX
 
 struct map_entry {
-    union cell key;   // empty: the entry was removed
-    union cell value; // empty in a set
+    union cell key;   // the entry's key; an empty key marks a removed entry
+    union cell value; // the entry's value; empty if the map backs a set
     struct ttl *ttl;
     uint32_t hash;
 };
 
 struct ordered_map {
     struct map_entry *entries;
-    uint32_t *slots;               // hash index of 2 * room slots: entry position + 1, or 0 if free
-    uint32_t count;                // number of live entries
-    uint32_t first, end, capacity; // live entries lie in [first, end); `capacity` is the capacity
+    // Hash table of 2 * `capacity` slots, each an entry's position + 1, or 0 if free.
+    uint32_t *slots;
+    uint32_t count; // number of live entries
+    // Live entries lie at positions [first, end) of an array of `capacity`.
+    uint32_t first, end, capacity;
 };
 
 // Returns the position of a key, or ORDERED_MAP_END if the key is absent.
 uint32_t ordered_map_find(const struct ordered_map *map, struct span key);
-// The key must not be present already.
+// Appends an entry for a key, which must not be in the map already.
 struct map_entry *ordered_map_add(const struct allocator *allocator, struct ordered_map *map,
                                   struct span key);
 // Removes an entry, whose lease must have been ended. Other entries may move; the positions stored

@@ -33,8 +33,8 @@ struct object *registry_find(const struct objects *objects, struct span name)
 
 // --- Snapshots ---------------------------------------------------------------------------------
 
-// The cursor *at holds the phase in its upper 32 bits and the position within that phase in its
-// lower 32 bits.
+// Encodes the object's next snapshot record. The cursor *at holds the phase (name, elements or
+// waiters) in its upper 32 bits and the position within that phase in its lower 32 bits.
 static bool write_object(const struct snapshot_part *part, uint64_t *at, struct buffer *record)
 {
     enum { NAME, ELEMENTS, WAITERS };

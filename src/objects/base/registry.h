@@ -7,11 +7,12 @@
 
 // Returns NULL if the object does not exist, which is equivalent to being empty.
 struct object *registry_find(const struct objects *objects, struct span name);
-// Creates an empty object and accounts registry_cost() bytes. The name must not be in use.
+// Creates an empty object and adds registry_cost() bytes to the memory usage. The name must not be
+// in use.
 struct object *registry_add(struct objects *objects, const struct object_type *type,
                             struct span name);
 size_t registry_cost(struct span name);
-// Returns the bytes accounted to the object's elements.
+// Returns the memory usage of the object's elements, in bytes.
 size_t registry_content_bytes(const struct object *object);
 void registry_remove(struct objects *objects, struct object *object); // also frees the contents
 // Returns whether the object is empty and has no waiters, in which case the caller removes the

@@ -216,7 +216,8 @@ static void write_header(const struct session *session, struct buffer *record)
     bytes_add(record, span_of(session->node));
 }
 
-// The cursor *at is 0 for the session record and increases by one for each cached response.
+// Encodes the session's next snapshot record. The cursor *at is 0 for the session record and
+// increases by one for each cached response.
 static bool write_session(const struct snapshot_part *part, uint64_t *at, struct buffer *record)
 {
     const struct session *session = (const struct session *)part;
@@ -254,7 +255,7 @@ bool session_load(struct objects *objects, struct span record, uint64_t *answers
     return true;
 }
 
-// Parses the result and index of a cached response, leaving the response value in *record.
+// Parses the result and log index of a cached response, leaving the response value in *record.
 static bool load_cached(const struct objects *objects, struct span *record,
                         struct cached_response *cached)
 {

@@ -8,7 +8,8 @@
 
 // Returns NULL if the session is unknown or has ended.
 struct session *session_find(const struct objects *objects, uint64_t id);
-// `mark` and `node` are as in objects_command_open(). `id` must exceed all existing session ids.
+// Creates a session. `id` must exceed all existing session ids; objects_command_open() describes
+// the other parameters.
 struct session *session_open(struct objects *objects, uint64_t id, uint64_t nonce,
                              struct span node);
 void session_close(struct objects *objects, struct session *session);
@@ -16,17 +17,19 @@ void session_close(struct objects *objects, struct session *session);
 // Drops the cached responses that the caller has acknowledged; see struct objects_call.
 void session_acknowledge(struct objects *objects, struct session *session, uint64_t confirmed,
                          uint64_t late_ack);
-bool session_is_full(const struct session *session); // no further response can be cached
-// Returns the cached response to an executed call. Returns NULL if the caller has acknowledged the
-// call's latest response, which may have been OBJECTS_WAITING.
+// Returns whether the session's response cache is full.
+bool session_is_full(const struct session *session);
+// Returns the cached response to an executed call, or NULL if the client has already acknowledged
+// the call's latest response (even an interim OBJECTS_WAITING).
 const struct cached_response *session_cached_response(const struct session *session,
                                                       uint64_t number);
 // Records the next call as executed and caches its response.
 void session_cache_response(struct objects *objects, struct session *session,
                             const struct cached_response *cached, struct span value);
-// Counts a newly blocked call. The first blocked call starts the `lines` lease.
+// Counts a newly blocked call. The first such call starts `wait_ttl`, the timer that cancels the
+// blocked calls of a silent session.
 void session_wait(struct objects *objects, struct session *session);
-// Restarts the expired `lines` lease if the session still has blocked calls.
+// Restarts the expired timer `wait_ttl` if the session still has blocked calls.
 void session_restart_wait_ttl(struct objects *objects, struct session *session);
 // Completes a blocked call: caches the final response and reports the response to `on_answer`.
 void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t number, int result,

@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-enum { CHUNK_BYTES = 64 * 1024 }; // bytes copied at a time from a part's set-aside buffer
+// Bytes copied at a time from a part that was serialized early (copy-on-write).
+enum { CHUNK_BYTES = 64 * 1024 };
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -50,7 +51,8 @@ void snapshot_copy_part(struct snapshot *snapshot, struct snapshot_part *part)
     slot->part = NULL;
 }
 
-// Writes the next piece of the current part. Returns false when the part is finished.
+// Writes the next piece of the current part (a session or an object) to the snapshot. Returns false
+// when the part is finished.
 static bool write_part(struct snapshot *snapshot, struct snapshot_slot *slot)
 {
     if (slot->part != NULL) {
@@ -62,7 +64,7 @@ static bool write_part(struct snapshot *snapshot, struct snapshot_slot *slot)
         return false;
     }
     size_t left = slot->copied.len - (size_t)snapshot->at, chunk = smaller(left, CHUNK_BYTES);
-    if (chunk > 0) { // 0 if the part was touched after its last record was written
+    if (chunk > 0) { // 0 if the part was modified only after its last record was written
         bytes_add(&snapshot->out, (struct span){slot->copied.bytes + snapshot->at, chunk});
     }
     snapshot->at += chunk;

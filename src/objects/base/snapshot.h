@@ -8,25 +8,30 @@
 
 #include "bytes.h"
 
-// Embedded as the first member of struct session and struct object.
+// The snapshot state of one session or object. Embedded as the first member of struct session and
+// struct object.
 struct snapshot_part {
     // Encodes the part's next record, or returns false if none remains. *at is the function's own
     // cursor, initially 0.
     bool (*write)(const struct snapshot_part *part, uint64_t *at, struct buffer *record);
-    uint32_t position; // slot index + 1; 0: the part is not waiting to be written
+    // Index + 1 of this part's slot in the running snapshot; 0: not waiting to be written.
+    uint32_t position;
 };
 
 struct snapshot_slot {
-    struct snapshot_part *part; // NULL: the part's remaining records are in `aside`
+    // The session or object to write; NULL: its remaining records were copied to `aside`.
+    struct snapshot_part *part;
     struct buffer copied;
 };
 
 struct snapshot {
     const struct allocator *allocator;
     struct snapshot_slot *slots;
-    uint32_t count, capacity, next; // `next`: the slot being written
-    uint64_t at;                    // cursor in that slot's part, or offset in its `aside` buffer
-    struct buffer record, out; // the bytes of `out` from `consumed` on have not been consumed yet
+    // Number of slots used and allocated, and the index of the slot being written.
+    uint32_t count, capacity, next;
+    uint64_t at; // write progress of the current slot: its part's cursor, or an offset in `aside`
+    // The record being encoded, and the output, whose unread bytes start at `consumed`.
+    struct buffer record, out;
     size_t consumed;
     uint64_t checksum;
     bool is_running; // more records remain to be added to `out`

@@ -9,27 +9,32 @@
 
 struct object;
 
-// A session's keepalive state: the time of the last keepalive, and the object leases bound to the
-// session.
+// A session's keepalive state: the time of its last keepalive, and the leases (of locks and dict
+// entries) that its keepalives renew.
 struct keepalive {
     int64_t at_ns;
-    uint32_t expiring_count; // number of the session's leases whose expiry has been proposed
+    // Number of the session's leases whose expiry the leader has proposed to the log.
+    uint32_t expiring_count;
     struct ttl *first;
-    uint32_t shortest_ms; // the shortest TTL since the list was last empty; 0: none
+    // The shortest TTL among the session's leases since it last had none; 0: none.
+    uint32_t shortest_ms;
 };
 
 struct ttl {
-    struct object *object;       // NULL: the lease belongs to the session itself
-    uint32_t position;           // position of the dict entry
-    uint32_t ttl_ms;             // 0: the lease ends only with the session
+    // The lock or dict that has the lease; NULL: the lease is the session's own.
+    struct object *object;
+    uint32_t position;           // for the lease of a dict entry: the entry's position in the dict
+    uint32_t ttl_ms;             // the lease's duration; 0: the lease ends only with the session
     uint64_t session;            // the owning session, whose keepalives renew the lease; 0: none
     uint64_t token;              // log index at which the lease started; 0: no lease
     struct keepalive *keepalive; // keepalive state of `session`
     // The remaining fields are local to this member and are not replicated.
     struct ttl *next, **link; // list of the session's leases
-    uint32_t at;              // heap position + 1; 0: not in the heap
-    bool is_expiring;         // expiry was proposed, and is proposed again at due_ns
-    int64_t since_ns, due_ns; // start time, and a lower bound of the expiry time
+    uint32_t at;              // position + 1 in the heap of expiry times; 0: not in the heap
+    // The leader has proposed this lease's expiry to the log, and will retry at `due_ns`.
+    bool is_expiring;
+    // When the lease started, and the earliest time at which it can expire.
+    int64_t since_ns, due_ns;
 };
 
 struct ttl_heap {
@@ -41,12 +46,13 @@ struct ttl_heap {
     bool is_leader;
 };
 
-// Starts a lease at the current time. The caller must have set the fields up to `signs`.
+// Starts a lease at the current time. The caller must have set the fields up to `keepalive`.
 void ttl_begin(struct ttl_heap *ttls, struct ttl *ttl);
 void ttl_end(struct ttl_heap *ttls, struct ttl *ttl); // unlinks and zeroes the lease
 
 void ttl_set_time(struct ttl_heap *ttls, int64_t now_ns);
-// Restarts all leases, except those whose expiry this member has proposed in the same term.
+// Restarts the timers of all leases when this member becomes leader. Leases whose expiry this
+// member has already proposed in `term` are left alone.
 void ttl_restart_all(struct ttl_heap *ttls, uint64_t term);
 struct ttl *ttl_first(struct ttl_heap *ttls); // the next lease to expire, or NULL
 // Marks an expired lease as proposed for removal. Keepalives no longer renew the lease, and the

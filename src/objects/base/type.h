@@ -7,7 +7,7 @@
 #include "objects_state.h"
 
 struct call_options {
-    uint32_t ttl_ms; // 0: not specified
+    uint32_t ttl_ms; // the "ttl" option in milliseconds; 0: not specified
     bool is_for_session, waits;
 };
 
@@ -21,13 +21,16 @@ struct argument {
 struct call {
     struct objects *objects;
     struct object *object;   // a read of a missing object gets a temporary empty object
-    struct session *session; // NULL: a read without a session
+    struct session *session; // the caller's session; NULL for a read without a session
     uint64_t number;
-    bool is_over_limit; // the object is new and exceeds a limit, so the object must stay empty
-    uint32_t count;     // number of arguments given
-    // OBJECTS_ARGUMENTS_MAX slots. The slot of a repeated argument holds its last occurrence.
+    // The object was created for this call beyond a limit, so the call must leave it empty.
+    bool is_over_limit;
+    uint32_t count; // number of arguments given
+    // The decoded arguments, in an array of OBJECTS_ARGUMENTS_MAX. Of a repeated argument, only the
+    // last occurrence is kept.
     struct argument *arguments;
-    struct span rest; // with is_variadic: the encoded items of all occurrences of the last argument
+    // For a variadic operation: the CBOR items of all occurrences of the last argument.
+    struct span rest;
     uint32_t rest_count;
 };
 
@@ -43,7 +46,8 @@ struct object_type {
     const char *name;
     const struct operation *operations;
     uint32_t count;
-    // An empty object without waiters is deleted, and is indistinguishable from a missing object.
+    // Returns whether the object is empty. An empty object without waiters is deleted, and is
+    // indistinguishable from a missing object.
     bool (*is_empty)(const struct object *object);
     // Frees the object's contents and ends its leases.
     void (*clear)(struct objects *objects, struct object *object);
@@ -52,7 +56,8 @@ struct object_type {
     // false means an invalid record.
     bool (*write)(const struct object *object, uint32_t *at, struct buffer *record);
     bool (*load)(struct objects *objects, struct object *object, uint32_t nth, struct span record);
-    bool (*can_block)(const struct object *object); // NULL: calls never block on this type
+    // Returns whether calls must wait on the object now; NULL if this type never blocks.
+    bool (*can_block)(const struct object *object);
     // find_ttl() returns the lease of a key or of the whole object, or NULL. on_ttl_expired()
     // handles the expiry of that lease.
     struct ttl *(*find_ttl)(struct object *object, struct span key);
@@ -73,7 +78,7 @@ static inline bool call_may_grow(const struct call *call, size_t more)
 }
 
 // Returns whether a call that adds `added` bytes and frees `removed` bytes is exempt from the
-// limit.
+// memory limit.
 static inline bool call_is_overwrite(const struct call *call, size_t added, size_t removed)
 {
     return call->objects->limit != 0 && !call->is_over_limit && added <= removed;

@@ -5,8 +5,8 @@
 
 #include "objects_state.h"
 
-// Returns false if the session's blocked calls and unacknowledged late responses together have
-// reached OBJECTS_WAITING_MAX.
+// Adds a blocked call to the object's wait queue. Returns false if the session is at its limit:
+// OBJECTS_WAITING_MAX calls that are blocked or whose final response is unacknowledged.
 bool waiters_add(struct objects *objects, struct object *object, struct session *session,
                  const struct waiter *waiter);
 // Dequeues the first waiter, which the caller must answer. Returns false if the queue is empty.

@@ -7,7 +7,8 @@
 #include "objects/base/session.h"
 #include "types.h"
 
-// Accounted overhead of an entry and of its lease, in addition to the key and value bytes.
+// Bytes that a dict entry and its lease count against the memory limit, in addition to the key and
+// the value.
 enum { ENTRY_COST = 96, TTL_COST = 128 };
 
 static size_t cost_of(struct span pairs, uint32_t count)
@@ -39,7 +40,8 @@ static void remove_at(struct objects *objects, struct object *dict, uint32_t pos
     ordered_map_remove(&objects->allocator, &dict->map, position);
 }
 
-// `ttl` is a template for the entry's lease; token 0 means no lease.
+// Stores a key and its value in the dict. `ttl` describes the entry's lease; its token is 0 for an
+// entry without a lease.
 static void put(struct objects *objects, struct object *dict, struct span key, struct span value,
                 const struct ttl *ttl)
 {
@@ -309,7 +311,8 @@ static bool is_empty(const struct object *dict)
     return dict->map.count == 0;
 }
 
-// A record holds the key, the value and, if the entry has a lease, the TTL, session and token.
+// Encodes the next entry as a snapshot record, which holds the key, the value and, if the entry has
+// a lease, the TTL, session and token.
 static bool write(const struct object *dict, uint32_t *at, struct buffer *record)
 {
     uint32_t position = ordered_map_next(&dict->map, *at);

@@ -11,8 +11,8 @@
 
 #include <string.h>
 
-// VALUE_COST is the accounted overhead per value, in bytes. A priority queue stores each value with
-// a prefix of PRIORITY_BYTES.
+// VALUE_COST is the bytes that each value counts against the memory limit beyond its length. A
+// priority queue stores each value with a prefix of PRIORITY_BYTES.
 enum { VALUE_COST = 32, PRIORITY_BYTES = 8 };
 
 static size_t cost_of(struct span values, uint32_t count)
@@ -238,7 +238,8 @@ static bool can_block(const struct object *queue)
     return queue->deque.count == 0;
 }
 
-// The first record holds the length limit, and each further record holds one value.
+// Encodes the queue's next snapshot record. The first record holds the length limit, and each
+// further record holds one value.
 static bool write(const struct object *queue, uint32_t *at, struct buffer *record)
 {
     if (*at > queue->deque.count) {

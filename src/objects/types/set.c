@@ -5,14 +5,14 @@
 #include "objects/base/reply.h"
 #include "types.h"
 
-enum { VALUE_COST = 80 }; // accounted overhead per value, in bytes
+enum { VALUE_COST = 80 }; // overhead in bytes that each value counts against the memory limit
 
 static size_t cost_of(struct span values, uint32_t count)
 {
     return values.len + (size_t)count * VALUE_COST;
 }
 
-// Returns false if the value was already present.
+// Adds a value to the set. Returns false if the value was already present.
 static bool add_value(struct objects *objects, struct object *set, struct span value)
 {
     if (ordered_map_find(&set->map, value) != ORDERED_MAP_END) {
