@@ -7,6 +7,7 @@
 #include <netpacket/packet.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -39,6 +40,21 @@ bool udp_parse_address(struct udp_endpoint *endpoint, const char *text, int port
         return IN6_IS_ADDR_MULTICAST(&to->v6.sin6_addr);
     }
     return false;
+}
+
+bool udp_parse_ttl(const char *text, int *ttl)
+{
+    enum { DEFAULT_TTL = 1 }; // stays on the LAN
+    *ttl = DEFAULT_TTL;
+    if (text == NULL) {
+        return true;
+    }
+    size_t len = strlen(text);
+    if (len == 0 || len > 3 || strspn(text, "0123456789") < len) {
+        return false;
+    }
+    *ttl = (int)strtol(text, NULL, 10);
+    return *ttl >= 1 && *ttl <= 255;
 }
 
 bool udp_needs_iface(const struct udp_endpoint *endpoint)

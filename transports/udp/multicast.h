@@ -39,6 +39,9 @@ struct udp_interface {
 // address.
 bool udp_parse_address(struct udp_endpoint *endpoint, const char *text, int port);
 
+// Parses the URL option `ttl` (NULL: the default). Returns whether the value is 1 to 255.
+bool udp_parse_ttl(const char *text, int *ttl);
+
 // Returns whether the address has link-local or interface-local scope, and so needs an interface.
 bool udp_needs_iface(const struct udp_endpoint *endpoint);
 

@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 enum {
     UDP_BUFFER_BYTES = 4 * 1024 * 1024, // the kernel caps it at net.core.rmem_max or wmem_max
@@ -34,5 +35,8 @@ bool udp_set_options(int fd, const struct udp_option *options, size_t count);
 // Opens an rtnetlink socket that signals changes of interfaces, and of the addresses and optionally
 // the routes of `family` (AF_UNSPEC: both). Returns -1 and sets errno on failure.
 int udp_open_netlink(int family, bool with_routes);
+
+// Returns the number of datagrams that the kernel has dropped on the socket.
+uint32_t udp_count_drops(int fd);
 
 #endif
