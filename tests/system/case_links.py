@@ -229,6 +229,26 @@ def link_added_by_reload(world: World) -> None:
     check_time(not both.said("dropped a message: .*(again|replay)"), "copies were logged")
 
 
+@case(seconds=8)
+def link_late_at_start(world: World) -> None:
+    """B1, L1: a newcomer learns of a frozen leader's lease over the link that connects second."""
+    world.timing = Timing(8, 1)
+    proxy = Proxy(world.start_broker().port)
+    world.stack.callback(proxy.close)
+    options = ["--lease", "longest", *key_options(world)]
+    for name in "bc":
+        start_agent(world, name, *options)
+    leader = world.await_event("steady", 20).node
+    world.await_event("steady-ping", 10, but=leader)
+    proxy.cut()
+    leader.freeze()
+    node = start_agent(world, "a", "--raw", "--link", f"local:{world.dir}/bus", *options, url=proxy.url)
+    world.await_event("link-up", 10, node=node)
+    proxy.heal()
+    world.wait("the member's `wait`", 3, lambda: any(
+        "wait" in event["message"].values() for event in world.events("raw", node=node)))
+
+
 @case(seconds=8, long_lease=True)
 def link_strict_discovery(world: World) -> None:
     """A strict group forms over the second link while the first has never worked."""

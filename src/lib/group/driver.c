@@ -143,6 +143,9 @@ static void emit_event(struct actor *actor, const struct event *event)
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
     actor->is_unacked &= event->type != EVENT_TAG;
     cache_event(actor, event);
+    if (actor->leader[0] != '\0' || actor->steady_leader[0] != '\0' || actor->total > 0) {
+        actor->unjoined = 0;
+    }
     turn_report_event(&actor->turn, &actor->listener, event);
     events_emit(&actor->listener, event, 1 + actor->others, was_steady);
     peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);

@@ -115,6 +115,9 @@ struct actor {
     // that the application gives up ends here at once.
     _Atomic int64_t until_ns[ROLE_COUNT];
     unsigned given_up;
+    // B1: the transports that were down at link-up and have not connected since, one bit each.
+    // Cleared when this node takes a role or learns of a leader.
+    unsigned unjoined;
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1]; // as last reported
     uint32_t index, total;                                              // as last reported
     struct peer_events peer_events;

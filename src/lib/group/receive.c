@@ -199,14 +199,38 @@ static bool has_begun(const struct actor *actor)
     return actor->pending_count == 0 || actor->pending[0] != REQUEST_BEGIN;
 }
 
+static unsigned transports_down(const struct actor_link *link)
+{
+    unsigned down = 0;
+    for (unsigned i = 0; link->bond != NULL && i < link->config.transport_count; i++) {
+        down |= link->slots[i].is_up ? 0 : 1U << i;
+    }
+    return down;
+}
+
+// B1: members that only a later transport reaches have missed this node's hello and `init`. Each
+// transport repeats the join at most once, so a flapping transport cannot keep the node waiting.
+static void join_again(struct actor *actor)
+{
+    unsigned connected = actor->unjoined & ~transports_down(actor->link);
+    if (connected != 0 && actor->link->state == LINK_UP) {
+        actor->unjoined &= ~connected;
+        sealed_link_changed(actor, true);
+        driver_step(actor, &(struct input){.type = INPUT_LINK_UP,
+                                           .now_ns = clock_boottime_ns(),
+                                           .limits = limits_of(actor)});
+    }
+}
+
 void receive_transport_change(struct link_group *handle, const struct transport_slot *slot)
 {
-    const struct actor *actor = actor_of(handle);
+    struct actor *actor = actor_of(handle);
     if (has_begun(actor)) { // otherwise step_first() reads the state
         bool was_busy = link_begin_callback(actor->link);
         events_emit_transport(&actor->listener, slot->is_up, slot->settings->url.text,
                               slot->reason);
         link_end_callback(actor->link, was_busy);
+        join_again(actor);
     }
 }
 
@@ -222,6 +246,7 @@ void receive_link_change(struct link_group *handle, bool up)
     if (!has_begun(actor)) {
         return; // step_first() reads the link's state
     }
+    actor->unjoined = up ? transports_down(link) : 0;
     sealed_link_changed(actor, up);
     if (!up) {
         actor->leader[0] = actor->steady_leader[0] = '\0';

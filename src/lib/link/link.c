@@ -161,7 +161,7 @@ static void record_state(struct actor_link *link, const char *reason)
     }
 }
 
-// A change of one transport in a bond is not passed to the election engines (PROTOCOL.md B1).
+// B1: the change of a single transport ends no role.
 static void on_transport_changed(void *host, const struct transport_slot *slot)
 {
     struct actor_link *link = host;
@@ -172,6 +172,7 @@ static void on_transport_changed(void *host, const struct transport_slot *slot)
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         handle->ops->transport_changed(handle, slot);
+        update_deadline(link, handle);
     }
     link_run_deferred(link);
 }
