@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { PORT = 7777, PEERS_MAX = 4, LOOKUP_MS = 10000 };
+enum { PORT = 7777, PEERS_MAX = 4, LOOKUP_MS = 10000, KEEPALIVE_MS = 10000, GUESTS_MAX = 32 };
 
 struct node {
     struct host host;
@@ -293,14 +293,19 @@ START_TEST(without_a_name_service_a_node_does_not_start_alone)
 }
 END_TEST
 
+static void start_with_guests(struct node *node)
+{
+    prepare(node, "127.0.0.1", PORT, PEERS("127.0.0.1"));
+    node->options[1] = (struct actor_transport_option){"guests", "yes"};
+    host_open(&node->host);
+    host_join(&node->host, "g");
+    RUN_UNTIL(node->host.is_up, SOON_MS);
+}
+
 START_TEST(a_guest_is_heard_and_answered)
 {
     struct node a, guest;
-    prepare(&a, "127.0.0.1", PORT, PEERS("127.0.0.1"));
-    a.options[1] = (struct actor_transport_option){"guests", "yes"};
-    host_open(&a.host);
-    host_join(&a.host, "g");
-    RUN_UNTIL(a.host.is_up, SOON_MS);
+    start_with_guests(&a);
     start_up(&guest, "127.0.0.1", PORT + 1, PEERS("127.0.0.1:7777"));
     check_heard(&a, &guest);
     check_heard(&a, &guest);
@@ -308,6 +313,40 @@ START_TEST(a_guest_is_heard_and_answered)
     hosts_run_for(50);
     ck_assert_int_eq(guest.host.messages, 1);
     host_stop(&guest.host);
+    host_stop(&a.host);
+}
+END_TEST
+
+START_TEST(a_quiet_guest_sends_keepalives)
+{
+    struct node a, guest;
+    start_with_guests(&a);
+    start_up(&guest, "127.0.0.1", PORT + 1, PEERS("127.0.0.1:7777"));
+    RUN_UNTIL(is_heard(&guest, &a, 0), KEEPALIVE_MS + SOON_MS);
+    ck_assert_int_eq(a.host.messages, 0);
+    ck_assert_msg(!contains(a.host.logs, "refused"), "%s", a.host.logs);
+    host_stop(&guest.host);
+    host_stop(&a.host);
+}
+END_TEST
+
+START_TEST(a_full_list_of_guests_admits_one_when_another_closes)
+{
+    static struct node a, guests[GUESTS_MAX + 1];
+    struct node *last = &guests[GUESTS_MAX];
+    start_with_guests(&a);
+    for (int i = 0; i <= GUESTS_MAX; i++) {
+        start_up(&guests[i], "127.0.0.1", PORT + 1 + i, PEERS("127.0.0.1:7777"));
+        host_say(&guests[i].host, "g", "hello");
+    }
+    RUN_UNTIL(contains(a.host.logs, "too many guests"), SOON_MS);
+    check_heard(&guests[0], &a);
+    host_stop(&guests[0].host);
+    check_heard(&a, last);
+    check_heard(last, &a);
+    for (int i = 1; i <= GUESTS_MAX; i++) {
+        host_stop(&guests[i].host);
+    }
     host_stop(&a.host);
 }
 END_TEST
@@ -324,6 +363,8 @@ int main(void)
     tcase_add_loop_test(tests, a_full_packet_comes_from_the_listed_address, 0,
                         sizeof sources / sizeof *sources);
     tcase_add_test(tests, a_guest_is_heard_and_answered);
+    tcase_add_test(tests, a_quiet_guest_sends_keepalives);
+    tcase_add_test(tests, a_full_list_of_guests_admits_one_when_another_closes);
     tcase_add_test(tests, a_port_in_use_is_waited_for);
     tcase_add_test(tests, the_link_is_down_while_no_peer_has_a_route);
     tcase_add_test(tests, a_peer_that_moves_is_found_when_it_sends);

@@ -5,17 +5,26 @@
 
 bool guests_admit(struct guests *guests, const union udp_address *from, uint64_t now_ms)
 {
-    if (!guests->are_allowed) {
-        return false;
-    }
     struct guest *chosen = &guests->list[0];
     for (struct guest *guest = guests->list; guest < guests->list + GUESTS_MAX; guest++) {
         if (peer_address_equal(&guest->address, from)) {
-            chosen = guest;
-            break;
+            guest->until_ms = now_ms + GUEST_MS;
+            return true;
         }
         chosen = guest->until_ms < chosen->until_ms ? guest : chosen;
     }
+    if (chosen->until_ms > now_ms) {
+        return false;
+    }
     *chosen = (struct guest){*from, now_ms + GUEST_MS};
     return true;
+}
+
+void guests_remove(struct guests *guests, const union udp_address *address)
+{
+    for (struct guest *guest = guests->list; guest < guests->list + GUESTS_MAX; guest++) {
+        if (peer_address_equal(&guest->address, address)) {
+            guest->until_ms = 0;
+        }
+    }
 }

@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-enum { GUESTS_MAX = 32, GUEST_MS = 30000 };
+enum { GUESTS_MAX = 32, GUEST_MS = 30000, KEEPALIVE_MS = 10000 };
 
 struct guest {
     union udp_address address;
@@ -19,8 +19,10 @@ struct guests {
     struct guest list[GUESTS_MAX];
 };
 
-// Records a datagram from an unlisted address. In a full list, the address replaces the guest that
-// has been silent for longest. Returns false if guests are not allowed.
+// Records a datagram from an unlisted address. Returns false if the address is new and the list is
+// full: a guest keeps its entry until it expires or is removed.
 bool guests_admit(struct guests *guests, const union udp_address *from, uint64_t now_ms);
+
+void guests_remove(struct guests *guests, const union udp_address *address);
 
 #endif
