@@ -338,7 +338,7 @@ START_TEST(what_is_no_letter_is_refused_by_its_kind)
     ck_assert_str_eq(host.first, "x");
     ck_assert_str_eq(host.logs, "");
     host_stop(&host);
-    ck_assert_msg(contains(host.logs, "refused before closing: 4 (not from"), "%s", host.logs);
+    ck_assert_msg(contains(host.logs, "refused before closing: 4 (not an"), "%s", host.logs);
     ck_assert_msg(contains(host.logs, "refused before closing: 19 (truncated"), "%s", host.logs);
     ck_assert_msg(contains(host.logs, "refused before closing: 1 (larger"), "%s", host.logs);
     close(fd);
