@@ -9,14 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Without a key, the default accepts connections from this host only.
+// Returns the endpoint to listen on. Without a key, the default accepts connections from this host
+// only.
 const char *member_address_listen(const struct actor_strict_config *config)
 {
     return config->listen[0] != '\0' ? config->listen : config->has_key ? "[::]:0" : "127.0.0.1:0";
 }
 
-// Appends an address unless it is listed, the list has `max` endpoints, or the listener cannot
-// accept its family. `port` begins with the colon.
+// Adds an IP address to the advertised endpoints, unless it is already listed, the list has `max`
+// endpoints, or the listener cannot accept its family. `port` begins with the colon.
 static void add_ip(struct hello *to, int max, const char *ip, const char *port, bool has_ipv6)
 {
     char text[HELLO_ENDPOINT_TEXT_MAX];
@@ -32,8 +33,8 @@ static void add_ip(struct hello *to, int max, const char *ip, const char *port, 
     }
 }
 
-// The node's address in the directory comes first, and then the host's other addresses. Loopback
-// serves peers on this host; on other hosts the dial fails or finds the wrong member.
+// Advertises the node's own announced address first, and then the host's other addresses. Loopback
+// serves peers on this host; on other hosts that dial fails or finds the wrong member.
 static void add_host_addresses(struct hello *to, const char *announced, const char *port,
                                bool has_ipv6)
 {

@@ -42,7 +42,9 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     case FRAME_RPC_RESPONSE:
         return leader_rpc_receive_response(&s->rpc, body, len);
     case FRAME_BOOTSTRAP_VOTE:
-        return len == 8; // nodes of release 0.2.0 count these votes, and then add this node
+        // A bootstrap vote needs no action: nodes of release 0.2.0 count the votes, and then add
+        // this node.
+        return len == 8;
     case FRAME_BOOTSTRAP_REPORT:
         return bootstrap_driver_receive_report(&s->membership, from, body, len);
     case FRAME_HELLOS:
@@ -205,7 +207,8 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
         return ACTOR_EIO;
     }
     init_modules(s);
-    actor_disable(actor); // the beacon engine only listens from now on
+    // Raft elects the leader from now on, so the ordinary election engine only listens.
+    actor_disable(actor);
     actor->election_ops = &strict_election_ops;
     actor->election_context = s;
     *result = s;
@@ -253,7 +256,7 @@ static void leave(struct actor_strict *s)
     if (!holds_locks) {
         calls_end_session(&s->calls);
     }
-    strict_end_role(s, "stop"); // before a successor can lead
+    strict_end_role(s, "stop"); // end this member's leadership before a successor can lead
     replica_leave(s->replica);
     reads_free(&s->reads);
     calls_close(&s->calls);

@@ -20,7 +20,7 @@ static void poll_solo(struct actor_strict *s)
 {
     if (s->wants_solo && replica_force_new_cluster(s->replica)) {
         s->wants_solo = false;
-        strict_end_role(s, "lease"); // the role belonged to the old cluster
+        strict_end_role(s, "lease"); // any leadership belonged to the old cluster
     }
 }
 

@@ -185,6 +185,7 @@ int actor_call_wait(struct actor_strict *s, const char *object, const char *oper
     if (index != NULL) {
         *index = waiting.index;
     }
-    // ACTOR_EINVAL would read as ACTOR_NO_LEADER, which invites a retry.
+    // ACTOR_EINVAL must not be returned: it has the same value as ACTOR_NO_LEADER, which invites a
+    // retry.
     return error == ACTOR_OK ? waiting.result : error == ACTOR_EINVAL ? ACTOR_BAD : ACTOR_BUSY;
 }

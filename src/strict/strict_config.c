@@ -83,7 +83,7 @@ int actor_strict_config_set_listen(struct actor_strict_config *config, const cha
     return set_text(config, "the listen endpoint", config->listen, sizeof config->listen, place);
 }
 
-// The port is optional.
+// Returns whether the text is a valid address to advertise; its port is optional.
 static bool is_address(const char *text)
 {
     struct mesh_target target;
@@ -123,7 +123,7 @@ static int read_key(const char *path, unsigned char key[32])
     }
     while (fgets(line, sizeof line, file) != NULL) {
         const char *text =
-            strncmp(line, "\xef\xbb\xbf", 3) == 0 ? line + 3 : line; // byte order mark
+            strncmp(line, "\xef\xbb\xbf", 3) == 0 ? line + 3 : line; // skip a UTF-8 byte order mark
         text += strspn(text, " \t");
         size_t len = strcspn(text, " \t\r\n");
         if (len > 0 && text[0] != '#') {

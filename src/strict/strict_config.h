@@ -14,12 +14,13 @@ struct custom_object {
 };
 
 struct actor_strict_config {
-    char store[STRICT_PATH_MAX]; // "": none
+    char store[STRICT_PATH_MAX]; // path of the store file; "": none
     // For the next actor_strict_new() only: delete the store, and restore `backup` if it is set.
     bool is_reset;
-    char backup[STRICT_PATH_MAX];  // "": none
-    char listen[128], address[80]; // "": the default
-    char former_name[65];          // "": none
+    char backup[STRICT_PATH_MAX]; // path of the backup to restore; "": none
+    // The endpoint to listen on, and the address to advertise; "": the default.
+    char listen[128], address[80];
+    char former_name[65]; // the node's name before a rename; "": none
     bool has_key, votes, changes;
     unsigned char key[32];
     int64_t election_ns, replace_ns;

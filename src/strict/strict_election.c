@@ -2,7 +2,8 @@
 // Implements a group's election interface with Raft: the lease, hand-over and disabling.
 #include "strict_internal.h"
 
-// Ends the role gracefully. While the lease is retained (L7), this member remains the Raft leader.
+// Carries out a requested hand-over of leadership. While the application retains the lease to
+// finish its work (rule L7), this member remains the Raft leader.
 void strict_poll_handover(struct actor_strict *s)
 {
     int64_t end_ns = raft_lease_until_ns(replica_raft(s->replica));
@@ -47,7 +48,7 @@ static int64_t until_ns(const void *context)
     return !s->is_tagged || s->is_disabled ? 0 : raft_lease_until_ns(replica_raft(s->replica));
 }
 
-// An `id` of 0 matches any other voter.
+// Returns whether `id` is a voter other than this member. An `id` of 0 matches any other voter.
 static bool is_other_voter(const struct actor_strict *s, uint64_t id)
 {
     struct raft_members members = strict_members(s);

@@ -28,7 +28,8 @@ void strict_emit(struct actor_strict *s, struct actor_event event)
 
 // --- This member's role --------------------------------------------------------------------------
 
-// The Raft leader holds both the turn and the steady role.
+// Emits the leadership events. In a strict group, the Raft leader has both kinds of leadership of
+// an ordinary group: the turn and the steady role.
 static void emit_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
 {
     strict_emit(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,
@@ -69,7 +70,8 @@ void strict_emit_stopping(struct actor_strict *s, int64_t until_ns)
     strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = until_ns});
 }
 
-// Raft may elect a member whose actor is disabled. The application gets no events for that term.
+// Starts or extends this member's leadership as the application sees it. Raft may elect a member
+// whose actor is disabled; the application gets no events for that term.
 static void extend_role(struct actor_strict *s, int64_t until_ns)
 {
     bool is_new = !s->is_tagged;
@@ -109,9 +111,9 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
     return name;
 }
 
-// Two reports would look like a failover, and are held back: that of a leader whose connection has
-// ended, and that of an id in place of a name. A leader of release 0.2.0 may connect before its
-// hello has arrived.
+// Emits the `ping` event that names the leader. The event is held back if the leader's connection
+// has ended, or if only its id is known, since either would look like a failover. A leader of
+// release 0.2.0 may connect before the hello with its name has arrived.
 static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
     if (!membership_has_leader(&s->membership)) {
@@ -211,7 +213,8 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
         membership_on_removed(&s->membership);
         return;
     case RAFT_INSTALL_SNAPSHOT:
-        calls_resend_all(&s->calls); // the snapshot may have skipped responses
+        // Entries covered by the snapshot produce no responses here, so ask again.
+        calls_resend_all(&s->calls);
         return;
     case RAFT_SEND:
     case RAFT_SEND_SNAPSHOT:

@@ -15,7 +15,7 @@ enum { ADMIN_MAX = 16 };
 
 // An administrative request that awaits the leader's response.
 struct admin_request {
-    uint64_t ticket; // 0: the slot is free
+    uint64_t ticket; // identifies the request in the leader's response; 0: the slot is free
     int64_t until_ns;
     actor_answer_fn *on_response;
     void *context;
@@ -32,19 +32,22 @@ struct actor_strict {
     struct reads reads;
     struct locks locks;
     struct membership membership;
-    char *announced; // the node's announcement that the advertised endpoints follow
+    // The node's announcement from which the advertised endpoints were last derived.
+    char *announced;
     struct admin_request admin[ADMIN_MAX];
     uint64_t ticket;
     actor_change_fn *on_change;
     void *change_context;
-    actor_answer_fn *on_created; // NULL: no bootstrap is requested
+    // Called when the requested cluster has been created; NULL: none is requested.
+    actor_answer_fn *on_created;
     void *created_context;
     actor_answer_fn *on_backup;
     void *backup_context;
-    void (*on_closed)(void *context); // may be NULL
+    void (*on_closed)(void *context); // called once the member has closed; may be NULL
     void *closed_context;
-    struct actor_link *closing_on; // for the time after the actor has been freed
-    uint64_t leader;               // the other member last reported as leader; 0: none
+    // The actor's link, kept while closing because the actor may already be freed.
+    struct actor_link *closing_on;
+    uint64_t leader; // the other member last reported as leader; 0: none
     int64_t heard_ns, ping_ns;
     int64_t unnamed_until_ns; // until then, a leader without a known name is not reported
     struct ratelimit foreign_log;
@@ -53,9 +56,11 @@ struct actor_strict {
     bool has_created;     // the requested bootstrap has taken place
     bool is_disabled;     // the actor is disabled, so a leader must hand over
     bool is_handing_over; // a hand-over to `successor` was requested
-    uint64_t successor;   // 0: the best voter
-    bool is_stopping;     // L7: the role has ended, but the lease is retained
-    bool is_released;     // the application has released that lease
+    uint64_t successor;   // id of the member to hand over to; 0: the most up-to-date voter
+    // Leadership has ended, but the lease is retained while the application stops its work (rule
+    // L7).
+    bool is_stopping;
+    bool is_released; // the application has stopped its work and released the retained lease
 };
 
 // Takes the link's lock, because any thread may call after actor_link_start(), and wakes the loop
@@ -64,12 +69,14 @@ struct actor_strict {
     LINK_LOCK_SCOPE((s)->actor->link); \
     link_wake(held)
 
-// strict_events.c
+// Defined in strict_events.c.
 struct raft_members strict_members(const struct actor_strict *s);
 void strict_log(void *context, int level, const char *text);
-void strict_emit(struct actor_strict *s, struct actor_event event); // adds the term
+// Emits an event with the Raft term added.
+void strict_emit(struct actor_strict *s, struct actor_event event);
 void strict_emit_untag(struct actor_strict *s, const char *reason);
-void strict_emit_stopping(struct actor_strict *s, int64_t until_ns); // 0: the lease has ended
+// `until_ns` is 0 if the lease has ended.
+void strict_emit_stopping(struct actor_strict *s, int64_t until_ns);
 void strict_end_role(struct actor_strict *s, const char *reason);
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns);
 void strict_on_effect(void *context, const struct raft_effect *effect);
@@ -77,30 +84,30 @@ void strict_on_failed(void *context, const char *errmsg);
 void strict_on_foreign(void *context, uint64_t id, uint64_t cluster);
 void strict_on_change(void *context, const char *object, const char *key, uint64_t index);
 
-// strict_election.c
+// Defined in strict_election.c.
 extern const struct election_ops strict_election_ops;
 void strict_poll_handover(struct actor_strict *s);
 
-// strict_locks.c
+// Defined in strict_locks.c.
 lock_fn strict_on_lock;
 
-// strict_bootstrap.c
+// Defined in strict_bootstrap.c.
 void strict_poll_create(struct actor_strict *s, int64_t now_ns);
 
-// strict_store.c
-// Deletes the store if a reset without a backup was requested. The store must be closed. Returns
-// false on failure, with a message in `errmsg`.
+// Defined in strict_store.c. Deletes the store if a reset without a backup was requested. The store
+// must be closed. Returns false on failure, with a message in `errmsg`.
 bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg,
                           size_t errmsg_size);
 
-// admin.c
+// Defined in admin.c.
 void admin_poll(struct actor_strict *s, int64_t now_ns); // completes the requests that timed out
 void admin_on_response(struct actor_strict *s, const struct rpc_response *response);
-// The connection to a member is lost, and its responses with it.
+// Completes the administrative requests sent to member `id`, whose responses were lost with the
+// connection.
 void admin_on_disconnect(struct actor_strict *s, uint64_t id);
 void admin_abort_all(struct actor_strict *s);
 
-// member_address.c
+// Defined in member_address.c.
 const char *member_address_listen(const struct actor_strict_config *config);
 void member_address_poll(struct actor_strict *s); // advertises the node's current addresses
 

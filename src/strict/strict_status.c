@@ -88,7 +88,8 @@ static const char *role_of(const struct actor_strict *s)
 
 // --- Health --------------------------------------------------------------------------------------
 
-// A leader steps down without a majority (Q5), so contact with a leader shows a quorum.
+// Returns whether the group has a quorum. A leader steps down without a majority (rule Q5), so
+// contact with a leader proves one.
 static bool has_quorum(const struct actor_strict *s)
 {
     return strcmp(role_of(s), "none") != 0 && membership_has_leader(&s->membership);
@@ -110,7 +111,8 @@ static const char *waits_for(const struct actor_strict *s, const struct missing_
                                      : NULL;
 }
 
-// A text that was cut within a character, or is not UTF-8 for another reason, becomes null.
+// Converts the report of missing members to JSON. A text that is not valid UTF-8, for example after
+// truncation, becomes null.
 static json_t *missing_json(const struct missing_report *report)
 {
     json_t *list = json_array();

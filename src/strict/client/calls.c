@@ -13,8 +13,8 @@
 #define BACKOFF_NS (10 * NS_PER_MS) // backoff after a call was rejected or could not be sent
 
 enum {
-    // Each call acknowledges all calls before the oldest pending call, so this limit also bounds
-    // the responses that the members cache.
+    // The maximum number of pending calls. Each call acknowledges the responses before the oldest
+    // pending call, so this also bounds the responses that the members cache.
     PENDING_MAX = OBJECTS_CALLS_MAX,
     PENDING_BYTES = 4 * 1024 * 1024,
     FRAME_BYTES = 256 * 1024, // a frame of calls is sent once it reaches this size
@@ -22,17 +22,19 @@ enum {
 
 struct pending_call {
     STAILQ_ENTRY(pending_call) next;
-    uint64_t number;   // the sequence number; 0: never sent
-    uint64_t late_ack; // the blocked call that this call acknowledges; unchanged on resend
+    uint64_t number; // the call's sequence number in the session; 0: never sent
+    // Number of the blocked call whose final response this call acknowledges; kept on resend.
+    uint64_t late_ack;
     int64_t until_ns;
     bool needs_outcome, has_timed_out;
-    calls_response_fn *on_response; // NULL: the result is not wanted
+    calls_response_fn *on_response; // receives the call's result; NULL if the result is not wanted
     void *context;
     int result;
     uint64_t index;
     uint8_t *value;
     size_t value_len;
-    size_t object_len, operation_len, len; // both string lengths include the NUL
+    // Lengths of the object name and operation name (each with its NUL), and of the arguments.
+    size_t object_len, operation_len, len;
     uint8_t bytes[];
 };
 
@@ -91,7 +93,7 @@ static void run_callbacks(struct calls *c)
     }
 }
 
-// Unlinks a call and keeps `next` valid.
+// Removes a call from a list, and advances the send cursor `next` if it points to that call.
 static void unlink_call(struct calls *c, struct pending_list *list, struct pending_call *p)
 {
     c->next = c->next == p ? STAILQ_NEXT(p, next) : c->next;
@@ -164,7 +166,8 @@ int64_t calls_deadline_ns(int64_t now_ns, int64_t timeout_ns)
     return timeout_ns > 0 && timeout_ns < INT64_MAX - now_ns ? now_ns + timeout_ns : INT64_MAX;
 }
 
-// The header is given its greatest length, so that the call fits whatever number it gets.
+// Test-encodes the call with the longest possible header, so that it fits whatever sequence number
+// it gets later.
 bool calls_is_well_formed(const struct calls_request *call)
 {
     uint8_t command[OBJECTS_COMMAND_MAX];
@@ -188,7 +191,8 @@ bool calls_submit(struct calls *c, const struct calls_request *call)
     p->until_ns = calls_deadline_ns(now_ns, call->timeout_ns);
     c->count++;
     c->bytes += p->len;
-    // Calls without a callback release a lock or withdraw a wait, and nobody would repeat them.
+    // The limits on pending calls do not apply to calls without a callback: those release a lock or
+    // withdraw a wait, and would not be retried if refused.
     if (p->on_response != NULL && (c->count > PENDING_MAX || c->bytes > PENDING_BYTES)) {
         finish(c, p, CALLS_BUSY);
     } else {
@@ -245,7 +249,8 @@ static void copy_value(struct pending_call *p, const struct objects_response *re
     }
 }
 
-// All members cache a blocked call's response until a later call acknowledges it.
+// Queues the acknowledgement of a blocked call's final response. All members cache that response
+// until a later call carries the acknowledgement.
 static void queue_late_ack(struct calls *c, uint64_t number)
 {
     if (c->late_ack_count < OBJECTS_WAITING_MAX) {
@@ -275,7 +280,7 @@ void calls_on_response(struct calls *c, const struct objects_response *response)
         unlink_call(c, &c->active, p);
         if (response->result == OBJECTS_WAITING) {
             STAILQ_INSERT_TAIL(&c->waiting, p, next);
-            if (p->has_timed_out) { // withdraw it at once
+            if (p->has_timed_out) { // the caller has given up, so cancel the wait at once
                 p->until_ns = c->due_ns = 0;
             }
             return;
@@ -300,7 +305,7 @@ void calls_resend_all(struct calls *c)
     replica_schedule_poll(c->replica, replica_now_ns());
 }
 
-// The body is the number of the first call to resend; 0 means all calls.
+// The frame's body is the number of the first call to resend; 0 means all calls.
 bool calls_receive_rejection(struct calls *c, const uint8_t *body, size_t len)
 {
     if (len != 8) {
@@ -327,8 +332,8 @@ static bool has_leader(const struct calls *c)
     return leader != 0 && (is_leader(c) || mesh_is_up(replica_mesh(c->replica), leader));
 }
 
-// A frame starts with the number of its first call, or with 0 for session commands and resent
-// blocked calls.
+// Sends the collected calls to the leader. The frame starts with the number of its first call, or
+// with 0 for session commands and resent blocked calls.
 static bool send_frame(struct calls *c)
 {
     uint64_t leader = raft_leader(replica_raft(c->replica));
@@ -372,7 +377,8 @@ static void back_off(struct calls *c, int64_t now_ns)
     c->backoff_until_ns = now_ns + BACKOFF_NS;
 }
 
-// Assigns the number and the acknowledgement once, so that a resent call repeats them.
+// Gives a call its sequence number and the acknowledgement that it carries. Both are assigned only
+// once, so that a resent call is identical.
 static void assign_number(struct calls *c, struct pending_call *p)
 {
     if (p->number == 0) {
@@ -381,7 +387,7 @@ static void assign_number(struct calls *c, struct pending_call *p)
     }
 }
 
-// Sends the calls from `next` on, in order.
+// Sends the unsent calls in order, starting at the cursor `next`.
 static void send_calls(struct calls *c, int64_t now_ns)
 {
     struct pending_call *first = c->next;
@@ -563,7 +569,7 @@ static void send_rejection(struct replica *replica, uint64_t to, uint64_t number
     mesh_send(replica_mesh(replica), to, FRAME_CALLS_REJECTED, &body, 1);
 }
 
-// Proposes the calls in order, and stops at the first refusal.
+// Proposes the received calls to the Raft log in order, and stops at the first refusal.
 bool calls_serve(struct replica *replica, uint64_t from, const uint8_t *body, size_t len)
 {
     uint64_t index, number = len >= 8 ? be_load(body, 8) : 0;

@@ -17,7 +17,8 @@ enum calls_result {
     CALLS_UNKNOWN = -4,   // timed out; the call may have been applied, or may be later
 };
 
-// `value` is one CBOR item or empty, and is borrowed. `number` is the call's sequence number.
+// The result of a call. `value` is borrowed, and is one CBOR item or empty. `number` is the call's
+// sequence number.
 struct calls_response {
     int result;
     const uint8_t *value;
@@ -31,8 +32,8 @@ struct calls_request {
     const uint8_t *arguments; // a CBOR array; copied
     size_t len;
     int64_t timeout_ns; // 0: no timeout
-    // A timeout only withdraws the call, and the callback waits for the call's true result instead
-    // of reporting CALLS_UNKNOWN.
+    // If true, a timeout asks the cluster to cancel the call, and the callback still gets the
+    // call's real result instead of CALLS_UNKNOWN.
     bool needs_outcome;
     calls_response_fn *on_response;
     void *context;
@@ -43,18 +44,21 @@ STAILQ_HEAD(pending_list, pending_call);
 
 struct calls {
     struct replica *replica;
-    const char *name;        // the name of this node
-    uint64_t session, nonce; // the session id, and the random tag of its open request; 0: none
-    uint64_t number;         // the sequence number of the last call sent
-    // Blocked calls that have completed. Each must be acknowledged by one later call.
+    const char *name; // the name of this node
+    // The session id, and the random tag of the request that opens the session; 0: none.
+    uint64_t session, nonce;
+    uint64_t number; // the sequence number of the last call sent
+    // Numbers of the blocked calls that have completed. A later call must acknowledge each, so that
+    // the members can drop its cached response.
     uint64_t late_ack[OBJECTS_WAITING_MAX];
     uint32_t late_ack_count;
-    int64_t response_timeout_ns; // the response timeout, after which calls are resent
-    // Calls that await a response, are blocked in a wait queue, or have completed. `next` is the
-    // next element of `calls` to send or resend.
+    // How long to wait for the leader's response before resending calls.
+    int64_t response_timeout_ns;
+    // The calls that await a response, that are blocked in a wait queue, and that have completed.
+    // `next` is the next call in `active` to send or resend.
     struct pending_list active, waiting, completed;
     struct pending_call *next;
-    size_t count, bytes;      // totals of all incomplete calls
+    size_t count, bytes;      // number and total size of all incomplete calls
     int64_t sent_ns;          // when calls were last sent
     int64_t backoff_until_ns; // backoff: nothing is sent before this time
     int64_t due_ns;           // the earliest call timeout
@@ -72,13 +76,14 @@ void calls_close(struct calls *calls); // frees all calls without running their 
 // Returns the time at which a timeout ends; INT64_MAX for a timeout of 0 or less.
 int64_t calls_deadline_ns(int64_t now_ns, int64_t timeout_ns);
 
-// Whether the call can be encoded: valid names, and arguments that are a CBOR array and fit.
+// Returns whether the call can be encoded: valid names, and arguments that are a CBOR array and
+// fit.
 bool calls_is_well_formed(const struct calls_request *call);
 // Queues a call. Returns false, and runs no callback, if the call is malformed or memory runs out.
 bool calls_submit(struct calls *calls, const struct calls_request *call);
 
-// Expires the timeout of each call whose callback is `on_response` and whose context matches
-// `matches`.
+// Makes calls time out now: each call whose callback is `on_response` and for whose context
+// `matches` returns true.
 void calls_expire_matching(struct calls *calls, calls_response_fn *on_response,
                            bool (*matches)(const void *context, const void *wanted),
                            const void *wanted);

@@ -8,9 +8,11 @@
 #include "strict/replica/replica.h"
 
 enum rpc_type {
-    RPC_READ_INDEX,  // Q6: get a read index confirmed by a majority. The response also covers
-                     // earlier tickets
-    RPC_LEASE_READ,  // get a read index under the leader's lease
+    // Get the log index that a linearizable read must wait for, confirmed by a majority; the
+    // response also covers earlier tickets (rule Q6).
+    RPC_READ_INDEX,
+    // Get the log index that a read must wait for, relying on the leader's lease alone.
+    RPC_LEASE_READ,
     RPC_KEEPALIVE,   // keepalive for session `id`
     RPC_RECONFIGURE, // give member `id` a `role`; the response follows the commit
     RPC_TRANSFER,    // transfer leadership to `id`, or to any voter if 0
@@ -28,7 +30,7 @@ struct rpc_response {
     enum rpc_type type;
     uint64_t ticket;
     enum raft_result result; // RAFT_ACCEPTED: success
-    uint64_t index;          // reads: the log index that must be applied first
+    uint64_t index; // for a read: the log index that must be applied before the read is served
 };
 
 enum { RPC_PENDING_MAX = 256 };
@@ -37,16 +39,18 @@ enum { RPC_PENDING_MAX = 256 };
 struct rpc_pending {
     enum rpc_type type;
     uint64_t from, ticket;
-    uint64_t at; // the leader's own read ticket, or the log index to commit
+    // What the request waits for: the leader's read ticket, or the commit of this log index.
+    uint64_t at;
 };
 
 struct leader_rpc {
     struct replica *replica;
-    // May also be called from within leader_rpc_send().
+    // Receives the leader's response to a request. May also be called from within
+    // leader_rpc_send().
     void (*on_response)(void *context, const struct rpc_response *response);
     bool (*admit)(void *context, uint64_t id); // returns whether the node may be given a role
     void *context;
-    uint64_t ticket; // the last read ticket that this member gave to Raft as leader
+    uint64_t ticket; // number of the last read that this member, as leader, asked Raft to confirm
     struct rpc_pending list[RPC_PENDING_MAX];
     uint32_t count;
 };

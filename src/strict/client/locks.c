@@ -13,26 +13,29 @@
 #define PREFIX "lock/"
 
 enum lock_state {
-    LOCK_QUEUED,    // behind another request of this node
-    LOCK_FIRST,     // at the front of this node's queue; `take` is not submitted yet
-    LOCK_TAKING,    // `take` awaits its final response
-    LOCK_ABANDONED, // the same, but the request has ended, so a grant must be released
+    LOCK_QUEUED, // waiting behind another request of this node for the same lock
+    LOCK_FIRST,  // first in this node's queue; the `take` call is not submitted yet
+    LOCK_TAKING, // the `take` call is submitted and awaits its final response
+    // The request has ended with its `take` call pending, so a grant must be released.
+    LOCK_ABANDONED,
     LOCK_GRANTED,
-    LOCK_ENDED, // only locks_poll() frees a request, so callbacks cannot break an iteration
+    // Finished; only locks_poll() frees a request, so callbacks cannot break an iteration.
+    LOCK_ENDED,
 };
 
 struct lock_request {
     TAILQ_ENTRY(lock_request) next;
     struct locks *locks;
     enum lock_state state;
-    char object[OBJECTS_KEY_MAX + 1]; // "lock/NAME"
+    char object[OBJECTS_KEY_MAX + 1]; // the lock's object name, "lock/NAME"
     bool waits;
     int64_t ttl_ns;
-    int64_t deadline_ns; // when the request times out, unless the lock is confirmed
-    int64_t until_ns;    // 0 until a keepalive confirms the lock
+    int64_t deadline_ns; // when the request times out if the lock has not been acquired by then
+    int64_t until_ns;    // until when the holder may act; 0 until a keepalive confirms the lock
     uint64_t token;      // the fencing token; 0: not granted
-    // The token with which a plain `take` call of this session holds the lock; 0: none. The cluster
-    // does not queue a session behind itself.
+    // The lock's fencing token if this session already holds the lock through a direct `take` call;
+    // 0 otherwise. The request must then wait here, because the cluster does not queue a session
+    // behind itself.
     uint64_t blocking_token;
     lock_fn *on_lock;
     void *context;
@@ -98,7 +101,8 @@ struct lock_request *locks_find(const struct locks *l, const char *name, const v
     return NULL;
 }
 
-// Unlike locks_find_first(), this function also finds an abandoned request.
+// Returns this node's first request for the lock. Unlike locks_find_first(), it also finds an
+// abandoned request.
 static struct lock_request *front_of_queue(const struct locks *l, const char *name)
 {
     struct lock_request *lock;
@@ -125,7 +129,8 @@ static void leave_queue(struct lock_request *lock)
 
 // --- Ending a request ----------------------------------------------------------------------------
 
-// The calls of a session are applied in order, so the release precedes the next request's `take`.
+// Submits the call that releases the lock. A session's calls are applied in order, so the release
+// precedes the `take` call of the next local request.
 static void submit_release(const struct lock_request *lock)
 {
     calls_submit(lock->locks->calls,
@@ -139,7 +144,8 @@ static bool is_same(const void *context, const void *wanted)
     return context == wanted;
 }
 
-// Undoes the request in the cluster, and notifies the observer if the lock was ever held.
+// Ends a lock request: releases the lock or cancels the wait in the cluster, and notifies the
+// observer if the lock was ever held.
 static void end_request(struct lock_request *lock, const char *reason)
 {
     struct locks *l = lock->locks;
@@ -224,16 +230,17 @@ static const char *reason_of(int result)
     }
 }
 
-// A waiter asks again if this session holds the lock through a plain call, or if the cluster has
-// cancelled the wait or the session because this node was silent.
+// Returns whether a waiting request should call `take` again. It should if this session holds the
+// lock through a direct call, or if the cluster cancelled the wait or the session because this node
+// was silent.
 static bool should_retry(const struct lock_request *lock, int result)
 {
     return lock->waits &&
            (result == OBJECTS_EXISTS || result == OBJECTS_NONE || result == CALLS_UNKNOWN);
 }
 
-// A granted lock becomes usable only when a keepalive is counted after this response. That
-// keepalive may have been sent earlier.
+// Handles the response to a `take` call. A granted lock is not usable yet: an acknowledged
+// keepalive must confirm it first, though that keepalive may have been sent before this response.
 static void on_response(void *context, const struct calls_response *response)
 {
     struct lock_request *lock = context;
@@ -273,7 +280,8 @@ static size_t write_options(uint8_t *to, int64_t ttl_ns, bool waits)
     return sizeof ttl + 8 + sizeof wait + 1;
 }
 
-// The request stays in LOCK_FIRST if memory runs out.
+// Submits the `take` call that requests the lock. If memory runs out, the request stays in
+// LOCK_FIRST.
 static bool submit_take(struct lock_request *lock)
 {
     uint8_t options[32];
@@ -330,7 +338,8 @@ int64_t locks_until_ns(const struct lock_request *lock)
 
 // --- Keepalives ----------------------------------------------------------------------------------
 
-// The observer runs first and may release the lock.
+// Reports that the lock is held until `until_ns`. The observer is called before the request's own
+// callback, and may release the lock.
 static void confirm(struct lock_request *lock, int64_t until_ns)
 {
     const struct locks *l = lock->locks;
@@ -345,7 +354,8 @@ static void confirm(struct lock_request *lock, int64_t until_ns)
     }
 }
 
-// Extends a granted lock by a keepalive that was sent at `sent_ns`.
+// Extends a granted lock's validity, counting from `sent_ns`, when the acknowledged keepalive was
+// sent.
 static void renew(struct lock_request *lock, int64_t sent_ns)
 {
     int64_t now_ns = replica_now_ns(), until_ns = sent_ns + lock->ttl_ns * 9 / 10;
@@ -365,10 +375,10 @@ static void renew(struct lock_request *lock, int64_t sent_ns)
     }
 }
 
-// The leader's acknowledgement proves that the session is alive, but not which locks it holds. A
-// node that was partitioned while it waited may learn of a grant after the lock has passed to
-// another node. A keepalive therefore counts only once this member has reached the leader's applied
-// index, and only for locks whose token still matches.
+// Renews locks from acknowledged keepalives. An acknowledgement proves that the session is alive,
+// but not which locks it holds: after a partition, a node may learn of a grant when the lock has
+// already passed on. A keepalive therefore counts only once this member has applied the log as far
+// as the leader had, and only for locks whose token still matches.
 static void count_keepalives(struct locks *l)
 {
     while (l->oldest_ack.sent_ns != 0 && replica_applied(l->replica) >= l->oldest_ack.index) {
@@ -385,8 +395,8 @@ static void count_keepalives(struct locks *l)
     }
 }
 
-// A keepalive's ticket is the time at which it was sent, so any number of keepalives may be in
-// flight, and a round trip may be longer than their interval.
+// Handles the leader's acknowledgement of a keepalive. The request's ticket is its send time, so
+// any number of keepalives may be in flight, and a round trip may be longer than their interval.
 void locks_on_response(struct locks *l, const struct rpc_response *response)
 {
     if (response->result != RAFT_ACCEPTED || response->ticket > (uint64_t)l->keepalive_sent_ns) {
@@ -407,7 +417,7 @@ static int64_t interval_ns(const struct locks *l)
     return l->is_acknowledged ? interval : interval / 4;
 }
 
-// Returns when the next keepalive is due.
+// Sends a keepalive if one is due, and returns when the next is due.
 static int64_t poll_keepalive(struct locks *l, int64_t now_ns)
 {
     if (l->calls->session == 0) {
@@ -438,7 +448,8 @@ static const char *expiry_reason(const struct lock_request *lock)
     return raft_leader(replica_raft(lock->locks->replica)) != 0 ? "timeout" : "no-leader";
 }
 
-// Behind an abandoned request, or while the lock is free, the outcome is still open.
+// Returns whether the request fails at once because of an earlier request of this node. It does not
+// if that request was abandoned or the lock is free, since the outcome is then still open.
 static bool is_refused_locally(const struct lock_request *lock)
 {
     return lock->state == LOCK_QUEUED && !lock->waits && current_token(lock) != 0 &&

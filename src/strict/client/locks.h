@@ -14,7 +14,8 @@
 
 enum { LOCKS_MAX = 1000 };
 
-// The holder may act until `until_ns`. 0: the lock was lost or not acquired, for `reason`.
+// Reports a lock's state: the holder may act until `until_ns`. If that is 0, the lock was lost or
+// not acquired, and `reason` says why.
 typedef void lock_fn(void *context, const char *name, int64_t until_ns, uint64_t token,
                      const char *reason);
 
@@ -31,24 +32,25 @@ struct lock_request;
 
 // A keepalive that the leader has acknowledged.
 struct keepalive_ack {
-    int64_t sent_ns; // 0: none
-    uint64_t index;  // the leader's applied index in the acknowledgement
+    int64_t sent_ns; // when the keepalive was sent; 0: no acknowledgement is stored here
+    uint64_t index;  // the log index that the leader had applied when it acknowledged
 };
 
 struct locks {
     struct replica *replica;
     struct leader_rpc *rpc;
     struct calls *calls;
-    TAILQ_HEAD(, lock_request) list; // in the order of arrival
-    uint32_t count;                  // of the requests that have not ended
+    TAILQ_HEAD(, lock_request) list; // this node's lock requests, in the order of arrival
+    uint32_t count;                  // number of requests that have not ended
     int64_t keepalive_sent_ns;       // when the last keepalive was sent
-    bool is_acknowledged;            // an acknowledgement has arrived since then
-    // Acknowledgements that wait for this member to apply their index. The oldest is kept, because
-    // under steady load the newest may always be ahead of this member.
+    // A keepalive acknowledgement has arrived since the last keepalive was sent.
+    bool is_acknowledged;
+    // Keepalive acknowledgements whose log entry is not yet applied locally. The oldest is kept as
+    // well as the newest, because under steady load this member may never catch up with the newest.
     struct keepalive_ack oldest_ack, newest_ack;
     bool is_keepalive_due; // a lock was just granted: send a keepalive now
     bool is_stopped;
-    lock_fn *observer; // an observer of all locks; may be NULL
+    lock_fn *observer; // callback that sees the state changes of all locks; may be NULL
     void *observer_context;
 };
 
@@ -73,7 +75,8 @@ struct lock_request *locks_find_first(const struct locks *locks, const char *nam
 struct lock_request *locks_find(const struct locks *locks, const char *name, const void *context);
 // Releases the lock or abandons the request. Its callback does not run again.
 void locks_release(struct lock_request *lock);
-int64_t locks_until_ns(const struct lock_request *lock); // 0: not held, or `lock` is NULL
+// Returns until when the holder may act; 0 if the lock is not held or `lock` is NULL.
+int64_t locks_until_ns(const struct lock_request *lock);
 
 void locks_on_response(struct locks *locks, const struct rpc_response *response);
 void locks_poll(struct locks *locks, int64_t now_ns);

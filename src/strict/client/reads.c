@@ -25,7 +25,8 @@ void reads_init(struct reads *r, struct replica *replica, struct leader_rpc *rpc
     STAILQ_INIT(&r->waiting);
 }
 
-// Detaches the list first, because callbacks may queue new reads. Such reads are never served.
+// Completes and frees the reads of a list. The list is detached first, because callbacks may queue
+// new reads; those are never served.
 static void free_list(struct pending_read_list *list)
 {
     struct pending_read_list last = STAILQ_HEAD_INITIALIZER(last);
@@ -95,7 +96,8 @@ void reads_expire_matching(struct reads *r,
 
 // --- Responses -----------------------------------------------------------------------------------
 
-// The value is borrowed from the objects, and the next read reuses its buffer.
+// Runs a read on the local state and passes the result to its callback. The value is borrowed: the
+// next read reuses its buffer.
 static void serve_read(struct reads *r, struct pending_read *pending)
 {
     struct calls_response response = {.index = replica_applied(r->replica)};
@@ -146,7 +148,8 @@ void reads_on_response(struct reads *r, const struct rpc_response *response)
 
 // --- Requests to the leader ----------------------------------------------------------------------
 
-// Sends one request for all new reads, at the strictest level among them.
+// Asks the leader for the log index that the new reads must wait for. One request serves them all,
+// at the strictest consistency level among them.
 static void request_index(struct reads *r, int64_t now_ns)
 {
     struct rpc_request request = {.type = RPC_LEASE_READ, .ticket = ++r->ticket};

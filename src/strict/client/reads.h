@@ -9,8 +9,8 @@
 
 enum read_consistency {
     READ_LINEARIZABLE, // linearizable: the leader confirms with a majority
-    READ_LEASE,        // current by the leader's lease
-    READ_LOCAL,        // local and possibly stale
+    READ_LEASE,        // linearizable while the leader's lease holds; only the leader is asked
+    READ_LOCAL,        // served from this member's state, which may be stale
 };
 
 struct pending_read;
@@ -20,7 +20,8 @@ struct reads {
     struct replica *replica;
     struct leader_rpc *rpc;
     int64_t response_timeout_ns;
-    // Reads that need a read index, have requested it, or wait until it is applied.
+    // Pending reads by stage: the leader has not been asked for a log index yet, has been asked, or
+    // has named an index that is not yet applied locally.
     struct pending_read_list unsent, requested, waiting;
     uint64_t ticket;
     int64_t requested_ns;
@@ -34,7 +35,7 @@ void reads_free(struct reads *reads); // completes pending reads with CALLS_NO_L
 bool reads_submit(struct reads *reads, enum read_consistency level,
                   const struct calls_request *call);
 
-// Expires the timeout of each read whose context satisfies `matches`.
+// Makes each read time out now for whose context `matches` returns true.
 void reads_expire_matching(struct reads *reads,
                            bool (*matches)(const void *context, const void *wanted),
                            const void *wanted);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Compares a refused call with the table of operations. The text is made on the calling node,
-// because a response is part of the replicated state and must not differ between releases.
+// Explains a refused call by comparing it with the table of operations. The text is made on the
+// calling node, because a response is part of the replicated state and must not differ between
+// releases.
 #include "refusal.h"
 
 #include "calls.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The agreement on a cluster's first voters.
+// The Paxos agreement on a new cluster's first voters.
 #include "bootstrap.h"
 #include "util/byte_order.h"
 #include "util/hash.h"
@@ -7,7 +7,9 @@
 
 #include <string.h>
 
-enum { PRESENT_S = 7 }; // a node without a cluster sends three hellos in this time
+// A node counts as present for this long after its hello; one without a cluster sends three in that
+// time.
+enum { PRESENT_S = 7 };
 
 // --- Lists ---------------------------------------------------------------------------------------
 
@@ -51,7 +53,7 @@ bool bootstrap_is_candidate(const struct bootstrap *b, const struct neighbours *
                             !discovery_is_replaced(others, peer)));
 }
 
-// Returns the report of a connected candidate, or NULL.
+// Returns the bootstrap state that a connected candidate node has reported, or NULL.
 static const struct bootstrap_report *report_of(const struct bootstrap *b,
                                                 const struct neighbour *peer)
 {
@@ -60,7 +62,8 @@ static const struct bootstrap_report *report_of(const struct bootstrap *b,
     return counts ? &peer->report : NULL;
 }
 
-// Nodes of release 0.2.0 send no reports, so they do not raise the quorum.
+// Counts the nodes that can take part in the bootstrap. Nodes of release 0.2.0 send no bootstrap
+// reports, so they do not raise the quorum.
 struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct neighbours *others,
                                         int64_t now_ns)
 {
@@ -113,13 +116,14 @@ static bool is_same(struct ballot a, struct ballot b)
     return a.round == b.round && a.proposer == b.proposer;
 }
 
-// A summary of the reports, including this node's.
+// A summary of the Paxos states that the nodes have reported, including this node's.
 struct tally {
     uint32_t reports;
-    uint32_t promises, acceptances;        // of this node's promised and accepted ballots
+    // How many nodes have promised, and accepted, the same ballot as this node.
+    uint32_t promises, acceptances;
     struct ballot highest;                 // the highest promised ballot
     const struct bootstrap_report *latest; // the report with the highest accepted ballot
-    bool yields;                           // a node with a lower id can propose
+    bool yields; // a node with a lower id can propose, so this node leaves the proposal to it
 };
 
 static struct tally count_reports(const struct bootstrap *b, const struct neighbours *others)
@@ -141,7 +145,8 @@ static struct tally count_reports(const struct bootstrap *b, const struct neighb
     return tally;
 }
 
-// Chooses `expect` of the reporting nodes, and prefers those that are willing to vote.
+// Chooses the first voters: `expect` of the reporting nodes, preferring those that are willing to
+// vote.
 static void choose_list(struct bootstrap *b, const struct neighbours *others)
 {
     for (int pass = 0; pass < 2; pass++) {
@@ -164,7 +169,8 @@ static void accept_list(struct bootstrap *b, const struct bootstrap_report *from
     memmove(b->state.list, from->list, sizeof b->state.list);
 }
 
-// A list that a quorum may have accepted earlier must be proposed again.
+// Proposes a list of first voters. As Paxos requires, a list that a quorum may have accepted
+// earlier is proposed again.
 static void propose(struct bootstrap *b, const struct neighbours *others, const struct tally *tally)
 {
     accept_list(b, tally->latest);
@@ -173,7 +179,8 @@ static void propose(struct bootstrap *b, const struct neighbours *others, const 
     }
 }
 
-// The id of a cluster proves which list was decided.
+// Returns whether another node already runs the cluster of this node's accepted voter list. A
+// cluster id is a hash of that list, so it proves that the list was decided.
 static bool sees_own_cluster(const struct bootstrap *b, const struct neighbours *others)
 {
     uint64_t cluster = bootstrap_cluster_id(b->state.list, bootstrap_list_len(b->state.list));

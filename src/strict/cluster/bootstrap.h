@@ -14,21 +14,24 @@ enum { BOOTSTRAP_REPORT_BYTES = 4 * 8 + RAFT_VOTERS_MAX * 8 + 5 };
 
 struct bootstrap {
     uint64_t id;
-    uint32_t expect; // 1 to RAFT_VOTERS_MAX
+    uint32_t expect; // the number of first voters, from 1 to RAFT_VOTERS_MAX
     bool may_vote;
-    int64_t retry_ns;              // the least time between two ballots of this node
-    int64_t next_ballot_ns;        // the earliest time of the next one
-    struct bootstrap_report state; // must be durable before it is sent
+    int64_t retry_ns;       // the least time between two ballots of this node
+    int64_t next_ballot_ns; // the earliest time at which this node may start its next ballot
+    // This node's Paxos state, which must be durable before it is sent.
+    struct bootstrap_report state;
 };
 
-// What a node knows about the others.
+// A count of the nodes that this node could bootstrap a cluster with.
 struct bootstrap_census {
-    uint32_t present, connected; // candidates, including this node
+    // Numbers of candidate nodes that are present and connected, including this node.
+    uint32_t present, connected;
     uint32_t quorum;
     const struct neighbour *founded; // a node that has itself announced a cluster; NULL: none
 };
 
-// A candidate has no cluster, has the same `expect`, and is connected or was heard recently.
+// Returns whether a node is a candidate for the bootstrap: it has no cluster, expects the same
+// number of voters, and is connected or was heard recently.
 bool bootstrap_is_candidate(const struct bootstrap *bootstrap, const struct neighbours *others,
                             const struct neighbour *peer, int64_t now_ns);
 struct bootstrap_census bootstrap_count(const struct bootstrap *bootstrap,
@@ -39,8 +42,8 @@ struct bootstrap_census bootstrap_count(const struct bootstrap *bootstrap,
 // `state`, once `state.list` is decided: the listed nodes then start the cluster.
 bool bootstrap_step(struct bootstrap *bootstrap, const struct neighbours *others, int64_t now_ns);
 
-// Lists this node and the connected candidates in ascending order, as release 0.2.0 does. Returns
-// false unless their number is `expect` and one of them runs that release.
+// Builds the voter list as release 0.2.0 does: this node and the connected candidates, in ascending
+// order of id. Returns false unless there are exactly `expect` of them and one runs that release.
 bool bootstrap_legacy_list(const struct bootstrap *bootstrap, const struct neighbours *others,
                            int64_t now_ns, uint64_t list[RAFT_VOTERS_MAX]);
 

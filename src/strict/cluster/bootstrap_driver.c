@@ -10,9 +10,9 @@
 #include <string.h>
 
 enum {
-    POLL_MS = 100,     // the interval of polls and of repeated reports
-    DISCOVERY_S = 1,   // from the first hello until all running nodes have responded
-    LEGACY_WAIT_S = 3, // the time for a cluster of release 0.2.0 to show itself
+    POLL_MS = 100,     // the interval between bootstrap steps, and between repeated reports
+    DISCOVERY_S = 1,   // time allowed for all running nodes to answer this node's first hello
+    LEGACY_WAIT_S = 3, // time allowed for a cluster bootstrapped by release 0.2.0 to appear
 };
 
 static const char state_name[] = "bootstrap";
@@ -55,8 +55,9 @@ bool bootstrap_driver_create_alone(struct membership *m, int64_t now_ns)
 
 // --- Release 0.2.0 -------------------------------------------------------------------------------
 
-// A node of release 0.2.0 starts the cluster when exactly `expect` nodes have voted for their list.
-// This node votes once, as those nodes do, and joins when their election begins.
+// Takes part in the bootstrap of release 0.2.0, whose nodes start the cluster once exactly `expect`
+// nodes have voted for the same voter list. This node votes once, as they do, and joins when their
+// election begins.
 static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t now_ns)
 {
     struct replica *replica = m->config.replica;
@@ -81,7 +82,8 @@ static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t no
     }
 }
 
-// Such a vote can belong to a list that never completes, so the vote binds only for a while.
+// Returns whether this node is still bound by a bootstrap vote in the protocol of release 0.2.0.
+// That bootstrap may never complete, so the vote binds only for a while.
 static bool awaits_legacy_cluster(const struct membership *m, int64_t now_ns)
 {
     return replica_bootstrap_vote(m->config.replica) != 0 &&
@@ -123,7 +125,7 @@ static void send_report(struct membership *m, bool is_due)
     }
 }
 
-// Stores the ballots and the list. An unchanged value causes no write.
+// Stores this node's Paxos ballots and accepted voter list. An unchanged value causes no write.
 static void store_state(struct membership *m)
 {
     uint8_t bytes[BOOTSTRAP_REPORT_BYTES];
@@ -136,7 +138,8 @@ static void store_state(struct membership *m)
     }
 }
 
-// A node that is not listed waits until the leader adds it.
+// Starts the cluster if this node is one of the decided first voters. Any other node waits until
+// the leader adds it.
 static void start_if_listed(struct membership *m)
 {
     const uint64_t *list = m->bootstrap.state.list;
@@ -166,7 +169,8 @@ void bootstrap_driver_poll(struct membership *m, int64_t now_ns)
     }
     send_report(m, is_due);
     if (bootstrap_step(&m->bootstrap, &m->others, now_ns)) {
-        mesh_flush(replica_mesh(replica)); // the start of the cluster closes the connections
+        // Send now, because starting the cluster closes the connections.
+        mesh_flush(replica_mesh(replica));
         start_if_listed(m);
     } else {
         store_state(m);

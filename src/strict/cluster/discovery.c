@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The text format of hellos, and the table of discovered nodes.
+// The text format of hellos (the announcements by which nodes discover each other), and the table
+// of discovered nodes.
 #include "discovery.h"
 #include "util/hex.h"
 
@@ -21,7 +22,7 @@ size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
     size_t used = (size_t)len;
     for (int i = 0; i < HELLO_ENDPOINTS_MAX && hello->endpoints[i][0] != '\0'; i++) {
         if (used + strlen(hello->endpoints[i]) + 2 > size) {
-            break; // receivers try the endpoints that fit
+            break; // the rest do not fit; receivers try the endpoints that did
         }
         used += (size_t)snprintf(text + used, size - used, " %s", hello->endpoints[i]);
     }

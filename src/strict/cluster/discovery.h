@@ -24,7 +24,8 @@ struct hello {
     bool wants_to_join; // the node wants to be a member
     bool wants_reply;   // the node requests a hello from all others
     bool is_upgraded;   // the node runs a release after 0.2.0, and accepts the frames added since
-    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX]; // endpoints; "" ends the list
+    // Where the node can be dialled; "" ends the list.
+    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
 };
 
 // A Paxos ballot of the bootstrap. Round 0: none.
@@ -32,22 +33,23 @@ struct ballot {
     uint64_t round, proposer;
 };
 
-// A node's state in the bootstrap; see bootstrap.h.
+// A node's Paxos state in the agreement on a new cluster's first voters; see bootstrap.h.
 struct bootstrap_report {
     struct ballot promised, accepted;
     uint64_t list[RAFT_VOTERS_MAX]; // the accepted voters in ascending order; 0 ends the list
-    uint32_t present;               // the number of candidates that the node knows of
-    bool has_quorum;                // the node receives the reports of a quorum
+    uint32_t present;               // the number of bootstrap candidates that the node knows of
+    bool has_quorum;                // the node receives bootstrap reports from a quorum of nodes
 };
 
 struct neighbour {
     char name[NODE_NAME_MAX];
     struct hello hello;
-    int64_t last_hello_ns; // the time of the last hello; 0: known only from a record
-    bool is_up;            // a connection is established
-    bool is_dialled;       // the mesh has the node's endpoints
-    bool is_refused;       // this leader has logged that the node cannot join
-    bool has_report;       // `report` has arrived on the current connection
+    // When the node's last hello arrived; 0: known only from the store or a third node.
+    int64_t last_hello_ns;
+    bool is_up;      // a connection is established
+    bool is_dialled; // the connection mesh has the node's endpoints, and dials them
+    bool is_refused; // this leader has logged that the node cannot join
+    bool has_report; // `report` has arrived on the current connection
     struct bootstrap_report report;
 };
 
@@ -59,7 +61,7 @@ struct neighbours {
 // Formats a hello as text and returns the length.
 size_t discovery_write_hello(const struct hello *hello, char *text, size_t size);
 bool discovery_parse_hello(struct hello *hello, const char *text,
-                           size_t len); // false: not a valid hello
+                           size_t len); // returns false if the text is not a valid hello
 
 // Records a node's hello. A full table evicts the disconnected node that has been silent longest.
 // Returns NULL if memory runs out.

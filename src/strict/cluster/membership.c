@@ -16,13 +16,15 @@
 #include <syslog.h>
 
 enum {
-    HELLO_S = 20,             // the interval between periodic hellos
-    LEADERLESS_S = 2,         // the same while this node has no leader
-    PROBES = 4,               // requests for hellos after a start; the first may come too early
-    PROBE_MS = 150,           // doubled for each request, the time until the next
-    STARTING_S = 10,          // for this long, a process yields to another that has its id
-    STRANGER_S = 3 * HELLO_S, // a silent node that is not a member is dialled for this long
-    LAG_ENTRIES_MAX = 64,     // a log that lags by at most this many entries is caught up
+    HELLO_S = 20,     // the interval between periodic hellos
+    LEADERLESS_S = 2, // the interval between hellos while this node has no leader
+    // How often a starting node asks the others for hellos; the first request may come too early.
+    PROBES = 4,
+    PROBE_MS = 150,  // the delay between those requests for hellos, doubled each time
+    STARTING_S = 10, // for this long after its start, a process stops if another has its member id
+    STRANGER_S = 3 * HELLO_S, // a non-member is still dialled for this long after its last hello
+    // A member counts as caught up if its log lags by at most this many entries.
+    LAG_ENTRIES_MAX = 64,
 };
 
 static const char records_name[] = "peers";
@@ -123,8 +125,9 @@ struct records {
     size_t len;
 };
 
-// Writes the records of this node and of the other members. The flags that change often are left
-// out of the others' records, so that a hello seldom causes a write to the store.
+// Serializes the records (name and hello) of this node and of the other members. The flags that
+// change often are left out of the others' records, so that a hello seldom causes a write to the
+// store.
 static void write_records(const struct membership *m, struct records *records)
 {
     const struct raft_members *members = latest_members(m);
@@ -158,8 +161,8 @@ static void dial(const struct membership *m, const struct hello *hello)
     mesh_set_endpoints(replica_mesh(replica_of(m)), hello->id, endpoints, count);
 }
 
-// Ignores a hello from before the node's removal. A later hello shows whether the node wants to
-// rejoin.
+// Returns whether a node asks to join. A hello from before the node's removal is ignored; only a
+// later one shows that it wants to rejoin.
 static bool wants_to_join(const struct membership *m, const struct neighbour *peer)
 {
     for (uint32_t i = 0; i < REMOVED_MAX && i < m->removed_count; i++) {
@@ -201,7 +204,8 @@ static void update_peers(struct membership *m)
     }
 }
 
-// A record from the store or from a third node never overrides what a node has said itself.
+// Learns a node's name and endpoints from the store or from a third node. Such a record never
+// overrides what the node has announced itself.
 static void learn_record(struct membership *m, const struct peer_record *record)
 {
     if (record->hello.id == replica_id(replica_of(m)) || m->others.count == NEIGHBOURS_MAX ||
@@ -224,7 +228,9 @@ void membership_init(struct membership *m, const struct membership_config *confi
     m->members = *latest_members(m);
     while (bytes != NULL && peer_record_read(&record, &bytes, &len)) {
         if (record.hello.id == replica_id(config->replica)) {
-            dial(m, &record.hello); // Q20: if the store is a copy, the original listens there
+            // Dial this member's former address: if the store is a copy, the original listens there
+            // (rule Q20).
+            dial(m, &record.hello);
         }
         learn_record(m, &record);
     }
@@ -237,7 +243,8 @@ void membership_free(struct membership *m)
 
 // --- Discovery -----------------------------------------------------------------------------------
 
-// Returns whether the hello was broadcast. Connected nodes receive it even without the transport.
+// Sends this node's hello, and returns whether it was broadcast. Connected nodes receive it
+// directly, even if the group's transport is down.
 static bool send_hello(struct membership *m, bool wants_reply)
 {
     char text[PEER_RECORD_MAX];
@@ -264,7 +271,8 @@ static void schedule_hello(struct membership *m, int64_t at_ns)
     }
 }
 
-// A random delay of up to 0.2 s spreads out the nodes that respond to the same request.
+// Schedules a hello in reply to a request. A random delay of up to 0.2 s spreads out the nodes that
+// respond to the same request.
 static void schedule_reply(struct membership *m)
 {
     schedule_hello(m, replica_now_ns() + randombytes_uniform(200) * NS_PER_MS);
@@ -313,7 +321,8 @@ static void learn_hello(struct membership *m, const char *name, const struct hel
         return;
     }
     peer->is_up = mesh_is_up(mesh, hello->id);
-    if (mesh_cluster(mesh, hello->id) != 0) { // a hello may be older than the connection
+    // Trust the connection's cluster id, since the hello may be older.
+    if (mesh_cluster(mesh, hello->id) != 0) {
         peer->hello.cluster = mesh_cluster(mesh, hello->id);
     }
     update_dialling(m, peer, true);
@@ -333,7 +342,8 @@ bool membership_receive_hello(struct membership *m, const char *name, const char
     if (hello.wants_reply) {
         schedule_reply(m);
     }
-    // Q20. A node that runs on a copy of a connected member's store must not rename that member.
+    // A node that runs on a copy of a connected member's store must not rename that member (rule
+    // Q20).
     const struct neighbour *known = discovery_find(&m->others, hello.id);
     if (hello.id == replica_id(replica_of(m))) {
         if (replica_now_ns() < m->started_ns + STARTING_S * NS_PER_S && !hello.wants_reply) {
@@ -359,7 +369,8 @@ bool membership_receive_hellos(struct membership *m, uint64_t from, const uint8_
     return len == 0;
 }
 
-// The records precede all Raft messages, so a node knows the name of its leader at once.
+// Sends the members' names and endpoints on each new connection before any Raft message, so that a
+// node knows the name of its leader at once.
 void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluster, bool is_up)
 {
     struct neighbour *peer = discovery_find(&m->others, id);
@@ -376,7 +387,8 @@ void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluste
 
 // --- Removal -------------------------------------------------------------------------------------
 
-// Q21. A leader of release 0.2.0 does not say why it removes a node, so the node stays out.
+// Handles this node's removal from the cluster. A leader of release 0.2.0 does not say whether an
+// operator asked for it, so the node then does not rejoin (rule Q21).
 void membership_on_removed(struct membership *m)
 {
     if (m->is_removed) {
@@ -396,7 +408,8 @@ bool membership_receive_dismissal(struct membership *m, size_t len)
     return len == 0;
 }
 
-// Q21. A change that is committed before this leader has its lease is its predecessor's.
+// Handles the removal of another member. A removal that commits before this leader has its lease
+// was made by the previous leader (rule Q21).
 static void on_member_removed(struct membership *m, uint64_t id)
 {
     bool is_by_operator = m->leader_since_ns != 0 && id != m->evicted;
@@ -476,7 +489,8 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     };
 }
 
-// Q16. A node of release 0.2.0 would ignore the logged memory limit, and cannot load the snapshots.
+// Returns whether a node's release can join. Once the log holds a memory limit, release 0.2.0
+// cannot: it would ignore the limit and fail to load the snapshots (rule Q16).
 static bool is_compatible(const struct membership *m, uint64_t id)
 {
     return membership_is_upgraded(m, id) || !replica_has_logged_limit(replica_of(m));
@@ -504,7 +518,7 @@ bool membership_admit(struct membership *m, uint64_t id)
     return false;
 }
 
-// Logs the refusal of a node that asks to join only once.
+// Returns whether a node that asks to join may do so. A refusal is logged only once per node.
 static bool may_join(struct membership *m, struct neighbour *peer)
 {
     if (!peer->is_up || !wants_to_join(m, peer)) {
@@ -536,7 +550,8 @@ static uint32_t list_nodes(struct membership *m, const struct raft_members *memb
     return count;
 }
 
-// Makes one change per tenth of the election timeout, so that many new nodes can join quickly.
+// Adds, promotes, demotes and removes members on the leader. Makes one change per tenth of the
+// election timeout, so that many new nodes can join quickly.
 static void assign_roles(struct membership *m, int64_t now_ns)
 {
     bool is_committed;

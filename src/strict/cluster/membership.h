@@ -26,18 +26,22 @@ struct membership_config {
 struct membership {
     struct membership_config config;
     struct neighbours others;
-    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX]; // advertised; "" ends the list
+    // The endpoints that this node advertises; "" ends the list.
+    char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
     struct bootstrap bootstrap;
-    int64_t report_ns;      // when the report is sent again
-    int64_t legacy_vote_ns; // when this process voted with nodes of release 0.2.0
-    int64_t rejoin_ns;      // a removed node waits until then for FRAME_DISMISSAL
-    uint64_t evicted;       // the member that this leader last removed automatically
+    int64_t report_ns; // when this node next resends its bootstrap report
+    // When this process cast a bootstrap vote in the protocol of release 0.2.0.
+    int64_t legacy_vote_ns;
+    // When this removed node asks to rejoin, unless told first that an operator removed it.
+    int64_t rejoin_ns;
+    uint64_t evicted; // the member that this leader last removed automatically
     uint64_t last_leader;
-    uint64_t announced_cluster; // the cluster in the last hello
+    uint64_t announced_cluster; // the cluster id in this node's last hello
     int64_t started_ns, hello_ns, last_hello_ns, poll_ns;
-    int64_t leaderless_ns; // since when this node has no leader; 0: it has one
+    int64_t leaderless_ns; // since when this node has had no leader; 0: it has one
     struct {
-        uint64_t hash; // of the last warning; 0: none since the last leader
+        // Hash of the last warning about missing members; 0: none since the last leader.
+        uint64_t hash;
         int64_t check_ns, repeat_ns;
     } warning;
     int64_t leader_since_ns; // when this member became leader; 0: it does not lead
@@ -53,15 +57,16 @@ struct membership {
         int64_t at_ns;
     } removed[REMOVED_MAX]; // a ring of the latest removals
     uint32_t removed_count;
-    int probe_count;       // hellos sent that request a hello in return
-    uint32_t listed_count; // the size of the latest configuration at the last poll
+    int probe_count;       // how many times this node has asked the others for hellos
+    uint32_t listed_count; // the number of members in the latest member list, as of the last poll
     uint8_t sent_report[BOOTSTRAP_REPORT_BYTES];
-    bool is_removed;        // this node was removed from the cluster
-    bool is_dismissed;      // an operator has removed this node, so it does not rejoin by itself
-    bool are_peers_changed; // the stored records and the dialled nodes may be outdated
+    bool is_removed;   // this node was removed from the cluster
+    bool is_dismissed; // an operator has removed this node, so it does not rejoin by itself
+    // The members' stored addresses and the set of dialled nodes need an update.
+    bool are_peers_changed;
 };
 
-// Dials the members that the store records.
+// Initializes the module, and dials the members whose addresses are in the store.
 void membership_init(struct membership *membership, const struct membership_config *config);
 void membership_free(struct membership *membership);
 
@@ -82,10 +87,12 @@ void membership_on_removed(struct membership *membership);
 void membership_on_configuration(struct membership *membership, const struct raft_members *members);
 void membership_poll(struct membership *membership, int64_t now_ns);
 
-const char *membership_name(const struct membership *membership, uint64_t id); // NULL: unknown
+// Returns the node name of a member id, or NULL if unknown.
+const char *membership_name(const struct membership *membership, uint64_t id);
 // Returns the id of the node with this name, or 0. A member's id in hexadecimal also names it.
 uint64_t membership_id(const struct membership *membership, const char *name);
-// The same, but prefers a member whose node has come back with a new store.
+// Like membership_id(), but if the node has come back with a new store and id, prefers its old
+// member id.
 uint64_t membership_id_to_remove(const struct membership *membership, const char *name);
 // Returns whether a node is known to run a release after 0.2.0.
 bool membership_is_upgraded(const struct membership *membership, uint64_t id);
@@ -95,6 +102,7 @@ bool membership_admit(struct membership *membership, uint64_t id);
 bool membership_is_replaced(const struct membership *membership, const struct neighbour *peer);
 // Returns whether this member leads, or is connected to its leader.
 bool membership_has_leader(const struct membership *membership);
-uint32_t membership_version(const struct membership *membership, uint64_t id); // 0 if unknown
+// Returns the highest command version that a member supports; 0 if unknown.
+uint32_t membership_version(const struct membership *membership, uint64_t id);
 
 #endif

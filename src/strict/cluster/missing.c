@@ -10,10 +10,11 @@
 #include <syslog.h>
 
 enum {
-    PATIENCE_S = 5,  // with four election timeouts, the least time before a warning
+    // Warn after this long without a leader, or after four election timeouts if that is longer.
+    PATIENCE_S = 5,
     CHECK_S = 10,    // the least time between two warnings
     REPEAT_S = 600,  // the interval of an unchanged warning
-    LOGGED_MAX = 10, // the maximum of members per warning
+    LOGGED_MAX = 10, // the maximum number of missing members named in one warning
 };
 
 static int64_t patience_ns(const struct membership *m)
@@ -24,7 +25,8 @@ static int64_t patience_ns(const struct membership *m)
 
 // --- Members -------------------------------------------------------------------------------------
 
-// Only the leader expects regular messages from all members. Without a leader, all send hellos.
+// Returns whether a member has been silent for too long. Only the leader expects regular messages
+// from all members; while there is no leader, all members send hellos.
 static bool is_silent(const struct membership *m, uint64_t id, int64_t now_ns)
 {
     uint64_t match;
@@ -37,7 +39,7 @@ static bool is_silent(const struct membership *m, uint64_t id, int64_t now_ns)
            silent_ns >= patience_ns(m) && replica_cluster(m->config.replica) != 0;
 }
 
-// Returns why this node cannot use another, or NULL if it can.
+// Returns why another member counts as missing, or NULL if it does not.
 static const char *find_reason(const struct membership *m, uint64_t id, const char **address,
                                int64_t now_ns)
 {

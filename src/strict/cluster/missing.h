@@ -8,22 +8,24 @@
 struct missing_member {
     uint64_t id;
     bool votes;
-    char name[NODE_NAME_MAX]; // the id in hexadecimal if the name is unknown
-    char address[128];        // "": unknown
+    char name[NODE_NAME_MAX]; // the node's name, or its id in hexadecimal if the name is unknown
+    char address[128];        // the member's address; "" if unknown
     char reason[160];
 };
 
 struct missing_report {
-    char waits_for[200]; // "": this member has a leader
+    // Text that says what the group is waiting for; "" if this member has a leader.
+    char waits_for[200];
     uint32_t count;
-    // The members that this node cannot use; without a member list, the discovered nodes.
+    // The members that are missing. Before a cluster exists, the discovered nodes are listed
+    // instead.
     struct missing_member list[RAFT_MEMBERS_MAX];
 };
 
 void missing_describe(const struct membership *membership, struct missing_report *report);
 
-// Logs the report as a warning while the group has had no leader for several seconds: after each
-// change, and otherwise every ten minutes.
+// Logs a warning about the missing members while the group has had no leader for several seconds:
+// after each change, and otherwise every ten minutes.
 void missing_poll(struct membership *membership, int64_t now_ns);
 
 #endif

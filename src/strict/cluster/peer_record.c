@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Writes and reads the record of a member.
+// Writes and reads a member's record: its name and its hello.
 #include "peer_record.h"
 
 #include <stdio.h>

@@ -9,11 +9,11 @@
 enum { PEER_RECORD_MAX = NODE_NAME_MAX + HELLO_MAX + 1 };
 
 struct peer_record {
-    const char *name; // points into the bytes that were read
+    const char *name; // the node's name; points into the parsed buffer
     struct hello hello;
 };
 
-// Returns the length of the record.
+// Writes a node's name and hello as one record, and returns the length.
 size_t peer_record_write(char to[PEER_RECORD_MAX], const char *name, const struct hello *hello);
 
 // Reads the record at `*bytes` and advances past it. Returns false at the end, and for a malformed

@@ -5,8 +5,8 @@
 #include <stddef.h>
 
 struct counts {
-    uint32_t voters, reachable_voters; // all voters, and the reachable voters
-    uint32_t successors;               // observers that are eligible for promotion
+    uint32_t voters, reachable_voters; // the number of all voters, and of the reachable ones
+    uint32_t successors;               // the number of observers that are eligible to become voters
 };
 
 static bool can_vote(const struct promotion_node *node)

@@ -9,7 +9,7 @@
 struct promotion_node {
     uint64_t id;
     enum raft_role role;
-    bool is_reachable;  // the node is reachable
+    bool is_reachable;
     bool is_caught_up;  // the node's log has been caught up for a while
     bool may_vote;      // the node is willing to vote
     bool wants_to_join; // the node is not a member and wants to join
@@ -18,7 +18,7 @@ struct promotion_node {
 };
 
 struct promotion_step {
-    uint64_t id; // 0: no change is needed
+    uint64_t id; // the node whose role should change; 0: no change is needed
     enum raft_role role;
 };
 

@@ -173,13 +173,14 @@ static bool authenticate(struct conn *c, const uint8_t *hello)
            buffer_add(&c->encrypted, header, sizeof header) && encrypt_record(c, 0);
 }
 
-// A rejected peer also receives a hello, so that both ends can report the cause.
+// Handles the peer's handshake hello. Even a rejected peer is sent this member's hello, so that
+// both ends can report the cause.
 static void receive_hello(struct conn *c, const uint8_t *hello)
 {
     enum mesh_drop drop = secure_channel_read_hello(hello, c->host->key, &c->remote);
     if (drop == MESH_DROPS && c->remote.id == c->host->local.id &&
         c->remote.incarnation == c->host->local.incarnation) {
-        drop = MESH_DROP_BROKEN; // a reflected hello
+        drop = MESH_DROP_BROKEN; // the peer has echoed this member's own hello
     }
     bool is_wanted = c->wanted == 0 || c->wanted == c->remote.id;
     if ((!c->is_initiator && !queue_hello(c)) ||
@@ -254,7 +255,7 @@ static bool receive_frame(void *context, uint8_t type, const uint8_t *body, size
     return c->host->on_frame(c, type, body, len) && c->state == CONN_ESTABLISHED;
 }
 
-// Reads once. Returns whether more data may be available.
+// Reads from the socket once. Returns whether more data may be available.
 static bool receive(struct conn *c)
 {
     static const struct framing_splitter splitter = {.size = size_of_piece,
@@ -302,7 +303,8 @@ static void on_events(uv_poll_t *poll, int status, int events)
     struct conn *c = poll->data;
     int error = status < 0 || c->state == CONN_CONNECTING ? error_of(c) : 0;
     if (status < 0 || error != 0) {
-        // A stopping leader's last frame names its successor, and a reset may follow it.
+        // Read the remaining input before closing: a stopping leader's last frame names its
+        // successor, and a TCP reset may follow right after it.
         while (c->state == CONN_ESTABLISHED && receive(c)) {
         }
         conn_close(c, MESH_DROPS, strerror(error));

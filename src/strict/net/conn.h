@@ -30,8 +30,8 @@ struct conn_host {
     uint32_t ack_timeout_ms;
     void (*on_authenticated)(struct conn *conn); // conn->remote is now authenticated
     bool (*on_frame)(struct conn *conn, uint8_t type, const uint8_t *body, size_t len);
-    // `drop` is the reason why this end rejected the peer. If it is MESH_DROPS, `errmsg` has the
-    // cause.
+    // Reports that the connection has ended. `drop` is the reason why this end rejected the peer,
+    // or MESH_DROPS if it did not; `errmsg` then has the cause.
     void (*on_ended)(struct conn *conn, enum mesh_drop drop, const char *errmsg);
     void (*on_freed)(struct conn_host *host);
     uint8_t read[RECORD_MAX], decrypted[RECORD_MAX]; // scratch buffers for the current read
@@ -40,11 +40,11 @@ struct conn_host {
 struct conn {
     LIST_ENTRY(conn) link;
     LIST_ENTRY(conn) unsent; // entry in the list of connections with unflushed data
-    bool is_unsent;          // the connection is in that list
+    bool is_unsent;          // the connection is in the list of those with unflushed data
     struct conn_host *host;
     enum conn_state state;
     bool is_initiator;
-    uint64_t wanted;         // the id of the dialled member; 0: any
+    uint64_t wanted;         // id of the member that was dialled; 0: any member is accepted
     uint64_t deadline_ms;    // when to call conn_on_deadline()
     uint64_t established_ms; // when the first record arrived
     uint64_t received_ms;    // when the last record arrived

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Reassembles pieces that span several reads, and reads and writes frames.
+// Splits a byte stream into frames or records, reassembling those that span several reads, and
+// writes frames.
 #include "framing.h"
 #include "mesh.h"
 #include "util/byte_order.h"
@@ -13,7 +14,8 @@ static size_t smaller(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-// Appends the missing bytes to the partial piece, and delivers the piece once it is complete.
+// Appends newly read bytes to a partly received frame or record, and delivers it once it is
+// complete.
 static bool complete(const struct framing_splitter *splitter, void *context, struct buffer *partial,
                      const uint8_t **bytes, size_t *len)
 {

@@ -15,7 +15,8 @@ struct framing_splitter {
     // Returns the length of the piece that starts with `bytes`: more than `len` if more bytes are
     // needed to tell, or 0 if the bytes are invalid.
     size_t (*size)(void *context, const uint8_t *bytes, size_t len);
-    bool (*deliver)(void *context, const uint8_t *piece, size_t len); // false: stop reading
+    // Receives a complete piece; returns false to stop reading.
+    bool (*deliver)(void *context, const uint8_t *piece, size_t len);
 };
 
 // Consumes bytes and stores an incomplete last piece in `partial`. Returns false if the stream must

@@ -18,27 +18,28 @@
 #include <unistd.h>
 
 enum {
-    HANDSHAKES_MAX = 64, // the maximum of unauthenticated incoming connections
+    HANDSHAKES_MAX = 64, // the maximum number of unauthenticated incoming connections
     HANDSHAKE_MS = 5000,
     ACK_TIMEOUT_MS = 1000, // the default of ack_timeout_ms
     ACK_TIMEOUT_MIN_MS = 300,
     BACKOFF_MS = 50,      // the initial reconnect backoff
     ACCEPTS_MAX = 16,     // limits accepts per loop iteration, for fairness
-    FULL_PAUSE_MS = 1000, // the listener's pause when descriptors run out
-    RESOLVED_MS = 3000,   // how long the result of a lookup is used
+    FULL_PAUSE_MS = 1000, // how long to stop accepting connections when file descriptors run out
+    RESOLVED_MS = 3000,   // how long the result of a host name lookup stays valid
     HANDLES = 3,
 };
 
 struct mesh {
-    struct conn_host host;     // must be first: callbacks cast it to the mesh
-    struct mesh_config config; // `key` and `listen` belong to the caller and may dangle
+    struct conn_host host; // must be first: callbacks cast it to the mesh
+    // A copy of the configuration; its `key` and `listen` pointers may dangle.
+    struct mesh_config config;
     bool has_key;
     struct endpoint endpoint;
     char endpoint_text[ENDPOINT_TEXT_MAX];
     int fd; // the listening socket
     uv_poll_t listener;
     uint64_t listen_ms; // when the paused listener resumes; CONN_NEVER: not paused
-    bool is_full;       // the cause of the pause has been logged
+    bool is_full;       // the reason why the listener is paused has been logged
     uv_timer_t timer;
     uv_idle_t sender;
     int open_handles;
@@ -163,7 +164,8 @@ static void set_failure(struct mesh_peer *peer, const char *endpoint, const char
     snprintf(peer->failed_endpoint, sizeof peer->failed_endpoint, "%s", endpoint);
 }
 
-// The first endpoint is the peer's preferred one, so its failure is the one to report.
+// Records a failed connection attempt. The first endpoint is the peer's preferred one, so its
+// failure is the one to report.
 static void on_dial_failed(const struct mesh *m, struct mesh_peer *peer, const char *errmsg)
 {
     if (peer->next == 0 && peer->count > 0 && peer->id != m->host.local.id) {
@@ -255,7 +257,8 @@ static void report_duplicate(const struct mesh *m, const struct conn *c)
     }
 }
 
-// Q20. The other end has this member's id. Only a process that has just started dials its own id.
+// Rejects a connection from a process that has this member's own id, which means that the store was
+// copied. Only a process that has just started dials its own id (rule Q20).
 static void refuse_twin(struct mesh *m, struct conn *c)
 {
     conn_close(c, MESH_DROP_DUPLICATE, "");
@@ -264,9 +267,10 @@ static void refuse_twin(struct mesh *m, struct conn *c)
     }
 }
 
-// Q20. A second process has the id of a connected peer: either the peer's host has restarted, or
-// the store was copied. The probe ends a dead connection, and the next attempt then succeeds. If
-// the connected process still sends after data in flight must have arrived, the second is a copy.
+// Rejects a second process that has the id of a connected peer: either the peer's host has
+// restarted, or its store was copied (rule Q20). The existing connection is probed; if it is dead,
+// it closes and the newcomer's next attempt succeeds. If the first process still sends after all
+// data in flight must have arrived, the second is a copy.
 static void refuse_rival(struct mesh *m, struct mesh_peer *peer, struct conn *rival)
 {
     if (peer->rival_ms == 0 || peer->rival_incarnation != rival->remote.incarnation) {
@@ -319,7 +323,8 @@ static void on_authenticated(struct conn *c)
         bool is_better = replaces(m, c, peer->up);
         conn_close(is_better ? peer->up : c, MESH_DROPS, "duplicate connection");
     }
-    if (c->state != CONN_ESTABLISHED) { // the connection lost the choice, or on_down() closed it
+    // A duplicate connection was preferred, or on_down() closed this one.
+    if (c->state != CONN_ESTABLISHED) {
         return;
     }
     peer = mesh_peers_add(&m->peers, c->remote.id);
@@ -355,7 +360,8 @@ static void remove_if_unused(struct mesh *m, const struct mesh_peer *peer)
     }
 }
 
-// The search for an older process with this id usually reaches this process, or a stranger.
+// Returns whether this connection is the start-up check for an older process with this member's id.
+// That check usually just reaches this process itself, or an unrelated node.
 static bool is_own_search(const struct mesh *m, const struct conn *c)
 {
     const struct identity *local = &m->host.local;
@@ -500,11 +506,12 @@ static void on_timer(uv_timer_t *timer)
 
 // --- Sending -------------------------------------------------------------------------------------
 
-// Also runs from an idle handle, so that queued frames are written before the loop blocks.
+// Writes all queued frames. Also runs from an idle handle, so that queued frames are written before
+// the loop blocks.
 void mesh_flush(struct mesh *m)
 {
     struct conn *c;
-    bool has_new_deadline = false; // a new deadline was set
+    bool has_new_deadline = false;
     uv_idle_stop(&m->sender);
     while ((c = LIST_FIRST(&m->unsent)) != NULL) {
         LIST_REMOVE(c, unsent);
@@ -586,7 +593,8 @@ static uint64_t hash_endpoints(const char *const *endpoints, size_t count)
     return hash;
 }
 
-// An unchanged list retains its resolved addresses, and is not logged about again.
+// Replaces the endpoints at which a peer is dialled. An unchanged list keeps its resolved
+// addresses, and its problems are not logged again.
 static void replace_targets(const struct mesh *m, struct mesh_peer *peer,
                             const char *const *endpoints, size_t count)
 {
@@ -634,7 +642,7 @@ void mesh_forget(struct mesh *m, uint64_t id)
         return;
     }
     struct conn *up = peer->up, *dialling = peer->dialling;
-    mesh_peers_remove(&m->peers, peer); // first, to suppress on_down()
+    mesh_peers_remove(&m->peers, peer); // remove the peer first, so that on_down() is not called
     if (up != NULL) {
         conn_close(up, MESH_DROPS, "");
     }
@@ -671,7 +679,7 @@ uint64_t mesh_silent_ms(const struct mesh *m, uint64_t id)
     return c != NULL ? conn_now_ms() - c->received_ms : 0;
 }
 
-// Finds a connection whose peer has not named this member's cluster.
+// Finds a connection whose peer did not name this member's cluster id in the handshake.
 static struct conn *find_unaware(const struct mesh *m)
 {
     struct conn *c = LIST_FIRST(&m->conns);

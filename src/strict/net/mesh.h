@@ -15,7 +15,7 @@ struct mesh;
 
 enum {
     MESH_FRAME_MAX = 1024 * 1024,     // the maximum size of a frame body, in bytes
-    MESH_QUEUE_MAX = 4 * 1024 * 1024, // the maximum of queued bytes per member
+    MESH_QUEUE_MAX = 4 * 1024 * 1024, // the maximum number of queued bytes per member
     MESH_KEY_BYTES = 32,
     MESH_FRAME_DUPLICATE = 255, // a frame type that the mesh reserves for itself
 };
@@ -34,11 +34,12 @@ enum mesh_drop {
 
 struct mesh_config {
     uv_loop_t *loop;
-    uint64_t id;             // this member's id; never 0
-    uint64_t cluster;        // 0: no cluster yet, so peers of any cluster are accepted
-    const uint8_t *key;      // MESH_KEY_BYTES, copied. NULL allows only loopback and Unix sockets
+    uint64_t id;      // this member's id; never 0
+    uint64_t cluster; // this member's cluster id; 0: none yet, so peers of any cluster are accepted
+    // The group key of MESH_KEY_BYTES, which is copied; NULL allows only loopback and Unix sockets.
+    const uint8_t *key;
     const char *listen;      // "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any), "unix:PATH"
-    uint16_t preferred_port; // tried first if `listen` has port 0; 0: none
+    uint16_t preferred_port; // the port to try first if `listen` has port 0; 0: none
     // A connection is reopened if the peer's host acknowledges no data for this long. Also bounds
     // the reconnect backoff. 0 selects 1,000; the minimum is 300.
     uint32_t ack_timeout_ms;
@@ -53,8 +54,8 @@ struct mesh_config {
     bool (*on_frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
     // A member of another cluster, with the same key, was rejected. Called for each attempt.
     void (*on_foreign)(void *context, uint64_t id, uint64_t cluster);
-    // An older process runs with this member's id, as the member at `witness` has proved. May be
-    // NULL.
+    // Reports that an older process already runs with this member's id. `witness` is the endpoint
+    // of the member that proved it. May be NULL.
     void (*on_duplicate)(void *context, const char *witness);
     // `level` is a syslog level. The callback must not call this module.
     void (*log)(void *context, int level, const char *text);
@@ -95,7 +96,7 @@ uint64_t mesh_silent_ms(const struct mesh *mesh, uint64_t id);
 // or the queue is full. The frames of one loop iteration leave in one write.
 bool mesh_send(struct mesh *mesh, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count);
 size_t mesh_queued_bytes(const struct mesh *mesh,
-                         uint64_t to); // bytes not yet passed to the kernel
+                         uint64_t to); // returns the bytes not yet passed to the kernel
 void mesh_flush(struct mesh *mesh);    // writes queued frames now; call it before mesh_free()
 
 uint64_t mesh_dropped(const struct mesh *mesh, enum mesh_drop drop);

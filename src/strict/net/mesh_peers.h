@@ -9,25 +9,28 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MESH_PEERS_MAX = 1024 }; // 71 members, plus client-only nodes
+enum { MESH_PEERS_MAX = 1024 }; // room for 71 members, and for nodes that are only clients
 
 struct mesh_peer {
     uint64_t id;
     struct mesh *mesh;
-    struct conn *up, *dialling;    // the established and the pending connection; NULL: none
-    struct mesh_target *targets;   // the peer's endpoints
-    uint64_t targets_hash;         // identifies the advertised list; 0: the list is empty
-    size_t count, next;            // the number of endpoints, and the next to try
-    size_t next_address;           // the next address of that endpoint
-    struct resolver *resolver;     // the lookup in progress; NULL: none
-    struct mesh_target *resolving; // the endpoint of that lookup
-    uint64_t dial_ms;              // the time of the next attempt; CONN_NEVER: none
-    uint64_t dialled_ms;           // the start of the last attempt
-    struct backoff backoff;        // the delay after all endpoints have failed
-    bool is_failure_logged;        // the current connection failure has been logged
-    char failure[96], failed_endpoint[ENDPOINT_TEXT_MAX]; // see mesh_failure(); "": none
-    uint64_t rival_ms; // since when another process with this id competes with `up`; 0: none does
-    uint64_t rival_incarnation; // identifies that process
+    struct conn *up, *dialling;  // the established and the pending connection; NULL: none
+    struct mesh_target *targets; // the peer's endpoints
+    // Hash of the peer's advertised endpoints, to detect a change; 0: there are none.
+    uint64_t targets_hash;
+    size_t count, next;        // the number of endpoints, and the next to try
+    size_t next_address;       // index of the next resolved address to try for the endpoint `next`
+    struct resolver *resolver; // the host name lookup in progress; NULL: none
+    struct mesh_target *resolving; // the endpoint whose host name is being looked up
+    uint64_t dial_ms;       // when to dial the peer next; CONN_NEVER: no attempt is scheduled
+    uint64_t dialled_ms;    // when the last connection attempt started
+    struct backoff backoff; // the delay after all endpoints have failed
+    bool is_failure_logged; // the current connection failure has been logged
+    // Why and at which endpoint the last connection attempt failed; "": no failure.
+    char failure[96], failed_endpoint[ENDPOINT_TEXT_MAX];
+    // Since when a second process with this peer's id has been trying to connect; 0: none is.
+    uint64_t rival_ms;
+    uint64_t rival_incarnation; // the random process id (incarnation) of that second process
 };
 
 struct mesh_peers {
@@ -35,7 +38,8 @@ struct mesh_peers {
     size_t count;
 };
 
-struct mesh_peer *mesh_peers_find(const struct mesh_peers *peers, uint64_t id); // NULL: unknown
+// Returns NULL if the peer is unknown.
+struct mesh_peer *mesh_peers_find(const struct mesh_peers *peers, uint64_t id);
 // Finds or adds a peer. Returns NULL if the table is full or memory runs out.
 struct mesh_peer *mesh_peers_add(struct mesh_peers *peers, uint64_t id);
 void mesh_peers_remove(struct mesh_peers *peers, const struct mesh_peer *peer);

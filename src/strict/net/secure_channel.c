@@ -64,7 +64,7 @@ enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *ke
 
 // --- Keys ----------------------------------------------------------------------------------------
 
-// One key for each direction.
+// The stream encryption keys, one for each direction.
 struct keys {
     uint8_t of_dialler[crypto_secretstream_xchacha20poly1305_KEYBYTES];
     uint8_t of_listener[crypto_secretstream_xchacha20poly1305_KEYBYTES];

@@ -20,17 +20,19 @@
 enum {
     HANDSHAKE_HELLO_BYTES = 80,
     STREAM_HEADER_BYTES = crypto_secretstream_xchacha20poly1305_HEADERBYTES,
-    RECORD_MAX = 64 * 1024,                                             // includes RECORD_OVERHEAD
-    RECORD_OVERHEAD = 4 + crypto_secretstream_xchacha20poly1305_ABYTES, // length and MAC
+    RECORD_MAX = 64 * 1024, // maximum size of an encrypted record, including RECORD_OVERHEAD
+    // Bytes that a record adds to its plaintext: the length and the MAC.
+    RECORD_OVERHEAD = 4 + crypto_secretstream_xchacha20poly1305_ABYTES,
 };
 
 struct identity {
     uint64_t cluster, id;
-    uint64_t incarnation; // the incarnation: random for each process
+    // A random number that distinguishes this process from others with the same id.
+    uint64_t incarnation;
 };
 
 struct secure_channel {
-    uint8_t hello[HANDSHAKE_HELLO_BYTES]; // this member's hello
+    uint8_t hello[HANDSHAKE_HELLO_BYTES]; // the handshake message that this member sends
     uint8_t secret[crypto_box_SECRETKEYBYTES];
     uint8_t key_in[crypto_secretstream_xchacha20poly1305_KEYBYTES];
     crypto_secretstream_xchacha20poly1305_state in, out;
@@ -40,7 +42,8 @@ struct secure_channel {
 void secure_channel_write_hello(struct secure_channel *channel, const struct identity *local,
                                 const uint8_t *key);
 
-bool secure_channel_is_hello(const uint8_t *bytes, size_t len); // checks the magic, even if partial
+// Returns whether the bytes, however few, match the magic that starts a hello.
+bool secure_channel_is_hello(const uint8_t *bytes, size_t len);
 // Verifies and parses the peer's hello. Returns the reason to reject it, or MESH_DROPS if valid.
 enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *key,
                                          struct identity *remote);
@@ -54,7 +57,8 @@ bool secure_channel_derive_keys(struct secure_channel *channel, const uint8_t *h
 void secure_channel_read_header(struct secure_channel *channel,
                                 const uint8_t header[STREAM_HEADER_BYTES]);
 
-size_t secure_channel_record_size(const uint8_t *bytes, size_t len); // see pieces.size
+// Returns the size of the record that starts at `bytes`; see `size` in struct framing_splitter.
+size_t secure_channel_record_size(const uint8_t *bytes, size_t len);
 // Encrypts `len` bytes into a record of `len` + RECORD_OVERHEAD bytes.
 void secure_channel_encrypt(struct secure_channel *channel, const uint8_t *bytes, size_t len,
                             uint8_t *record);

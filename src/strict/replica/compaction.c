@@ -9,22 +9,26 @@
 #include <syslog.h>
 
 enum {
-    TAIL_BYTES = 1024 * 1024,      // the log tail that survives compaction
+    // Bytes of recent log entries that compaction keeps for lagging members.
+    TAIL_BYTES = 1024 * 1024,
     SLACK_BYTES = 2 * 1024 * 1024, // obsolete data that a store of any size may hold
-    ENTRY_COST = 96, // the bytes that an entry counts beyond its payload; bounds the replay time
-    STALL_S = 5,     // a hold lapses when its member makes no progress for this long
-    RETRY_S = 2,     // the pause after a failed snapshot
+    // Overhead in bytes counted per log entry; bounds the number of entries to replay at a start.
+    ENTRY_COST = 96,
+    STALL_S = 5, // stop keeping the log for a snapshot's receiver after this long without progress
+    RETRY_S = 2, // the pause after a failed snapshot
 };
 
 // --- The log in memory ---------------------------------------------------------------------------
 
-// A hold is useless once the entries that follow its index have been discarded.
+// Returns whether a hold (log entries kept for a snapshot's receiver) still applies. It is useless
+// once the entries after its log index have been discarded.
 static bool is_in_force(const struct replica *r, const struct compaction_hold *hold)
 {
     return hold->index + 1 >= raft_first(r->raft) && clock_boottime_ns() < hold->until_ns;
 }
 
-// Lowers the last index to discard to what the holds allow. Returns 0 if nothing remains.
+// Lowers the last log index to discard, so that the entries that snapshot receivers still need are
+// kept. Returns 0 if nothing can be discarded.
 static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
 {
     for (uint32_t i = 0; i < r->compaction.hold_count; i++) {
@@ -34,8 +38,8 @@ static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
     return index >= raft_first(r->raft) ? index : 0;
 }
 
-// Returns the last index to discard so that a tail before `index` remains for lagging members, or
-// 0 if there is nothing to discard.
+// Returns the last log index to discard so that some entries before `index` remain for lagging
+// members, or 0 if there is nothing to discard.
 static uint64_t before_tail(const struct replica *r, uint64_t index)
 {
     uint64_t retained = 0, first = raft_first(r->raft);
@@ -68,7 +72,8 @@ void compaction_discard(struct replica *r, uint64_t index)
     }
 }
 
-// --- Holds (Q22) ---------------------------------------------------------------------------------
+// --- Holds (rule Q22)
+// ---------------------------------------------------------------------------------
 
 static void add_hold(struct compaction *c, uint64_t id, int64_t now_ns)
 {
@@ -83,8 +88,9 @@ static void add_hold(struct compaction *c, uint64_t id, int64_t now_ns)
     }
 }
 
-// Follows the member through the transfer and the entries after it. Returns false when the hold
-// has ended. A stalled transfer keeps its lapsed hold, so that add_hold() does not renew it.
+// Updates a hold (log entries kept for a snapshot's receiver) as the member receives the snapshot
+// and then the entries after it. Returns false when the hold has ended. A stalled transfer keeps
+// its expired hold, so that add_hold() does not renew it.
 static bool update_hold(const struct replica *r, struct compaction_hold *hold, int64_t now_ns)
 {
     const struct snapshots_receiver *receiver = snapshots_find_receiver(&r->snapshots, hold->id);
@@ -162,8 +168,8 @@ void compaction_on_snapshot_stored(struct replica *r)
     }
 }
 
-// A snapshot is due when the store holds twice the state. It then frees at least as many bytes as
-// it writes.
+// Returns the stored size at which a snapshot is due: about twice the size of the state, so that
+// the snapshot frees at least as many bytes as it writes.
 static uint64_t due_bytes(const struct replica *r)
 {
     return 2 * (objects_bytes(r->objects) + r->compaction.unreported_bytes) + SLACK_BYTES;
@@ -181,7 +187,8 @@ static bool is_snapshot_due(const struct replica *r)
            (r->wants_snapshot || c->snapshot_bytes + c->log_bytes > due_bytes(r));
 }
 
-// Reports the first of a series of failures. The previous snapshot and the log remain in the store.
+// Schedules a retry after a failed snapshot, and logs only the first failure of a series. The
+// previous snapshot and the log remain in the store.
 static void postpone_snapshot(struct replica *r, int64_t now_ns)
 {
     if (now_ns > r->compaction.retry_ns + RETRY_S * NS_PER_S || r->compaction.retry_ns == 0) {
@@ -201,7 +208,7 @@ void compaction_poll(struct replica *r)
         postpone_snapshot(r, now_ns);
     }
     update_holds(r, now_ns);
-    if (r->store == NULL) { // snapshots exist only to be sent
+    if (r->store == NULL) { // without a store, snapshots are made only to be sent to other members
         compaction_discard(r, r->wants_snapshot ? before_tail(r, r->applied)
                                                 : compaction_due_index(r, r->applied));
         r->wants_snapshot = false;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// A new store, and a store of release 0.2.0, has no node yet.
+// A new store, and a store of release 0.2.0, records no node name yet, so this node claims it.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
 {
     const char *owner = replica_meta(r, "node", NULL), *node = r->config.node;
@@ -33,7 +33,8 @@ uint16_t identity_port(const struct replica *r)
     return port != NULL ? (uint16_t)strtoul(port, NULL, 10) : 0;
 }
 
-// A configured port is not stored, because it may be meant for another listener later.
+// Stores the automatically chosen listening port for the next start. A configured port is not
+// stored, because it may be meant for another listener later.
 void identity_store_port(struct replica *r)
 {
     const char *port = strrchr(mesh_endpoint(r->mesh), ':') + 1;

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
-// Puts the leader's memory limit into the log, so that all members refuse the same calls (Q16).
+// Puts the leader's memory limit into the log, so that all members refuse the same calls (rule
+// Q16).
 #include "replica_internal.h"
 
 #include <stdio.h>
 #include <syslog.h>
 
-// A member of release 0.2.0 would ignore the limit. A member that has not responded may be one.
+// Returns whether all members support a memory limit in the log. Release 0.2.0 would ignore it, and
+// a member that has not responded yet may run that release.
 static bool is_understood_by_all(const struct replica *r)
 {
     bool is_committed;

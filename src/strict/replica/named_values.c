@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Returns `count` for an unknown name. A deleted value keeps its element.
+// Returns the position of a name in the list, or `count` if it is unknown. A deleted value keeps
+// its position.
 static size_t position_of(const struct named_values *values, const char *name)
 {
     size_t i = 0;

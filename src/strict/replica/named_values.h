@@ -6,7 +6,8 @@
 #include "strict/storage/store.h"
 
 struct named_values {
-    struct store_value *list; // the first `changed` elements are not in a transaction yet
+    // All values; the first `changed` of them have yet to be written to the store.
+    struct store_value *list;
     size_t count, changed;
 };
 

@@ -12,7 +12,8 @@
 #include <string.h>
 #include <syslog.h>
 
-enum { POSITION_BYTES = 16 }; // the index and the term at the start of STORE_COMPACTED
+// Size of the log index and term that start the stored value STORE_COMPACTED.
+enum { POSITION_BYTES = 16 };
 
 // --- Saving --------------------------------------------------------------------------------------
 
@@ -69,8 +70,8 @@ static size_t choose_entries(struct replica *r, uint64_t first)
     return count;
 }
 
-// Records how far the log in memory is about to be discarded. Those entries are committed, so the
-// next start applies them straight from the store.
+// Stores the log index up to which the in-memory log is about to be discarded. Those entries are
+// committed, so the next start applies them straight from the store.
 static void record_compaction(struct replica *r)
 {
     struct raft_snapshot base;
@@ -86,7 +87,8 @@ static void record_compaction(struct replica *r)
     replica_set_meta(r, STORE_COMPACTED, bytes, POSITION_BYTES + len);
 }
 
-// Starts a transaction. Entries that the snapshot covers are skipped.
+// Starts a transaction that writes the unsaved state to the store. Entries that the snapshot covers
+// are skipped.
 static void write_file(struct replica *r)
 {
     struct store_snapshot snapshot; // store_write() copies it
@@ -205,9 +207,9 @@ const char *replica_backup_error(const struct replica *r)
 
 struct restore_state {
     struct replica *replica;
-    uint64_t last; // the index of the last entry read
+    uint64_t last; // the log index of the last entry read from the store
     uint64_t snapshot_bytes;
-    struct raft_members members; // the latest that could be read
+    struct raft_members members; // the latest member list that could be read from the store
     bool is_invalid;
 };
 
@@ -254,7 +256,7 @@ static bool read_snapshot(struct restore_state *restore)
     return ok;
 }
 
-// Finds the position after which the log in memory begins.
+// Finds the log index and term after which the in-memory log begins at a start.
 static bool read_base(const struct replica *r, const struct store_snapshot *snapshot,
                       struct raft_snapshot *base)
 {
@@ -269,8 +271,9 @@ static bool read_base(const struct replica *r, const struct store_snapshot *snap
     return raft_codec_decode_members(&base->members, snapshot->members, snapshot->members_len);
 }
 
-// Entries from before the first logged memory limit must give the same results at every start, so
-// the store keeps the limit under which they were first applied (Q16).
+// Stores the memory limit under which the log was first applied. Entries that precede the first
+// logged limit must give the same results at every start, even if the configured limit changes
+// (rule Q16).
 static void pin_default_limit(struct replica *r, bool has_log)
 {
     size_t len;
@@ -314,8 +317,8 @@ static bool has_other_voter(const struct replica *r, const struct raft_members *
     return false;
 }
 
-// Q18: drops the log and the snapshot. The member keeps its identity, term and vote, and does not
-// vote until the leader has sent the data again.
+// Recovers from a damaged store by dropping its log and snapshot (rule Q18). The member keeps its
+// identity, term and vote, and does not vote until the leader has sent the data again.
 static bool salvage(struct replica *r)
 {
     static const struct raft_snapshot empty;
@@ -402,7 +405,9 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)
     if (error != 0) {
         return -1;
     }
-    r->is_restored = r->me.id == 0 && r->me.cluster != 0; // also after an interrupted restore
+    // A cluster id without a member id marks a restored backup, even if the restore was
+    // interrupted.
+    r->is_restored = r->me.id == 0 && r->me.cluster != 0;
     r->snapshots.store = r->store;
     r->stored_bootstrap_vote = r->me.bootstrap_vote;
     if (r->me.id == 0) {

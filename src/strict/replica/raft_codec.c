@@ -10,19 +10,21 @@
 
 enum { HEAD_BYTES = 2 + 7 * 8 + 4 };
 
-// Release 0.2.0 knows the first three flags and ignores the others. It also ignores `index_hint` in
-// an append and `commit` in a response, provided that they are below RAFT_NUMBER_MAX. The newer
-// fields travel there, so both releases use one format.
+// Flags of an encoded Raft message. Release 0.2.0 knows the first three and ignores the others. It
+// also ignores `index_hint` in an append and `commit` in a response, if they are below
+// RAFT_NUMBER_MAX. Newer fields are carried in those two, so both releases use one format.
 enum {
     FLAG_OK = 1,
     FLAG_PRE = 2,
     FLAG_BY_TRANSFER = 4,
     FLAG_NOT_LEGACY = 8,
     FLAG_PAIR = 16,
-    FLAG_CAUGHT_UP = 32, // in an append: `index_hint` holds `catch_up`
+    // In an append: the `index_hint` field carries the id of a completed catch-up.
+    FLAG_CAUGHT_UP = 32,
 };
 
-// In an append response, `commit` holds `catch_up` above this many bits of T in milliseconds.
+// An append response reuses its `commit` field: this many low bits hold the sender's election
+// timeout in milliseconds, and the bits above hold `catch_up`.
 enum { ELECTION_BITS = 20 };
 
 static void write_head(uint8_t *to, const struct raft_message *m)

@@ -16,7 +16,7 @@ enum frame_type {
     FRAME_RPC_RESPONSE,   // the leader's response
     FRAME_BOOTSTRAP_VOTE, // a bootstrap vote of release 0.2.0
     // Release 0.2.0 rejects the following frames; see struct hello.is_upgraded.
-    FRAME_HELLOS = 64,      // the records of the sender and of the members that it knows
+    FRAME_HELLOS = 64, // the names and endpoints of the sender and of the members that it knows
     FRAME_BOOTSTRAP_REPORT, // the sender's state in the bootstrap
     FRAME_DISMISSAL,        // an operator has removed the receiver
 };

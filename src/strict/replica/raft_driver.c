@@ -11,7 +11,7 @@
 #include <string.h>
 #include <syslog.h>
 
-enum { APPEND_BYTES = 256 * 1024 }; // the maximum of entry bytes per message
+enum { APPEND_BYTES = 256 * 1024 }; // the maximum size of the log entries in one message, in bytes
 
 static void do_nothing(uv_idle_t *idle)
 {
@@ -21,7 +21,8 @@ static void do_nothing(uv_idle_t *idle)
 // Schedules run() for after the loop's next I/O phase.
 void replica_wake(struct replica *r)
 {
-    if (!r->is_closing && r->open_handles > 0) { // replica_open() wakes once the handles exist
+    // Before the handles exist, do nothing: replica_open() wakes the loop later.
+    if (!r->is_closing && r->open_handles > 0) {
         uv_idle_start(&r->idle, do_nothing);
     }
 }
@@ -44,10 +45,12 @@ static uint32_t random_u32(void *context)
 
 // --- Persistent state beside the term and vote ---------------------------------------------------
 
-static const char election_name[] = "election";       // Q11: decimal nanoseconds
-static const char catching_up_name[] = "catching-up"; // Q12: set or not set
+// Key of the stored election timeout, in decimal nanoseconds (rule Q11).
+static const char election_name[] = "election";
+// Key that is present in the store while this member recovers from data loss (rule Q12).
+static const char catching_up_name[] = "catching-up";
 
-// Stores a text with the next transaction. NULL deletes the value.
+// Sets a named value to a text, to be stored with the next transaction. NULL deletes the value.
 static void store_text(struct replica *r, const char *name, const char *text)
 {
     struct store_value value = {.data = (const uint8_t *)text,
@@ -134,7 +137,8 @@ static void send_or_hold(struct replica *r, const struct raft_effect *effect)
         return; // Raft treats this as a lost message
     }
     size_t len = buffer_len(&r->encoded);
-    // The successor may lead at once, so the program must first learn that its own role has ended.
+    // A leadership transfer is sent only after the queued events are delivered: the successor may
+    // lead at once, so the application must first learn that its own leadership has ended.
     bool follows_events = effect->send.message.type == RAFT_TIMEOUT_NOW;
     if (effect->send.after <= r->stored_seq && STAILQ_EMPTY(&r->held) && !follows_events) {
         uv_buf_t body = uv_buf_init((char *)r->encoded.bytes, (unsigned)len);
@@ -142,7 +146,7 @@ static void send_or_hold(struct replica *r, const struct raft_effect *effect)
         return;
     }
     if (r->is_disk_stalled && effect->send.message.type == RAFT_APPEND_RESPONSE) {
-        return; // the queue would grow with each heartbeat
+        return; // drop the message, or the queue would grow with each heartbeat
     }
     struct held *held = malloc(sizeof *held + len);
     if (held != NULL) {
@@ -243,7 +247,8 @@ static void execute(struct replica *r, const struct raft_effect *effect)
 
 // --- Inputs --------------------------------------------------------------------------------------
 
-// Applies all committed entries before handling the other effects, so that they see current state.
+// Feeds one input to Raft. Applies all committed entries before handling the other effects, so that
+// they see current state.
 void raft_driver_step(struct replica *r, struct raft_input input)
 {
     if (r->has_failed) {
@@ -259,7 +264,8 @@ void raft_driver_step(struct replica *r, struct raft_input input)
             install(r);
         }
     }
-    if (r->has_failed) { // after a failed install, `applied` is below the log's base
+    // After a failed snapshot install, the next entries to apply are no longer in the log.
+    if (r->has_failed) {
         return;
     }
     if (r->applied != raft_committed(r->raft)) {

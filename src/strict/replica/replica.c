@@ -14,7 +14,7 @@
 enum {
     TIMER_STEPS_MAX = 64, // the maximum of Raft timer steps per loop iteration
     HANDLES = 3,
-    COMMAND_BYTES = 1024, // buffer size for the member's own expiry commands
+    COMMAND_BYTES = 1024, // buffer size for the lease expiry commands that the leader proposes
 };
 
 int64_t replica_now_ns(void)
@@ -144,7 +144,7 @@ static bool receive_raft_message(struct replica *r, uint64_t from, const uint8_t
         return false;
     }
     if (!replica_join_cluster(r, from)) {
-        return true; // ignored; the sender reconnects once it has a cluster
+        return true; // ignore the frame; the sender reconnects once it has a cluster
     }
     message.to = r->me.id;
     raft_driver_step(r, (struct raft_input){.type = RAFT_IN_MESSAGE, .message = &message});
@@ -388,7 +388,7 @@ void replica_close(struct replica *r, void (*on_closed)(void *context), void *co
     r->is_closing = true;
     r->on_closed = on_closed;
     r->closed_context = context;
-    r->open_handles++; // for the connection mesh
+    r->open_handles++; // count the connection mesh as a handle that must be closed
     mesh_free(r->mesh, count_closed);
     if (r->store != NULL) {
         r->open_handles++;

@@ -21,7 +21,8 @@ struct replica_callbacks {
     // Delivers a Raft effect for the application: RAFT_INSTALL_SNAPSHOT, or RAFT_LEASE_ACQUIRED and
     // the types that follow it in raft.h.
     void (*effect)(void *context, const struct raft_effect *effect);
-    void (*poll)(void *context, int64_t now_ns); // the state may have changed
+    // Called whenever the replica's state may have changed.
+    void (*poll)(void *context, int64_t now_ns);
     // Handles a frame type that the member does not handle itself. Returns false for an invalid
     // frame.
     bool (*frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
@@ -34,12 +35,13 @@ struct replica_callbacks {
 
 struct replica_config {
     uv_loop_t *loop;
-    const char *file;        // the store file; NULL: memory only
-    const char *backup;      // replaces the store and starts a new cluster; NULL: none
-    const char *node;        // the store is tied to this name; NULL: to none
-    const char *former_node; // a store of this node is taken over; may be NULL
+    const char *file; // the store file; NULL: memory only
+    // A backup file that replaces the store and starts a new cluster; NULL: none.
+    const char *backup;
+    const char *node;        // the node name that the store must belong to; NULL: no check
+    const char *former_node; // the node's previous name, whose store may be taken over; may be NULL
     const char *listen;      // the listening endpoint (see mesh.h)
-    const uint8_t *key;      // MESH_KEY_BYTES, or NULL
+    const uint8_t *key;      // the group key of MESH_KEY_BYTES, or NULL
     int64_t election_ns;
     size_t memory; // the limit for all objects, in bytes
     struct objects *(*make_objects)(void *context, const struct objects_config *config);
@@ -55,22 +57,24 @@ void replica_leave(struct replica *replica);
 // Stops at once. The only later callback is `on_closed`, from the loop.
 void replica_close(struct replica *replica, void (*on_closed)(void *context), void *context);
 
-// The store's transactions since the start, each of which ends with a flush.
+// Statistics of the store's transactions since the start. Each transaction ends with a flush to
+// disk.
 struct replica_flushes {
     uint64_t count;
     int64_t total_ns;
-    int64_t started_ns; // of the running transaction; 0: none
+    int64_t started_ns; // when the running transaction started; 0: none is running
 };
 struct replica_flushes replica_flushes(const struct replica *replica);
 
 uint64_t replica_id(const struct replica *replica);
-uint64_t replica_cluster(const struct replica *replica);        // 0: none yet
-uint64_t replica_bootstrap_vote(const struct replica *replica); // 0: none
+uint64_t replica_cluster(const struct replica *replica); // returns the cluster id; 0: none yet
+// Returns the cluster id that this member voted to bootstrap; 0: none.
+uint64_t replica_bootstrap_vote(const struct replica *replica);
 const struct raft *replica_raft(const struct replica *replica);
 struct objects *replica_objects(struct replica *replica);
 struct mesh *replica_mesh(struct replica *replica);
 uint64_t replica_applied(const struct replica *replica);
-// Q16: returns whether a memory limit is in force, or this leader has proposed one.
+// Returns whether a memory limit is in force, or this leader has proposed one (rule Q16).
 bool replica_has_logged_limit(const struct replica *replica);
 int64_t replica_now_ns(void);
 
@@ -101,7 +105,8 @@ const void *replica_meta(const struct replica *replica, const char *name, size_t
 // Copies a value, or deletes it if `bytes` is NULL. The change is part of the next transaction,
 // together with all Raft changes made until then. `name` must fit into STORE_NAME_BYTES.
 void replica_set_meta(struct replica *replica, const char *name, const void *bytes, size_t len);
-bool replica_is_meta_durable(const struct replica *replica); // all changes so far are stored
+// Returns whether all metadata changes so far are on disk.
+bool replica_is_meta_durable(const struct replica *replica);
 
 // Requests a `poll` callback by `at_ns`. Each poll clears the request, so repeat it as needed.
 void replica_schedule_poll(struct replica *replica, int64_t at_ns);

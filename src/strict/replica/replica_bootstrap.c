@@ -64,15 +64,17 @@ bool replica_bootstrap(struct replica *r, uint64_t cluster, const uint64_t *ids,
     return true;
 }
 
-// Q17: returns a log index or a term above all that the old cluster can have reached. The count
-// continues from the wall clock, at `per_ms` steps a millisecond, which no cluster sustains. If the
-// clock is unset or behind, the count skips the steps of an hour instead.
+// Returns a log index or a term above any that the lost cluster can have reached, so that fencing
+// tokens keep growing (rule Q17). The value is the wall clock times `per_ms` per millisecond, a
+// rate that no cluster sustains. If the clock is unset or behind, an hour's worth is added to
+// `last` instead.
 static uint64_t outrun(uint64_t last, uint64_t per_ms)
 {
     const int64_t plausible_ms = INT64_C(1735689600000); // 2025-01-01
     const uint64_t hour_ms = UINT64_C(3600000);
     int64_t now_ms = clock_realtime_ms();
-    // The upper bound leaves room to count on.
+    // Trust the clock only within a plausible range. The upper bound leaves room for the count to
+    // grow below RAFT_NUMBER_MAX.
     bool is_set = now_ms > plausible_ms && (uint64_t)now_ms < RAFT_NUMBER_MAX / 2000;
     uint64_t now = is_set ? (uint64_t)now_ms * per_ms : 0;
     return now > last ? now : last + hour_ms * per_ms;

@@ -12,11 +12,12 @@
 enum {
     LOG_BYTES = 6 * 1024 * 1024,
     LOG_ENTRIES = 128 * 1024,
-    STORE_ENTRIES = 8192, // the maximum of entries per transaction
+    STORE_ENTRIES = 8192, // the maximum number of log entries per transaction
     COMPACT_BYTES = 1024 * 1024,
 };
 
-// A frame that must wait until the state that it reveals is durable (doc/strict.md, Q1).
+// An outgoing frame that is held back until the state that it reveals is on disk (doc/strict.md,
+// rule Q1).
 struct held {
     STAILQ_ENTRY(held) next;
     uint64_t after, to;
@@ -27,18 +28,20 @@ struct held {
 // Keeps the log in memory for the receiver of a snapshot (doc/strict.md, Q22).
 struct compaction_hold {
     uint64_t id;
-    uint64_t index;   // the member needs the entries after this one
+    uint64_t index;   // the member needs the log entries after this log index
     uint64_t acked;   // the snapshot bytes that the member has acknowledged
-    int64_t until_ns; // renewed whenever the member makes progress
-    bool is_sending;  // the transfer has not ended
+    int64_t until_ns; // when the hold expires; extended whenever the member makes progress
+    bool is_sending;  // the snapshot is still being sent to the member
 };
 
-// The sizes and times that decide about compaction.
+// The sizes and times that determine when the log is compacted.
 struct compaction {
-    uint64_t log_bytes, snapshot_bytes; // in the store
+    uint64_t log_bytes, snapshot_bytes; // sizes of the log and of the snapshot in the store
     uint64_t covered_bytes;             // the part of `log_bytes` that the running snapshot covers
-    uint64_t unreported_bytes;          // the part of the snapshot that objects_bytes() omitted
-    uint64_t index;                     // discarded from memory after the running transaction
+    // Bytes by which the last snapshot exceeded the size that objects_bytes() reported.
+    uint64_t unreported_bytes;
+    // Log index up to which the in-memory log is discarded after the running transaction.
+    uint64_t index;
     int64_t retry_ns;
     struct compaction_hold holds[RAFT_MEMBERS_MAX];
     uint32_t hold_count;
@@ -67,11 +70,13 @@ struct replica {
     struct raft_save save;
     uint64_t stored_seq, stored_bootstrap_vote;
     bool is_metadata_dirty;   // `me` has changes that are not in the file
-    uint64_t stored_snapshot; // the index of the snapshot in the file
+    uint64_t stored_snapshot; // the last log index that the snapshot in the store covers
     struct named_values values;
-    bool is_writing_values;               // the running transaction changes named values
-    bool is_catching_up, is_disk_stalled; // as last logged
-    int64_t promise_ns;                   // the named value "election"; 0: not set yet
+    bool is_writing_values; // the running transaction changes named values
+    // The conditions as last written to the log output, so that only changes are reported.
+    bool is_catching_up, is_disk_stalled;
+    // The persisted duration of the promise not to vote (stored as "election"); 0: not set yet.
+    int64_t promise_ns;
     STAILQ_HEAD(held_list, held) held;
     struct raft_effect *events; // effects queued for the `effect` callback
     size_t event_count, event_capacity;
@@ -92,7 +97,7 @@ struct replica {
     void *closed_context;
 };
 
-// raft_driver.c
+// Defined in raft_driver.c.
 void replica_wake(struct replica *r);
 void replica_fail(struct replica *r, const char *errmsg);
 void raft_driver_init(struct replica *r, const struct raft_snapshot *snapshot, bool is_new);
@@ -100,9 +105,9 @@ void raft_driver_step(struct replica *r, struct raft_input input);
 void raft_driver_apply(struct replica *r, uint64_t index); // applies the log up to `index`
 void raft_driver_send_held(struct replica *r); // sends the frames whose state is now durable
 
-// compaction.c
+// Defined in compaction.c.
 void compaction_poll(struct replica *r); // starts a snapshot if one is due or must be sent
-// Returns the index up to which the log in memory is due to be discarded, at most `stored`; 0:
+// Returns the log index up to which the in-memory log should now be discarded, at most `stored`; 0:
 // none.
 uint64_t compaction_due_index(const struct replica *r, uint64_t stored);
 void compaction_discard(struct replica *r, uint64_t index);
@@ -110,25 +115,28 @@ void compaction_discard(struct replica *r, uint64_t index);
 void compaction_count_entry(struct compaction *c, size_t len);
 void compaction_count_snapshot(struct compaction *c, uint64_t bytes, uint64_t objects_bytes);
 void compaction_on_snapshot_stored(struct replica *r);
-uint64_t compaction_peak_bytes(const struct replica *r); // the store's size at the next snapshot
+// Returns the size that the store will have reached at the next snapshot.
+uint64_t compaction_peak_bytes(const struct replica *r);
 
-// memory_limit.c
-void memory_limit_poll(struct replica *r); // a leader proposes its limit if the log has another
+// Defined in memory_limit.c.
+// On the leader, proposes its configured memory limit if the log has a different one.
+void memory_limit_poll(struct replica *r);
 
-// persist.c
-// Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a message in `errmsg`.
+// Defined in persist.c. Opens and reads the store, if any, and starts Raft. Returns 0, or -1 with a
+// message in `errmsg`.
 int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
 void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
 void persist_poll_incoming(struct replica *r);
 
-// identity.c
-// Ties the store to this node. Returns false, with a message in `errmsg`, if it is another node's.
+// Defined in identity.c. Ties the store to this node. Returns false, with a message in `errmsg`, if
+// it is another node's.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size);
-uint16_t identity_port(const struct replica *r); // the port of the last run; 0: none
+// Returns the listening port of the last run; 0: none.
+uint16_t identity_port(const struct replica *r);
 void identity_store_port(struct replica *r);
 void identity_on_duplicate(void *replica, const char *witness);
 
-// replica_bootstrap.c
+// Defined in replica_bootstrap.c.
 bool replica_join_cluster(struct replica *r, uint64_t from);
 
 #endif

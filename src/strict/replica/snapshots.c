@@ -9,11 +9,14 @@
 #include <string.h>
 
 enum {
-    SLICE_BYTES = 256 * 1024, // serialized per loop iteration, in about 1 ms
+    // Snapshot bytes serialized per loop iteration, which takes about 1 ms.
+    SLICE_BYTES = 256 * 1024,
     CHUNK_BYTES = 64 * 1024,
-    WINDOW_BYTES = 512 * 1024,  // the maximum of unacknowledged bytes per member
-    CHUNK_HEAD_BYTES = 16,      // the chunk's offset and the total length
-    METADATA_BYTES = 5 * 8 + 2, // term, index, index term, sender, receiver, member list length
+    WINDOW_BYTES = 512 * 1024, // the maximum number of unacknowledged snapshot bytes per receiver
+    CHUNK_HEAD_BYTES = 16, // size of a chunk's header: its offset and the snapshot's total length
+    // Size of a snapshot's header: term, log index, that entry's term, sender, receiver and member
+    // list length.
+    METADATA_BYTES = 5 * 8 + 2,
 };
 
 // The size limit for a received snapshot. This member's own memory limit may not be the group's.
@@ -91,7 +94,8 @@ static void prepare(struct snapshots *s)
                            s);
 }
 
-// A local snapshot can be repeated later. A new cluster has nothing else to start from.
+// Gives up a snapshot that could not be serialized. A routine local snapshot can be retried later,
+// but the failure is fatal for a new cluster, which has nothing else to start from.
 static void abandon(struct snapshots *s)
 {
     objects_save_abort(s->objects);

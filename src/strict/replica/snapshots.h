@@ -34,18 +34,20 @@ struct snapshots_incoming {
 
 struct snapshots {
     struct objects *objects;
-    struct store *store; // NULL: none
+    struct store *store; // where snapshots are written; NULL for a memory-only member
     struct mesh *mesh;
-    void (*wake)(void *context); // the stage has changed outside of a call
+    void (*wake)(void *context); // called when the snapshot's stage changes asynchronously
     void *context;
     uint64_t id, term; // this member's id and term, for chunk headers; set before snapshots_run()
 
     enum snapshots_stage stage;
-    bool is_local;        // false: an installed snapshot, which must be stored before anything else
-    bool is_for_store;    // false: the snapshot is only sent
+    // True: taken for compaction or sending; false: installed, so it must be stored before anything
+    // else.
+    bool is_local;
+    bool is_for_store;    // the snapshot is to be written to the store, not only sent to members
     bool is_abandoned;    // a local snapshot could not be serialized; the caller clears the flag
-    const char *error;    // not NULL: the member must stop
-    size_t objects_bytes; // objects_bytes() of the state in the snapshot
+    const char *error;    // a fatal error, after which the member must stop; NULL: none
+    size_t objects_bytes; // the objects' memory usage when the snapshot was taken
     struct raft_snapshot metadata;
     struct buffer bytes;
     bool is_complete; // `bytes` is complete and can be sent
@@ -54,7 +56,8 @@ struct snapshots {
     struct snapshots_incoming incoming;
 };
 
-void snapshots_free(struct snapshots *snapshots); // not while the store is writing the data
+// Must not be called while the store is writing a snapshot.
+void snapshots_free(struct snapshots *snapshots);
 
 // Starts a snapshot of the current state. The stage must be SNAPSHOTS_IDLE. Transfers in progress
 // restart with the new snapshot.
@@ -74,7 +77,8 @@ bool snapshots_block_log_writes(const struct snapshots *snapshots);
 void snapshots_on_store_begin(struct snapshots *snapshots);
 void snapshots_on_stored(struct snapshots *snapshots);
 
-void snapshots_invalidate(struct snapshots *snapshots); // the last snapshot is too old to send
+// Marks the last snapshot as too old to send.
+void snapshots_invalidate(struct snapshots *snapshots);
 // Returns the transfer to a member, or NULL.
 const struct snapshots_receiver *snapshots_find_receiver(const struct snapshots *snapshots,
                                                          uint64_t id);

@@ -11,7 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PAGES = 128, ERROR_BYTES = 320 }; // 128 pages are half a MiB
+// Pages copied per backup step (half a MiB), and the size of an error message.
+enum { PAGES = 128, ERROR_BYTES = 320 };
 
 struct backup {
     sqlite3 *to;

@@ -11,10 +11,11 @@
 
 enum {
     PART_BYTES = 256 * 1024,
-    WAL_PAGES = 4000, // the checkpoint threshold: 4 MB, as by default in SQLite
+    // Checkpoint when the write-ahead log has this many pages: 4 MB, as by default in SQLite.
+    WAL_PAGES = 4000,
     ERROR_BYTES = 320,
-    // The obsolete rows that one transaction deletes. It also deletes two entries for each entry
-    // that it adds, so the backlog shrinks.
+    // The number of obsolete rows that one transaction deletes. A transaction also deletes two
+    // entries for each entry that it adds, so the backlog shrinks.
     DEAD_ENTRIES = 128,
     DEAD_PARTS = 2,
     TIDY_ENTRIES = 512, // the obsolete entries that one step of tidying deletes
@@ -63,7 +64,7 @@ struct database {
     bool is_broken, is_damaged;
     char errmsg[ERROR_BYTES];
     int wal_pages;
-    struct store_metadata me; // the values in the file
+    struct store_metadata me; // the member's identity, term and vote as they are in the file
     uint64_t last;            // the index of the last log entry
     uint64_t snapshot;        // the last index that the snapshot covers
     struct parts parts, prepared;
@@ -101,7 +102,8 @@ void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errms
 {
     int type = code & 0xff; // the primary code; the high bits name the failed operation
     bool is_from_sqlite =
-        (sqlite3_errcode(handle) & 0xff) == type; // false: this program raised the error
+        // False if this program, not SQLite, raised the error.
+        (sqlite3_errcode(handle) & 0xff) == type;
     int error = type == SQLITE_CANTOPEN || type == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
     snprintf(errmsg, errmsg_size, "%s (SQLite: %s%s%s)", meaning_of(type),
              is_from_sqlite ? sqlite3_errmsg(handle) : sqlite3_errstr(type), error != 0 ? ", " : "",
@@ -223,8 +225,8 @@ static void skip_close_checkpoint(struct database *d, bool skip)
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)skip, (int *)NULL);
 }
 
-// Takes a lock that lasts until the file is closed. The pragmas override two defaults of Debian's
-// SQLite: overwriting deleted data, and writing the rollback data of large transactions to other
+// Locks the database file until it is closed. The pragmas override two defaults of Debian's SQLite:
+// overwriting deleted data, and writing the rollback data of large transactions to other
 // directories. The page size affects only a new file.
 static bool lock(struct database *d)
 {
@@ -251,7 +253,8 @@ static bool check_tables(struct database *d)
            (is_intact || set_corrupt(d, "the definitions of its tables have changed"));
 }
 
-// Both steps are atomic, and release 0.2.0 can open the file until the second has completed.
+// Upgrades a store of release 0.2.0 in two atomic steps. That release can still open the file until
+// the second step has completed.
 static bool migrate(struct database *d)
 {
     return check_pages(d) && run_text(d, "COMMIT") && run_text(d, schema_reformat) &&
@@ -267,7 +270,8 @@ static bool recognize(struct database *d)
         return false;
     }
     if (objects == 0 && application == 0) {
-        chmod(sqlite3_db_filename(d->handle, "main"), S_IRUSR | S_IWUSR); // may hold secrets
+        // Owner only: the store may hold secrets.
+        chmod(sqlite3_db_filename(d->handle, "main"), S_IRUSR | S_IWUSR);
         return run_text(d, schema_create) && run_text(d, schema_migrate);
     }
     if (application != SCHEMA_APPLICATION) {
@@ -322,7 +326,7 @@ static bool prepare_statements(struct database *d)
     return ready;
 }
 
-// The last column of a query tells whether the row matches its checksum.
+// Returns whether a row matches its checksum, which the query computes as its last column.
 static bool is_row_intact(sqlite3_stmt *row)
 {
     return column(row, sqlite3_column_count(row) - 1) != 0;
@@ -378,7 +382,7 @@ int database_open(struct database **database, const char *file, struct store_met
         snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
-    d->has_dead = true; // unknown until the next transaction checks
+    d->has_dead = true; // assume that obsolete rows exist until the next transaction checks
     if (open_file(d, file) && lock(d) && recognize(d) && check_tables(d) && run_text(d, "COMMIT") &&
         flush_wal(d) && prepare_statements(d) && read_metadata(d, me) &&
         read_snapshot_metadata(d, snapshot) &&
@@ -628,8 +632,9 @@ bool database_write_snapshot_chunk(struct database *d, const uint8_t *bytes, siz
            run(d, COMMIT);
 }
 
-// VACUUM delays other transactions in proportion to the pages in use, so it runs only if they are
-// few. Incremental vacuuming would take quadratic time, and add a page to most transactions.
+// Shrinks a mostly empty file. VACUUM delays other transactions in proportion to the pages in use,
+// so it runs only if they are few. Incremental vacuuming would take quadratic time, and add a page
+// to most transactions.
 static bool shrink(struct database *d, uint64_t needed_bytes)
 {
     uint64_t pages, unused;
@@ -648,7 +653,7 @@ static bool shrink(struct database *d, uint64_t needed_bytes)
     return check(d, code) && database_checkpoint(d); // the checkpoint truncates the file
 }
 
-// Deletions are not flushed, because losing them is harmless.
+// The deletions of obsolete rows are not flushed, because losing them is harmless.
 bool database_tidy(struct database *d, uint64_t needed_bytes, bool *is_done)
 {
     *is_done = !d->has_dead;

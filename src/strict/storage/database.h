@@ -13,7 +13,7 @@
 
 struct database;
 
-// See store_open().
+// Opens, migrates or creates the database file. Returns the same results as store_open().
 int database_open(struct database **database, const char *file, struct store_metadata *me,
                   struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size);
 
@@ -34,7 +34,7 @@ bool database_write_snapshot_chunk(struct database *database, const uint8_t *byt
 
 // Removes the member id and the member's own named values; see store_restore().
 bool database_disown(struct database *database);
-// Does one step of store_tidy().
+// Deletes some obsolete rows or shrinks the file: one step of store_tidy().
 bool database_tidy(struct database *database, uint64_t needed_bytes, bool *is_done);
 
 // database_needs_checkpoint() returns whether the write-ahead log (WAL) is due for a checkpoint.
@@ -46,9 +46,11 @@ bool database_checkpoint(struct database *database);
 // `handle`.
 void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size);
 
-bool database_is_damaged(const struct database *database); // the error is in the file's content
+// Returns whether the last error was caused by corrupt file content.
+bool database_is_damaged(const struct database *database);
 const char *database_error(const struct database *database);
-sqlite3 *database_handle(const struct database *database); // for backups
+// Returns the SQLite handle, for making backups.
+sqlite3 *database_handle(const struct database *database);
 void database_close(struct database *database);
 
 #endif

@@ -32,7 +32,8 @@ static bool remove_file(const char *file, const char *suffix)
     return unlink(path_of(file, suffix).text) == 0 || errno == ENOENT;
 }
 
-// SQLite would apply these files to any database of that name.
+// Deletes a database's journal files, which SQLite would otherwise apply to any new database of the
+// same name.
 static bool remove_journals(const char *file)
 {
     return remove_file(file, "-wal") && remove_file(file, "-shm") && remove_file(file, "-journal");
@@ -89,7 +90,7 @@ static bool copy_file(const char *from, const char *to)
     return ok;
 }
 
-// Writes the message for errno. Returns false.
+// Writes a message for errno into `errmsg`, and returns false.
 static bool fail(const char *action, char *errmsg, size_t errmsg_size)
 {
     snprintf(errmsg, errmsg_size, "cannot %s: %s", action, strerror(errno));
@@ -125,7 +126,8 @@ bool replace_damaged(const char *file, const struct store_batch *batch, char *er
     if (!create_temporary(&temporary, file)) {
         return fail("create a temporary file in the store's directory", errmsg, errmsg_size);
     }
-    // The link keeps a store under the name at all times: a missing store means a new member.
+    // The damaged file gets its second name by a hard link, so that a store exists under the
+    // original name at all times. After a crash, a missing store would be taken for a new member.
     bool ok = database_open(&database, temporary.text, &me, &snapshot, errmsg, errmsg_size) == 0 &&
               finish(database, database_write(database, batch), errmsg, errmsg_size) &&
               ((remove_file(file, ".damaged") && link(file, path_of(file, ".damaged").text) == 0) ||
@@ -153,7 +155,8 @@ static bool check_backup_file(const char *backup, const char *file, char *errmsg
     return true;
 }
 
-// The store of a killed member has its latest transactions in the write-ahead log.
+// Copies a backup, including its write-ahead log: if the backup is the store of a killed member,
+// its latest transactions are there.
 static bool copy_backup(const char *backup, const char *to, char *errmsg, size_t errmsg_size)
 {
     struct path wal = path_of(backup, "-wal");

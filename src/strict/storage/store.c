@@ -29,19 +29,21 @@ struct store {
         store_stored_fn *on_complete;
         void *context;
     } jobs[JOBS];
-    // WRITE: a copy of the caller's batch. `scratch` holds the entries, values and payloads.
+    // For the WRITE job: a copy of the caller's batch. `scratch` holds the entries, values and
+    // payloads.
     struct store_batch batch;
-    bool is_copied; // false: memory ran out
+    bool is_copied; // the batch was copied; false if memory ran out
     struct store_metadata me;
     struct store_snapshot snapshot;
     void *scratch;
     size_t scratch_size;
-    // PREPARE
+    // For the PREPARE job: the snapshot data to write.
     const uint8_t *bytes;
     size_t len, done;
-    // TIDY: `needed_bytes` is copied for the pool thread before each step
+    // For the TIDY job: the size that the file is expected to reach, and a copy of it that the pool
+    // thread reads during a step.
     uint64_t needed_bytes, step_needed_bytes;
-    // BACKUP
+    // For the BACKUP job: the backup in progress.
     struct backup *backup;
     void (*on_closed)(void *context);
     void *close_context;
@@ -234,7 +236,8 @@ static const uint8_t *copy_payload(uint8_t **to, const uint8_t *data, size_t len
     return copy;
 }
 
-// The buffer holds the entry structs first, then the value structs, then the payloads.
+// Copies a batch's arrays into the scratch buffer, which holds the entry structs first, then the
+// value structs, then the payloads.
 static void copy_arrays(struct store *s, const struct store_batch *batch)
 {
     struct store_entry *entries = s->scratch;

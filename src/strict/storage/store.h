@@ -25,34 +25,35 @@ struct store_entry {
 // The member's identity and Raft state. An `id` of 0 means that the file is new.
 struct store_metadata {
     uint64_t id, cluster;    // the member id and the cluster id (0: no cluster yet)
-    uint64_t bootstrap_vote; // the cluster of the member's bootstrap vote; 0: none
+    uint64_t bootstrap_vote; // the id of the cluster that this member voted to bootstrap; 0: none
     uint64_t term, vote;
 };
 
 // Metadata of a snapshot, which covers all entries up to `index`. Index 0: no snapshot.
 struct store_snapshot {
-    uint64_t index, term; // of the last entry covered
+    uint64_t index, term; // log index and term of the last entry that the snapshot covers
     uint8_t members[STORE_MEMBERS_MAX];
     size_t members_len;
 };
 
-enum { STORE_NAME_BYTES = 32 }; // includes the NUL
+enum { STORE_NAME_BYTES = 32 }; // maximum size of a named value's name, including the NUL
 
-// The named values that describe the log, and that a restore therefore keeps.
-#define STORE_COMPACTED "compacted" // the index, term and members of an entry known to be committed
+// Keys of the stored values that describe the log. Restoring a backup keeps these and drops all
+// others.
+#define STORE_COMPACTED "compacted" // log index, term and members of an entry known to be committed
 #define STORE_MEMORY "memory" // the memory limit for the entries before the first logged limit
 
 // A named value: a small piece of the member's own metadata. `data` is borrowed.
 struct store_value {
     char name[STORE_NAME_BYTES];
-    const uint8_t *data; // in a batch, NULL deletes the value
+    const uint8_t *data; // the value's bytes; in a batch, NULL deletes the value
     size_t len;
 };
 
 // One atomic transaction. Fields that are NULL or 0 leave the stored data unchanged.
 struct store_batch {
     const struct store_metadata *me;
-    const struct store_value *values; // other names keep their values
+    const struct store_value *values; // the named values to set or delete; all others are kept
     size_t value_count;
     uint64_t from; // `entries` replace the log from this index on; 0: nothing is replaced
     const struct store_entry *entries;
@@ -88,7 +89,7 @@ int store_read_snapshot(struct store *store,
                         void (*on_part)(void *context, const uint8_t *bytes, size_t len),
                         void *context);
 
-// Returns whether one of these functions has failed because the file is damaged.
+// Returns whether a store_read_*() function has failed because the file is damaged.
 bool store_is_damaged(const struct store *store);
 // Renames a damaged store to FILE.damaged, and continues with a new file that holds only `batch`.
 // Blocks, and must be called before the first write. Returns 0, or -1 (see store_error()).
@@ -126,7 +127,8 @@ void store_close(struct store *store, void (*on_closed)(void *context), void *co
 // Closes a store that has only been read. Blocks, and leaves no work behind in the loop.
 void store_close_now(struct store *store);
 
-// Receives a backup's snapshot data, and then tells whether the data can be used.
+// Callbacks that check a backup before a restore: they receive its snapshot data, and then tell
+// whether the data can be used.
 struct store_verifier {
     void (*on_part)(void *context, const uint8_t *bytes, size_t len);
     bool (*is_valid)(void *context);

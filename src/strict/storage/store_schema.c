@@ -7,7 +7,8 @@
 
 #include <stdbool.h>
 
-// A snapshot's chunks start at row `first` of `part` and total `bytes`. Earlier rows are obsolete.
+// Creates the tables. A snapshot's chunks start at row `first` of the table `part`, and their sizes
+// add up to `bytes`. Earlier rows are obsolete.
 const char schema_create[] =
     "CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER);"
     "CREATE TABLE log (i INTEGER PRIMARY KEY, term INTEGER, kind INTEGER, data BLOB);"
@@ -29,7 +30,8 @@ const char schema_migrate[] =
     "CREATE TABLE meta (name TEXT PRIMARY KEY, data BLOB, sum INTEGER) WITHOUT ROWID;"
     "PRAGMA user_version = 2;";
 
-// A damaged definition can remain valid SQL: without its PRIMARY KEY, the log would look empty.
+// Checks the table definitions. A damaged definition can remain valid SQL: without its PRIMARY KEY,
+// the log would look empty.
 const char schema_verify[] =
     "SELECT count(*) = 5 FROM sqlite_schema WHERE sql IN ("
     "'CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER,"
@@ -47,8 +49,9 @@ const char schema_reformat[] = "PRAGMA journal_mode = DELETE; PRAGMA page_size =
 _Static_assert(SCHEMA_APPLICATION == 1633907795 && SCHEMA_FORMAT == 2 && SCHEMA_PAGE_BYTES == 1024,
                "these constants must match the SQL text above");
 
-// FNV-1a over each value's type, followed by the integer or by the length and the bytes. Each step
-// of FNV-1a is invertible, so a change within one byte always changes the result.
+// The SQL function checksum(): FNV-1a over each value's type, followed by the integer or by the
+// length and the bytes. Each step of FNV-1a is invertible, so a change within one byte always
+// changes the result.
 static void checksum(sqlite3_context *context, int count, sqlite3_value **values)
 {
     uint64_t hash = FNV1A_BASIS;

@@ -12,7 +12,8 @@
 enum {
     SCHEMA_APPLICATION = 0x61637453, // "actS", the application id in the file header
     SCHEMA_FORMAT = 2,               // format 1 is that of release 0.2.0
-    // A transaction writes whole pages, and a small transaction changes about four of them.
+    // The page size is small because a transaction writes whole pages, and even a small transaction
+    // changes about four of them.
     SCHEMA_PAGE_BYTES = 1024,
 };
 
