@@ -381,6 +381,32 @@ START_TEST(a_restart_retires_the_earlier_process)
 }
 END_TEST
 
+// The two responses arrive in either order.
+START_TEST(a_delayed_response_does_not_replace_a_later_process)
+{
+    is_connected = false;
+    start(c);
+    int hello = sent_count - 1;
+    deliver(a, hello);
+    run(10 * MS);
+    int old_response = sent_count - 1, old_packet = say(a);
+    start(a);
+    deliver(a, hello);
+    run(10 * MS);
+    int new_response = sent_count - 1, new_packet = say(a);
+    deliver(c, _i == 0 ? new_response : old_response);
+    deliver(c, new_packet);
+    deliver(c, _i == 0 ? old_response : new_response);
+    is_connected = true;
+    run(_i * 100 * MS);
+    ck_assert(has_accepted(c, new_packet));
+    deliver(c, old_packet);
+    ck_assert(has_accepted(c, say(a)));
+    run(5 * NS_PER_S);
+    ck_assert(!has_accepted(c, old_packet));
+}
+END_TEST
+
 START_TEST(two_live_processes_of_one_name_are_both_heard)
 {
     c->name = "a";
@@ -581,6 +607,7 @@ int main(void)
     tcase_add_loop_test(tests, a_withheld_packet_expires, 0, 2);
     tcase_add_loop_test(tests, a_clock_step_loses_no_packet, 0, 2);
     tcase_add_test(tests, a_restart_retires_the_earlier_process);
+    tcase_add_loop_test(tests, a_delayed_response_does_not_replace_a_later_process, 0, 2);
     tcase_add_test(tests, two_live_processes_of_one_name_are_both_heard);
     tcase_add_test(tests, a_false_report_changes_nothing);
     tcase_add_test(tests, a_true_report_is_confirmed_after_two_gaps);

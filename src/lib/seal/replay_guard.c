@@ -52,6 +52,7 @@ struct sender {
     int challenges;           // sent so far
     int64_t challenge_ns;     // when the next one is due, or the last one times out
     uint64_t challenge_floor; // a response must quote this counter or a later one
+    uint64_t successor_floor; // the same limit for a new process of this name
     // This node's response to the sender's challenge.
     int64_t response_ns;  // when the response is due
     uint64_t quoted;      // the counter of its newest handshake
@@ -501,6 +502,7 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
 {
     if (!sender->was_verified) {
         supersede(guard, sender->name);
+        sender->successor_floor = guard->next_counter;
         sender->barrier_s = is_near(header->time_s, time->wall_s) ? header->time_s : time->wall_s;
     }
     sender->is_verified = sender->was_verified = true;
@@ -510,6 +512,20 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
     sender->offset_at_ns = time->now_ns;
     end_challenge(sender);
     settle_held(guard, sender->incarnation, sender->floor);
+}
+
+// Restarts (PROTOCOL.md K5): if the quoted handshake was sent before another process of the name
+// was first verified, the response may come from that process's dead predecessor.
+static bool may_be_predecessor(const struct replay_guard *guard, const struct sender *sender,
+                               uint64_t quoted)
+{
+    for (size_t i = 0; i < guard->count && !sender->was_verified; i++) {
+        const struct sender *other = &guard->senders[i];
+        if (quoted < other->successor_floor && strcmp(other->name, sender->name) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 // Replay challenges (PROTOCOL.md K3): only a live process can quote a recent counter of this
@@ -554,7 +570,10 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
     }
     const struct handshake_entry entry = own_entry(guard, handshake);
     bool has_proved = is_proof(guard, time, sender, &entry);
-    if (has_proved) {
+    if (has_proved && may_be_predecessor(guard, sender, entry.quoted)) {
+        has_proved = false;
+        end_challenge(sender); // a new challenge starts below
+    } else if (has_proved) {
         verify(guard, time, sender, header, entry.floor);
     }
     if (entry.is_challenge || sender->is_new || !sender->is_verified) {
