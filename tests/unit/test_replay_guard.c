@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Replay protection (K2 to K7) in virtual time, between nodes whose clocks are decades apart.
 #include <check.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/seal/replay_guard.h"
@@ -263,6 +264,51 @@ START_TEST(a_newcomer_needs_one_handshake_from_each_member)
     ck_assert(has_accepted(a, first) && has_accepted(b, first) && has_accepted(c, answer));
     run(10 * NS_PER_S);
     ck_assert_int_eq(handshakes, 1 + 2 + 1);
+}
+END_TEST
+
+// Silence is no departure: most members of a large group send nothing for many cycles.
+START_TEST(departed_processes_do_not_delay_a_join)
+{
+    enum { VISITORS = 100 };
+    bool is_departure = _i == 1;
+    char name[8];
+    stop(a);
+    c->name = name;
+    for (int i = 0; i < VISITORS; i++) {
+        snprintf(name, sizeof name, "c%d", i);
+        start(c);
+        run(5 * NS_PER_S);
+        ck_assert(has_accepted(b, say(c)));
+        stop(c);
+        if (is_departure) {
+            guard_note_departure(b->guard, name_of(name));
+        }
+    }
+    ck_assert_int_eq(guard_is_crowded(b->guard), !is_departure);
+    start(a);
+    int index = say(b);
+    run(is_departure ? 50 * MS : 5 * NS_PER_S);
+    ck_assert(has_accepted(a, index));
+}
+END_TEST
+
+START_TEST(a_departed_process_counts_again_when_it_sends)
+{
+    enum { OTHERS = 15 }; // with `a`, the smallest crowd
+    char name[8];
+    c->name = name;
+    for (int i = 0; i < OTHERS; i++) {
+        snprintf(name, sizeof name, "c%d", i);
+        start(c);
+        run(NS_PER_S);
+    }
+    ck_assert(guard_is_crowded(b->guard));
+    guard_note_departure(b->guard, name_of("a"));
+    ck_assert(!guard_is_crowded(b->guard));
+    ck_assert(has_accepted(b, say(a)));
+    guard_note_departure(b->guard, name_of("nobody")); // counts again
+    ck_assert(guard_is_crowded(b->guard));
 }
 END_TEST
 
@@ -599,6 +645,8 @@ int main(void)
     tcase_add_loop_test(tests, an_overtaken_packet_expires, 0, 3);
     tcase_add_test(tests, an_own_packet_counts_once_where_it_is_echoed);
     tcase_add_test(tests, a_newcomer_needs_one_handshake_from_each_member);
+    tcase_add_loop_test(tests, departed_processes_do_not_delay_a_join, 0, 2);
+    tcase_add_test(tests, a_departed_process_counts_again_when_it_sends);
     tcase_add_loop_test(tests, an_idle_group_sends_no_handshake, 0, 2);
     tcase_add_test(tests, a_lost_handshake_is_repeated);
     tcase_add_loop_test(tests, a_recording_means_nothing_to_a_new_process, 0, 2);

@@ -149,6 +149,9 @@ static void emit_event(struct actor *actor, const struct event *event)
     turn_report_event(&actor->turn, &actor->listener, event);
     events_emit(&actor->listener, event, 1 + actor->others, was_steady);
     peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
+    if (event->type == EVENT_LEAVE && actor->guard != NULL) {
+        guard_note_departure(actor->guard, event->who);
+    }
     if (event->type == EVENT_JOIN && !is_introduced(actor, event->who)) {
         announce_to_newcomer(actor->link);
     } else if (event->type == EVENT_LEAVE && !is_member_anywhere(actor->link, event->who)) {

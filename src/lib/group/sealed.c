@@ -156,8 +156,9 @@ static void on_gone(struct actor *actor, const struct input *input)
 {
     if (peers_is_legacy(&actor->link->peers, input->peer.name)) {
         driver_step(actor, input);
-    } else if (peer_events_is_member(&actor->peer_events, input->peer.name) &&
-               actor->link->state == LINK_UP) {
+    } else if (!peer_events_is_member(&actor->peer_events, input->peer.name)) {
+        guard_note_departure(actor->guard, input->peer.name); // for example, a disabled node
+    } else if (actor->link->state == LINK_UP) {
         const struct guard_time time = driver_guard_time(actor);
         guard_check(actor->guard, &time, input->peer.name);
     }

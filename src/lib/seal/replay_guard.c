@@ -31,6 +31,7 @@ struct sender {
     bool is_verified;  // packets from `floor` on are accepted
     bool was_verified; // at any time
     bool is_retired;   // replaced by a later process, or silent through a challenge
+    bool has_departed; // the node has left the group, and the process has been silent since
     // Presence with encryption (PROTOCOL.md K6): reported gone, and not heard to respond since.
     bool is_suspect;
     bool is_new; // the process has connected, and has not been answered yet
@@ -297,13 +298,24 @@ static bool is_unseen(struct sender *sender, const struct guard_time *time, uint
 
 // --- Challenges ----------------------------------------------------------------------------------
 
-// Replayed packets do not count, because their senders are retired by the first challenge.
+// Replayed packets do not count, because their senders are retired by the first challenge. Silent
+// processes do count, because most members of a large group send nothing for many cycles.
 static void count_crowd(struct replay_guard *guard)
 {
     guard->crowd = 0;
     for (size_t i = 0; i < guard->count; i++) {
-        guard->crowd += !guard->senders[i].is_retired && !guard->senders[i].is_legacy;
+        const struct sender *sender = &guard->senders[i];
+        guard->crowd += !sender->is_retired && !sender->is_legacy && !sender->has_departed;
     }
+}
+
+void guard_note_departure(struct replay_guard *guard, struct name name)
+{
+    for (size_t i = 0; i < guard->count; i++) {
+        struct sender *sender = &guard->senders[i];
+        sender->has_departed |= name_equal(name_of(sender->name), name);
+    }
+    count_crowd(guard);
 }
 
 bool guard_is_crowded(const struct replay_guard *guard)
@@ -562,6 +574,7 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
         return GUARD_REPLAY;
     }
     sender->heard_ns = time->now_ns;
+    sender->has_departed = false;
     sender->is_new |= handshake->is_hello;
     memcpy(sender->name, handshake->name, sizeof sender->name);
     if (header->counter > sender->quoted) {
@@ -664,6 +677,7 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
         settle_held(guard, sender->incarnation, UINT64_MAX); // held for too long
     }
     sender->heard_ns = time->now_ns;
+    sender->has_departed = false;
     if (sender->is_legacy) {
         return receive_legacy(guard, sender, header, packet);
     }

@@ -76,6 +76,10 @@ bool guard_release(struct replay_guard *guard, struct guard_packet *packet);
 // transport has reported gone.
 void guard_check(struct replay_guard *guard, const struct guard_time *time, struct name name);
 
+// Stops counting the processes of this name towards the group's size, each until its next packet.
+// The processes stay verified, so an unauthenticated report may cause the call.
+void guard_note_departure(struct replay_guard *guard, struct name name);
+
 // Large groups (PROTOCOL.md M5): whether the group has so many processes that its handshakes are
 // slowed down.
 bool guard_is_crowded(const struct replay_guard *guard);
