@@ -257,6 +257,7 @@ bool sealed_receive(struct actor *actor, const char *channel, struct received_pa
     if (drop == DROP_NONE && handshake_read(&handshake, received->packet, received->len)) {
         if (is_accepted(actor, guard_receive_handshake(actor->guard, &time, &header, &handshake))) {
             peers_set_legacy(&link->peers, name_of(handshake.name), false);
+            peers_note_verified(&link->peers, handshake.name, header.incarnation);
         }
         return false;
     }

@@ -24,6 +24,7 @@ enum { PEERS_MAX = 4096 };
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
 #define SERIAL_KEY "serial" // in `sealed`: orders the announcements of one process
+#define STALE_KEY "stale"   // in `sealed`: another process of this name has been verified since
 #define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
 
 enum { IN_DOUBT = -1, FROM_PACKET = -2 };
@@ -386,6 +387,14 @@ static void store_sealed(struct peers *peers, const char *name, const char *text
     json_decref(about);
 }
 
+void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation)
+{
+    json_t *sealed = json_object_get(peers->sealed, name);
+    if (sealed != NULL) {
+        json_object_set_new(sealed, STALE_KEY, json_boolean(incarnation_of(sealed) != incarnation));
+    }
+}
+
 bool peers_is_legacy(const struct peers *peers, struct name name)
 {
     char key[NAME_MAX_BYTES + 1] = "";
@@ -501,7 +510,8 @@ uint32_t peers_count(const struct peers *peers, const char *group)
 
 bool peers_has_metadata(const struct peers *peers, const char *node)
 {
-    return trusted_entry(peers, node) != NULL;
+    const json_t *entry = trusted_entry(peers, node);
+    return entry != NULL && !json_is_true(json_object_get(entry, STALE_KEY));
 }
 
 json_t *peers_get_metadata(const struct peers *peers, const char *node)

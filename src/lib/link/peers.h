@@ -87,6 +87,11 @@ void peers_on_report(struct peers *peers, const char *group,
 // notification.
 void peers_store_metadata(struct peers *peers, const char *name, const char *about);
 
+// Records that a process of an encrypted group has been verified. Stored metadata of another
+// process of that name stays readable, but counts as missing (PROTOCOL.md H5) until new metadata
+// arrives.
+void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation);
+
 // Removes an entry stored by peers_store_metadata(), which the transport will never report as gone.
 void peers_remove_metadata(struct peers *peers, struct name name);
 
@@ -114,7 +119,7 @@ void peers_remove_unreported(struct peers *peers);
 // Whether a notification concerns the group.
 bool peers_presence_concerns(const struct peers_presence *presence, const char *group);
 
-// Whether peers_get_metadata() has a result for the node.
+// Whether peers_get_metadata() has a result for the node that is not known to be stale.
 bool peers_has_metadata(const struct peers *peers, const char *node);
 
 // Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.
