@@ -84,7 +84,7 @@ static bool has_keys(struct span pairs, uint64_t count)
     return true;
 }
 
-// Accepts only integers that fit in int64_t.
+// Reads an integer argument. Only integers that fit in int64_t are accepted.
 static bool read_number(const struct item *item, struct argument *argument)
 {
     if (item->type != ITEM_NUMBER || item->number > INT64_MAX) {

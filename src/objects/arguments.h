@@ -5,7 +5,8 @@
 
 #include "objects/base/type.h"
 
-// `items` holds `given` consecutive CBOR items. Returns false if they do not suit the operation.
+// Decodes a call's arguments: `items` holds `given` consecutive CBOR items. Returns false if they
+// do not suit the operation.
 bool arguments_parse(const struct objects_operation *operation, struct span items, uint64_t given,
                      struct call *call);
 

@@ -6,7 +6,7 @@
 #include "request.h"
 
 enum command_type {
-    COMMAND_NONE = 0, // not a valid command
+    COMMAND_NONE = 0, // the bytes are not a valid command
     COMMAND_CALL = 'c',
     COMMAND_OPEN = 'o',
     COMMAND_END = 'e',

@@ -40,7 +40,7 @@ enum objects_result {
     OBJECTS_FULL = 3,   // an object, memory or response size limit is reached (see `all`)
     OBJECTS_HELD = 4,   // another session holds the lock; the response names its node
     OBJECTS_BAD = 5,    // unknown operation or invalid arguments
-    // The remaining codes are handled by the calling node and never reach users.
+    // The remaining result codes are handled by the calling node and never reach users.
     OBJECTS_WAITING = 6, // the call is blocked; a later entry produces the final response
     // The call was not executed because an earlier call is missing, or OBJECTS_CALLS_MAX or
     // OBJECTS_CACHED_BYTES_MAX is reached. The node must resend from the lowest unanswered number.
@@ -86,7 +86,7 @@ struct objects_config {
     size_t bytes_max; // memory limit for all objects, used until a log entry sets another
     // Behaves like realloc(); len 0 frees. Must not fail: terminate the process if memory runs out.
     void *(*resize)(void *context, void *old, size_t len);
-    // Called on every member for the responses of all sessions. May be NULL.
+    // Called on every member with the responses of all sessions. May be NULL.
     void (*on_answer)(void *context, const struct objects_response *response);
     // Called when an object or a lock has changed. Both strings are NUL-terminated; `key` may be
     // empty. The callback may be NULL.
@@ -110,7 +110,7 @@ int objects_peek(struct objects *objects, const char *object, const char *operat
 // Returns the fencing token of the holder of "lock/NAME", or 0 if the lock is free.
 uint64_t objects_token(const struct objects *objects, const char *lock);
 
-// Returns the memory usage that counts against the limit.
+// Returns the memory usage that counts against the objects' memory limit.
 size_t objects_bytes(const struct objects *objects);
 // Returns the memory limit that objects_command_limit() has set, or 0 if there is none yet.
 size_t objects_limit(const struct objects *objects);
@@ -128,8 +128,9 @@ uint32_t objects_version(const struct objects *objects);
 
 struct objects_call {
     uint64_t session, number; // call numbers start at 1 and increase by 1
-    // Cumulative acknowledgement: the caller has all responses up to this number, counting
-    // OBJECTS_WAITING as a response. Members drop the acknowledged responses from their cache.
+    // A cumulative acknowledgement: the client has received the responses to all calls up to this
+    // call number, counting OBJECTS_WAITING as a response. Members drop the acknowledged responses
+    // from their cache.
     uint64_t confirmed;
     // The number of one blocked call whose final response this call acknowledges; 0: none. A
     // blocked call needs this if it completed after `confirmed` had passed its number. Each such
@@ -170,7 +171,8 @@ void objects_become_leader(struct objects *objects, uint64_t term, int64_t now_n
 // Declares that this member is not, or not certainly, the leader. Keepalives are then refused and
 // no lease expires.
 void objects_become_follower(struct objects *objects);
-// The leader must call this before applying entries, so that new leases start at `now_ns`.
+// Sets the current time. The leader must call this before applying entries, so that new leases
+// start at `now_ns`.
 void objects_set_time(struct objects *objects, int64_t now_ns);
 
 // Records a keepalive of a session, which renews the session's leases; a call also counts
@@ -182,7 +184,8 @@ bool objects_keepalive(struct objects *objects, uint64_t session, int64_t now_ns
 // Returns a lower bound of the TTLs of all leases that the session's keepalives renew. Works on any
 // member, not only the leader.
 int64_t objects_shortest_ttl_ns(const struct objects *objects, uint64_t session);
-int64_t objects_due_ns(struct objects *objects); // next lease expiry; INT64_MAX: none
+// Returns the time of the next lease expiry; INT64_MAX: none.
+int64_t objects_due_ns(struct objects *objects);
 // Writes the command that ends one expired lease and returns its length. Call repeatedly until the
 // result is 0. A command that has not been applied after one second is produced again.
 size_t objects_expire(struct objects *objects, int64_t now_ns, uint8_t *buffer, size_t size);
@@ -212,18 +215,21 @@ bool objects_load_end(struct objects *objects);
 
 // --- Custom objects, defined by the application ------------------------------------------------
 
-// The same callbacks as in asyncactor/strict.h. `apply` must be deterministic: no clock, no
-// randomness and no local failures. An impossible operation returns a result code (OBJECTS_DONE to
-// OBJECTS_BAD).
+// The callbacks of an application-defined object, the same as in asyncactor/strict.h. `apply` must
+// be deterministic: no clock, no randomness and no local failures. An impossible operation returns
+// a result code (OBJECTS_DONE to OBJECTS_BAD).
 struct objects_custom_ops {
     int version; // version of the object's commands, from 0; never decreases
-    // `command` is a CBOR array of the operation name and its arguments. `response` must be one
-    // CBOR item or empty. *response_len is the capacity on entry and the length on return.
+    // Executes a command on the object. `command` is a CBOR array of the operation name and its
+    // arguments. `response` must be one CBOR item or empty. *response_len is the capacity on entry
+    // and the length on return.
     int (*apply)(void *object, int version, const void *command, size_t len, void *response,
                  size_t *response_len);
-    int64_t (*bytes)(void *object); // memory usage, counted against the limit; NULL: 0
-    // Both callbacks return 0 on success; any other result rejects the snapshot. `write` returns 0,
-    // and `read` returns the number of bytes read: `len`, or fewer at the end.
+    // Returns the object's memory usage, which counts against the limit; may be NULL.
+    int64_t (*bytes)(void *object);
+    // `save` writes the object to a snapshot, and `load` reads it back. Both return 0 on success;
+    // any other result rejects the snapshot. `write` returns 0, and `read` returns the number of
+    // bytes read: `len`, or fewer at the end.
     int (*save)(void *object, int (*write)(void *to, const void *bytes, size_t len), void *to);
     int (*load)(void *object, int (*read)(void *from, void *bytes, size_t len), void *from);
     int (*peek)(void *object, const void *query, size_t len, void *response, size_t *response_len);
@@ -248,9 +254,9 @@ enum objects_argument {
     OBJECTS_BOOL,      // a boolean
     OBJECTS_LIST,      // an array
     OBJECTS_MAP,       // a map from keys to values
-    OBJECTS_ENTRY,     // options: "ttl": seconds, "session": true
-    OBJECTS_TAKE_WAIT, // options: "wait": true
-    OBJECTS_TAKE_LOCK, // options: "ttl": seconds, "wait": true
+    OBJECTS_ENTRY,     // a map of options for a dict entry: "ttl": seconds, "session": true
+    OBJECTS_TAKE_WAIT, // a map of options for taking from a queue: "wait": true
+    OBJECTS_TAKE_LOCK, // a map of options for taking a lock: "ttl": seconds, "wait": true
 };
 
 enum { OBJECTS_ARGUMENTS_MAX = 4 };
@@ -261,7 +267,7 @@ struct objects_operation {
     bool is_variadic;     // the last argument may be repeated
     uint8_t least, count; // minimum and maximum number of arguments
     enum objects_argument arguments[OBJECTS_ARGUMENTS_MAX];
-    const char *what; // a one-sentence description
+    const char *what; // a one-sentence description of the operation
 };
 
 // Returns the operation at index `position`, or NULL past the end. Operations are sorted by type.

@@ -7,7 +7,7 @@
 
 struct request {
     struct span object;
-    struct span command; // the CBOR array
+    struct span command; // a CBOR array of the operation name and its arguments
 };
 
 // Encodes a request at `to`. Returns the end of the encoding, or NULL if the buffer is too small or

@@ -8,7 +8,7 @@
 
 enum { CONFIGURATION_BYTES_MAX = 9 * RAFT_MEMBERS_MAX };
 
-// Returns NULL if `id` is not a member.
+// Returns the member with this id, or NULL if the list has none.
 const struct raft_member *configuration_find(const struct raft_members *members, uint64_t id);
 // Returns whether `id` is a voting member.
 bool configuration_has_voter(const struct raft_members *members, uint64_t id);

@@ -127,7 +127,7 @@ void leader_begin(struct raft *r)
 // --- Catching up (rule Q12)
 // ---------------------------------------------------------------------------
 
-// Forgets what the peer has acknowledged, and searches for its match index again.
+// Forgets what the peer has acknowledged, and searches for the point where the logs match again.
 static void forget_match(struct raft *r, struct progress *peer)
 {
     peer->match = peer->reported = 0;

@@ -24,8 +24,8 @@ enum {
 struct raft;
 
 struct raft_member {
-    uint64_t id; // random, chosen when the member's store is created; never 0
-    bool votes;  // false: an observer (non-voting member)
+    uint64_t id; // the member's id: random, chosen when its store is created; never 0
+    bool votes;  // the member is a voter; false: a non-voting observer
 };
 
 struct raft_members {
@@ -35,7 +35,7 @@ struct raft_members {
 
 enum raft_entry_type {
     RAFT_COMMAND, // an application command
-    RAFT_NOOP,    // the first entry of a leader's term
+    RAFT_NOOP,    // an empty entry, such as the first of a leader's term
     RAFT_MEMBERS, // a new configuration (member list)
 };
 
@@ -137,14 +137,15 @@ struct raft_message {
 // --- Inputs --------------------------------------------------------------------------------------
 
 enum raft_input_type {
-    RAFT_IN_TIMER,    // the deadline has passed; an early timer is harmless
+    RAFT_IN_TIMER,    // the time from raft_deadline_ns() has passed; an early timer is harmless
     RAFT_IN_MESSAGE,  // `message` has arrived from another member
     RAFT_IN_STORED,   // the changes in `save`, reported by raft_unsaved(), are now durable
     RAFT_IN_PROPOSE,  // propose the command in `entry`
     RAFT_IN_READ,     // confirm leadership for the read numbered `ticket`; tickets increase by one
     RAFT_IN_CHANGE,   // propose the membership change in `change`
     RAFT_IN_TRANSFER, // transfer leadership to voter `id`, or to the most up-to-date voter if 0
-    // The leader's `snapshot` has arrived; `message` is an append without entries.
+    // A snapshot has arrived from the leader. `snapshot` describes it, and `message` identifies the
+    // sender in the form of an append without entries.
     RAFT_IN_SNAPSHOT,
     RAFT_IN_SNAPSHOT_SENT,   // sending the snapshot to member `id` has finished or failed
     RAFT_IN_COMPACT,         // a snapshot that covers the log up to `index` is durable
@@ -195,7 +196,8 @@ enum raft_result {
     RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
     RAFT_TOO_MANY,   // the limit of voters or members is reached
     RAFT_LAST_VOTER, // the change would leave no voter
-    RAFT_REFUSED,    // for the caller's own checks of a change; raft_step() never returns it
+    // Reserved for callers that refuse a change themselves; raft_step() never returns it.
+    RAFT_REFUSED,
 };
 
 enum raft_lease_end {
@@ -215,7 +217,7 @@ enum raft_effect_type {
     RAFT_INSTALL_SNAPSHOT, // replace the application state with the snapshot of this input
     // Lease acquired; this member is the only leader until `until_ns` (rule Q5).
     RAFT_LEASE_ACQUIRED,
-    RAFT_LEASE_RENEWED, // the lease is extended to `until_ns`
+    RAFT_LEASE_RENEWED, // the leader's lease is extended to `until_ns`
     RAFT_LEASE_ENDED,   // the leader's lease has ended, for the reason in `why`
     RAFT_LEADER,        // the known leader has changed to member `id`; 0: none
     RAFT_READS_READY,   // reads up to `ticket` may be served at the current commit index (rule Q6)
@@ -240,7 +242,8 @@ struct raft_effect {
     };
 };
 
-// Exceeds the number of effects that a single step can produce; output_effect() checks the bound.
+// The capacity of the effect list. It exceeds the number of effects that a single step can produce;
+// output_effect() checks the bound.
 enum { RAFT_EFFECTS_MAX = 2 * RAFT_MEMBERS_MAX + 16 };
 
 struct raft_effects {
@@ -260,7 +263,8 @@ size_t raft_header_bytes(void); // size of one entry header
 // order.
 struct raft *raft_init(void *memory, const struct raft_config *config,
                        const struct raft_saved *saved, int64_t now_ns);
-// Returns false if the entry's term exceeds the saved term or the log is full.
+// Adds a stored entry to the log at start-up. Returns false if the entry's term exceeds the saved
+// term or the log is full.
 bool raft_restore(struct raft *raft, const struct raft_entry *entry);
 
 // Processes one input and fills `effects`. `now_ns` must never decrease.

@@ -46,7 +46,7 @@ void raft_log_compact(struct raft_log *log, uint64_t index);
 uint32_t raft_log_span(const struct raft_log *log, uint64_t from, uint64_t to);
 uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64_t term);
 
-// --- Q1: changes to the term, the vote and the log, and their durability -------------------------
+// --- Changes to the term, the vote and the log, and their durability (rule Q1) -------------------
 
 void raft_log_durable_init(struct raft *r, const struct raft_saved *saved);
 // Appends an entry loaded from the store, which is durable already.
@@ -54,7 +54,8 @@ void raft_log_restore(struct raft *r, const struct raft_entry *entry);
 
 // Records that the term or the vote has changed and must be written to disk.
 void raft_log_record_term_vote(struct raft *r);
-// Records a change of persistent state that no message has to wait for.
+// Records a change of persistent state that must be written to disk, but that outgoing messages
+// need not wait for.
 void raft_log_record_lazily(struct raft *r);
 // Appends an entry and marks it for writing to disk. The log must have room
 // (raft_log_has_capacity()).

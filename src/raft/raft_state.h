@@ -34,7 +34,7 @@ struct durable_log {
 struct configuration {
     uint64_t index; // log index of the entry or snapshot that holds `members`
     struct raft_members members;
-    bool was_voter;             // this member was a voter in the previous configuration
+    bool was_voter;             // this member was a voter in the previous member list
     struct raft_members before; // the member list of the snapshot that precedes the log
 };
 
@@ -81,7 +81,8 @@ struct election {
 enum progress_mode {
     PROGRESS_PROBE,    // send one append at a time, until the point where the logs match is found
     PROGRESS_PIPELINE, // send appends without waiting for responses
-    PROGRESS_SNAPSHOT, // the peer needs a snapshot
+    // The peer needs a snapshot, because its next entries are no longer in the log.
+    PROGRESS_SNAPSHOT,
 };
 
 // The leader's replication state for another member.
@@ -92,7 +93,8 @@ struct progress {
     uint64_t match;    // the peer has stored the leader's log up to this index
     uint64_t reported; // the commit index last sent to the peer
     int64_t round_ns, heard_ns;
-    int64_t progress_ns; // when `match` last advanced, or entries were sent with none in flight
+    // When the peer last acknowledged new entries, or was sent entries with none in flight.
+    int64_t progress_ns;
     int64_t election_ns; // the peer's election timeout; 0: unknown (rule Q11)
     // The peer has promised to vote for no other member until this time (rule Q11).
     int64_t promised_ns;
@@ -152,7 +154,7 @@ struct transfer {
 
 // The state last reported to the application.
 struct reported {
-    int64_t until_ns; // lease expiry; 0: no lease
+    int64_t until_ns; // when the leader's lease expires; 0: no lease
     uint64_t leader, members;
     bool is_removed;
 };

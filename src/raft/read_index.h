@@ -8,7 +8,7 @@
 #include "raft_state.h"
 
 void read_index_request(struct raft *r, uint64_t ticket, struct raft_effects *fx);
-// Called when a heartbeat round has started.
+// Lets queued reads use the heartbeat round that has just started, unless earlier reads still wait.
 void read_index_on_round(struct raft *r);
 // Releases the confirmed reads, or fails all pending reads if this member is not the leader.
 void read_index_check(struct raft *r, struct raft_effects *fx);

@@ -4,9 +4,10 @@
 #include "configuration.h"
 #include "leader.h"
 
-// The majorities of two configurations overlap only if they differ by at most one voter, so the
-// previous change must be committed. An entry of this term must be committed too, because another
-// member's log may hold a competing uncommitted change from an earlier leader.
+// Returns whether a membership change may start. The majorities of two configurations overlap only
+// if they differ by at most one voter, so the previous change must be committed. An entry of this
+// term must be committed too, because another member's log may hold a competing uncommitted change
+// from an earlier leader.
 static bool may_change(const struct raft *r)
 {
     return leader_has_committed_in_term(r) && r->committed >= r->configuration.index &&

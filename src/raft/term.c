@@ -183,7 +183,8 @@ void term_on_removed(struct raft *r)
     r->term.election_deadline_ns = RAFT_NEVER;
 }
 
-// Orders the voters differently in each term, so that an unsuitable candidate is not always first.
+// Returns the key that decides which voter campaigns first. The order differs in each term, so that
+// an unsuitable candidate is not always first.
 static uint64_t rank_key(const struct raft *r, uint64_t id)
 {
     uint64_t key = (id ^ r->term.number) * SPLITMIX_GAMMA;

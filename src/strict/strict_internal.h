@@ -102,7 +102,7 @@ bool strict_prepare_store(const struct actor_strict_config *config, char *errmsg
 // Defined in admin.c.
 void admin_poll(struct actor_strict *s, int64_t now_ns); // completes the requests that timed out
 void admin_on_response(struct actor_strict *s, const struct rpc_response *response);
-// Completes the administrative requests sent to member `id`, whose responses were lost with the
+// Times out the administrative requests sent to member `id`, whose responses were lost with the
 // connection.
 void admin_on_disconnect(struct actor_strict *s, uint64_t id);
 void admin_abort_all(struct actor_strict *s);

@@ -31,7 +31,7 @@ struct span span_of(const char *text);
 bool span_equal(struct span a, struct span b);
 bool span_is(struct span a, const char *text);  // equality with a C string; stops at a mismatch
 int span_compare(struct span a, struct span b); // like memcmp(); a prefix sorts first
-uint64_t span_hash(struct span bytes);          // identical on every platform
+uint64_t span_hash(struct span bytes); // returns a hash that is identical on every platform
 
 // Each function consumes data from the start of `from`, and returns false if the data is truncated
 // or malformed.

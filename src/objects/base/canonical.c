@@ -208,7 +208,8 @@ static uint8_t *write_item(struct span *from, uint8_t *to, const uint8_t *end, i
     if (item.type != ITEM_ARRAY && item.type != ITEM_MAP) {
         return inside;
     }
-    // Each item takes at least one byte, so the count cannot exceed the remaining input.
+    // Limit the nesting. Also, each nested item takes at least one byte, so the count cannot exceed
+    // the remaining input.
     if (depth == CANONICAL_DEPTH_MAX || item.number > from->len) {
         return NULL;
     }

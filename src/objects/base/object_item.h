@@ -6,7 +6,7 @@
 
 #include "bytes.h"
 
-// Listed in the sort order of values of different types.
+// The types of a CBOR item, listed in the order in which values of different types sort.
 enum item_kind {
     ITEM_UNSUPPORTED,
     ITEM_NULL,

@@ -14,7 +14,7 @@
 struct cached_response {
     union cell value;
     uint64_t index;
-    int result; // an enum objects_result, or CACHED_READ
+    int result; // the call's result: an enum objects_result, or CACHED_READ
 };
 
 // Marks a read-only call. Its response is not cached; a retry executes the read again.
@@ -32,7 +32,8 @@ struct session {
     uint64_t id, nonce;
     uint64_t last, confirmed; // numbers of the last executed and the last acknowledged call
     struct cached_response
-        *cached; // cached responses after `confirmed`, indexed by number modulo `capacity`
+        // Responses that the client has not acknowledged, indexed by call number modulo `capacity`.
+        *cached;
     uint32_t capacity;
     size_t bytes; // total size of the cached response values
     struct late_response *late;
@@ -63,7 +64,7 @@ struct object {
     // Neighbours in the list of all objects, which is in creation order.
     struct object *older, *newer;
     size_t bytes;           // memory accounted to this object; part of the total in objects.bytes
-    struct waiter *waiters; // wait queue, oldest first
+    struct waiter *waiters; // the calls that are blocked on this object, oldest first
     uint32_t waiting, waiters_capacity;
     uint32_t limit; // maximum length of a queue; 0: unlimited
     union {

@@ -140,7 +140,8 @@ uint32_t ordered_map_skip(const struct ordered_map *map, uint32_t count)
 {
     uint32_t position = ordered_map_next(map, 0);
     if (map->end - map->first == map->count && position != ORDERED_MAP_END) {
-        return ordered_map_next(map, position + count); // no gaps, so the position can be computed
+        // The entry array has no gaps, so the position can be computed.
+        return ordered_map_next(map, position + count);
     }
     for (; count > 0 && position != ORDERED_MAP_END; count--) {
         position = ordered_map_next(map, position + 1);

@@ -23,7 +23,7 @@ struct page reply_page(const struct call *call, uint32_t size);
 // OBJECTS_FULL.
 int reply_too_large(struct call *call, uint32_t count);
 
-// These invoke the application's `on_answer` and `on_change` callbacks.
+// These functions invoke the application's `on_answer` and `on_change` callbacks.
 void reply_emit_response(const struct objects *objects, const struct objects_response *response);
 void reply_emit_change(const struct objects *objects, const struct object *object, struct span key);
 

@@ -6,7 +6,7 @@
 
 #include "objects_state.h"
 
-// Returns NULL if the session is unknown or has ended.
+// Returns the session with this id, or NULL if it is unknown or has ended.
 struct session *session_find(const struct objects *objects, uint64_t id);
 // Creates a session. `id` must exceed all existing session ids; objects_command_open() describes
 // the other parameters.
@@ -23,7 +23,7 @@ bool session_is_full(const struct session *session);
 // the call's latest response (even an interim OBJECTS_WAITING).
 const struct cached_response *session_cached_response(const struct session *session,
                                                       uint64_t number);
-// Records the next call as executed and caches its response.
+// Records the session's next call as executed and caches its response.
 void session_cache_response(struct objects *objects, struct session *session,
                             const struct cached_response *cached, struct span value);
 // Counts a newly blocked call. The first such call starts `wait_ttl`, the timer that cancels the

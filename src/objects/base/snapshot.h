@@ -19,7 +19,7 @@ struct snapshot_part {
 };
 
 struct snapshot_slot {
-    // The session or object to write; NULL: its remaining records were copied to `aside`.
+    // The session or object to write; NULL: its remaining records were copied to `copied`.
     struct snapshot_part *part;
     struct buffer copied;
 };
@@ -29,12 +29,12 @@ struct snapshot {
     struct snapshot_slot *slots;
     // Number of slots used and allocated, and the index of the slot being written.
     uint32_t count, capacity, next;
-    uint64_t at; // write progress of the current slot: its part's cursor, or an offset in `aside`
+    uint64_t at; // write progress of the current slot: its part's cursor, or an offset in `copied`
     // The record being encoded, and the output, whose unread bytes start at `consumed`.
     struct buffer record, out;
     size_t consumed;
     uint64_t checksum;
-    bool is_running; // more records remain to be added to `out`
+    bool is_running; // the snapshot has more records to add to the output buffer `out`
 };
 
 #define SNAPSHOT_END '.' // type byte of the last record, which holds the checksum

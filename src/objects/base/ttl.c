@@ -154,7 +154,7 @@ struct ttl *ttl_first(struct ttl_heap *ttls)
         if (due_ns == ttl->due_ns) {
             return ttl;
         }
-        ttl->due_ns = due_ns; // keepalives have extended the lease
+        ttl->due_ns = due_ns; // keepalives have postponed the lease's expiry
         sift_down(ttls, 0, ttl);
     }
     return NULL;

@@ -39,9 +39,9 @@ struct ttl {
 
 struct ttl_heap {
     const struct allocator *allocator;
-    struct ttl **heap; // min-heap ordered by due_ns
+    struct ttl **heap; // all running leases, as a min-heap ordered by expiry time (`due_ns`)
     uint32_t count, capacity;
-    int64_t now_ns; // latest time given to ttl_set_time()
+    int64_t now_ns; // the current time, as last given to ttl_set_time()
     uint64_t term;  // the last term in which this member was leader
     bool is_leader;
 };

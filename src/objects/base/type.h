@@ -25,7 +25,7 @@ struct call {
     uint64_t number;
     // The object was created for this call beyond a limit, so the call must leave it empty.
     bool is_over_limit;
-    uint32_t count; // number of arguments given
+    uint32_t count; // number of arguments that the caller gave
     // The decoded arguments, in an array of OBJECTS_ARGUMENTS_MAX. Of a repeated argument, only the
     // last occurrence is kept.
     struct argument *arguments;

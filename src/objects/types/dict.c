@@ -138,8 +138,8 @@ static int all(struct call *call)
 
 // --- Write operations --------------------------------------------------------------------------
 
-// Builds a lease template from the options in argument number `position`, if that argument was
-// given.
+// Returns the lease (TTL and session) for a new dict entry, from the options in argument number
+// `position`, if that argument was given.
 static struct ttl ttl_of(const struct call *call, uint32_t position)
 {
     struct ttl ttl = {0};

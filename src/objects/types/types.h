@@ -11,7 +11,7 @@ extern const struct object_type type_counter, type_dict, type_list, type_lock, t
 
 // Returns the type of "KIND/NAME", or NULL if the type is unknown or the name is invalid.
 const struct object_type *types_find(struct span name);
-// Returns NULL if the type has no such operation.
+// Returns the named operation of a type, or NULL if the type has no such operation.
 const struct operation *types_find_operation(const struct object_type *type, struct span name);
 
 #endif

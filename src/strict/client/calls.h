@@ -61,8 +61,8 @@ struct calls {
     size_t count, bytes;      // number and total size of all incomplete calls
     int64_t sent_ns;          // when calls were last sent
     int64_t backoff_until_ns; // backoff: nothing is sent before this time
-    int64_t due_ns;           // the earliest call timeout
-    bool must_resend_waiting; // the blocked calls must be resent
+    int64_t due_ns;           // when the first pending call times out
+    bool must_resend_waiting; // the calls that are blocked in a wait queue must be resent
     struct buffer frame;
 };
 
@@ -89,7 +89,8 @@ void calls_expire_matching(struct calls *calls, calls_response_fn *on_response,
                            const void *wanted);
 
 void calls_on_response(struct calls *calls, const struct objects_response *response);
-void calls_resend_all(struct calls *calls); // resends all calls, after a possible loss
+// Resends all pending calls, after they or their responses may have been lost.
+void calls_resend_all(struct calls *calls);
 // Handles FRAME_CALLS_REJECTED: the receiver has rejected calls or is not the leader. Returns false
 // for a malformed frame.
 bool calls_receive_rejection(struct calls *calls, const uint8_t *body, size_t len);

@@ -29,7 +29,7 @@ struct rpc_request {
 struct rpc_response {
     enum rpc_type type;
     uint64_t ticket;
-    enum raft_result result; // RAFT_ACCEPTED: success
+    enum raft_result result; // RAFT_ACCEPTED on success, otherwise the reason for the refusal
     uint64_t index; // for a read: the log index that must be applied before the read is served
 };
 

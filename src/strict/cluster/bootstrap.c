@@ -121,7 +121,7 @@ struct tally {
     uint32_t reports;
     // How many nodes have promised, and accepted, the same ballot as this node.
     uint32_t promises, acceptances;
-    struct ballot highest;                 // the highest promised ballot
+    struct ballot highest;                 // the highest Paxos ballot that any node has promised
     const struct bootstrap_report *latest; // the report with the highest accepted ballot
     bool yields; // a node with a lower id can propose, so this node leaves the proposal to it
 };
@@ -218,8 +218,8 @@ bool bootstrap_step(struct bootstrap *b, const struct neighbours *others, int64_
         }
     } else if (state->has_quorum && !tally.yields && now_ns >= b->next_ballot_ns) {
         state->promised = (struct ballot){state->promised.round + 1, b->id};
-        // The delay grows with the round, so that two proposers that cannot reach each other
-        // eventually leave time for one ballot, however slow the disks are.
+        // The retry delay grows with the ballot's round number, so that two proposers that cannot
+        // reach each other eventually leave time for one ballot, however slow the disks are.
         uint64_t factor = state->promised.round < 64 ? state->promised.round : 64;
         b->next_ballot_ns = now_ns + b->retry_ns * (int64_t)factor;
     }

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Format: "strict 1 ID CLUSTER EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids.
+// The prefix of a hello. The whole format is "strict 1 ID CLUSTER EXPECT VERSION FLAGS
+// ENDPOINT...", with hexadecimal ids.
 static const char begin[] = "strict 1 ";
 
 size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)

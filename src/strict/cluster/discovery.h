@@ -49,7 +49,7 @@ struct neighbour {
     bool is_up;      // a connection is established
     bool is_dialled; // the connection mesh has the node's endpoints, and dials them
     bool is_refused; // this leader has logged that the node cannot join
-    bool has_report; // `report` has arrived on the current connection
+    bool has_report; // the node's bootstrap `report` has arrived on the current connection
     struct bootstrap_report report;
 };
 

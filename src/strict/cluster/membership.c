@@ -472,7 +472,8 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     int64_t heard_ns = now_ns;
     bool is_me = member->id == replica_id(replica_of(m));
     raft_progress(raft, member->id, &match, &heard_ns);
-    // Silence counts only from this member's election; earlier messages went to another leader.
+    // A member's silence counts only from this member's election; earlier messages went to another
+    // leader.
     heard_ns = heard_ns > m->leader_since_ns ? heard_ns : m->leader_since_ns;
     bool is_caught_up = is_me || match + LAG_ENTRIES_MAX >= raft_last(raft);
     int64_t since_ns = caught_up_since(m, member->id, is_caught_up, now_ns);

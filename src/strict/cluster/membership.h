@@ -51,11 +51,11 @@ struct membership {
         int64_t since_ns; // when the member's log caught up; INT64_MAX: it lags
     } caught_up[RAFT_MEMBERS_MAX];
     uint32_t caught_up_count;
-    struct raft_members members; // the last committed configuration
+    struct raft_members members; // the last committed member list
     struct {
         uint64_t id;
         int64_t at_ns;
-    } removed[REMOVED_MAX]; // a ring of the latest removals
+    } removed[REMOVED_MAX]; // a ring buffer of the latest removed members
     uint32_t removed_count;
     int probe_count;       // how many times this node has asked the others for hellos
     uint32_t listed_count; // the number of members in the latest member list, as of the last poll
@@ -75,7 +75,7 @@ bool membership_receive_hello(struct membership *membership, const char *name, c
                               size_t len);
 void membership_on_connection(struct membership *membership, uint64_t id, uint64_t cluster,
                               bool is_up);
-// Restarts discovery, because hellos may have been lost.
+// Restarts discovery when the group's transport has reconnected, because hellos may have been lost.
 void membership_on_link_up(struct membership *membership);
 // Sets the endpoints that this member advertises, and announces a change.
 void membership_set_endpoints(struct membership *membership, const struct hello *from);

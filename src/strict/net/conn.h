@@ -60,7 +60,8 @@ struct conn {
 
 #define CONN_NEVER UINT64_MAX // no deadline is set
 
-// The clock for deadlines. The loop's cached time may be stale in a call from outside the loop.
+// Returns the current time for deadlines. The event loop's cached time may be stale in a call from
+// outside the loop.
 static inline uint64_t conn_now_ms(void)
 {
     return uv_hrtime() / NS_PER_MS;
@@ -70,7 +71,7 @@ static inline uint64_t conn_now_ms(void)
 // NULL and set errno.
 struct conn *conn_dial(struct conn_host *host, const struct endpoint *endpoint, uint64_t wanted);
 struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *endpoint,
-                         uint32_t limit_ms); // takes ownership of `fd`
+                         uint32_t limit_ms); // takes ownership of the socket `fd`
 
 bool conn_send(struct conn *conn, uint8_t type, const uv_buf_t *parts, size_t count);
 void conn_flush(struct conn *conn); // encrypts and writes as much as the kernel accepts

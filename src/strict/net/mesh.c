@@ -38,7 +38,7 @@ struct mesh {
     char endpoint_text[ENDPOINT_TEXT_MAX];
     int fd; // the listening socket
     uv_poll_t listener;
-    uint64_t listen_ms; // when the paused listener resumes; CONN_NEVER: not paused
+    uint64_t listen_ms; // when to resume accepting connections; CONN_NEVER: not paused
     bool is_full;       // the reason why the listener is paused has been logged
     uv_timer_t timer;
     uv_idle_t sender;
@@ -126,8 +126,8 @@ static void set_timer(struct mesh *m)
     }
 }
 
-// The member with the lower id dials first. The other member dials later, in case a firewall allows
-// only that direction.
+// Returns how long to wait before dialling a peer. The member with the lower id dials first. The
+// other member dials later, in case a firewall allows only that direction.
 static uint64_t dial_delay_ms(const struct mesh *m, const struct mesh_peer *peer)
 {
     return m->host.local.id < peer->id ? peer->backoff.next_ms : 2 * m->host.ack_timeout_ms;
@@ -440,8 +440,8 @@ static void admit(struct mesh *m, int fd, const struct endpoint *from)
     }
 }
 
-// A connection that cannot be accepted stays in the backlog, so without a pause the loop would
-// spin.
+// Stops accepting connections for a while. A connection that cannot be accepted stays in the
+// backlog, so without a pause the loop would spin.
 static void pause_listener(struct mesh *m, const char *errmsg)
 {
     if (!m->is_full) {

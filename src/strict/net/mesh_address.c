@@ -14,7 +14,8 @@ enum { BACKLOG = 512 };
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-// Digits and dots alone are a mistyped IPv4 address, not a name.
+// Returns whether the text is a host name. Digits and dots alone are a mistyped IPv4 address, not a
+// name.
 static bool is_host_name(const char *text, size_t len)
 {
     static const char allowed[] =
@@ -81,7 +82,7 @@ bool mesh_parse_endpoint(struct endpoint *endpoint, const char *text, bool has_k
     return true;
 }
 
-// An IPv6 wildcard also accepts IPv4, whatever net.ipv6.bindv6only says.
+// Listens on IPv6 and IPv4. The IPv6 wildcard also accepts IPv4, whatever net.ipv6.bindv6only says.
 static int listen_on_both_families(struct endpoint *endpoint)
 {
     const int on = 1, off = 0;

@@ -16,7 +16,7 @@ enum { MESH_TARGET_ADDRESSES_MAX = 4 };
 // An advertised endpoint, with the addresses to dial for it.
 struct mesh_target {
     char text[ENDPOINT_TEXT_MAX];
-    char host[ENDPOINT_TEXT_MAX]; // the name to resolve; "": the endpoint is numeric
+    char host[ENDPOINT_TEXT_MAX]; // the host name to resolve; "": the endpoint is a numeric address
     int port;
     struct endpoint addresses[MESH_TARGET_ADDRESSES_MAX];
     size_t count;

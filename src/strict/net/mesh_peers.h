@@ -24,7 +24,7 @@ struct mesh_peer {
     struct mesh_target *resolving; // the endpoint whose host name is being looked up
     uint64_t dial_ms;       // when to dial the peer next; CONN_NEVER: no attempt is scheduled
     uint64_t dialled_ms;    // when the last connection attempt started
-    struct backoff backoff; // the delay after all endpoints have failed
+    struct backoff backoff; // the growing delay before redialling, once all endpoints have failed
     bool is_failure_logged; // the current connection failure has been logged
     // Why and at which endpoint the last connection attempt failed; "": no failure.
     char failure[96], failed_endpoint[ENDPOINT_TEXT_MAX];
@@ -34,7 +34,7 @@ struct mesh_peer {
 };
 
 struct mesh_peers {
-    struct mesh_peer *list[MESH_PEERS_MAX]; // sorted by id
+    struct mesh_peer *list[MESH_PEERS_MAX]; // the peers, sorted by member id
     size_t count;
 };
 

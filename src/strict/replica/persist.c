@@ -91,7 +91,7 @@ static void record_compaction(struct replica *r)
 // are skipped.
 static void write_file(struct replica *r)
 {
-    struct store_snapshot snapshot; // store_write() copies it
+    struct store_snapshot snapshot; // may be a local variable, because store_write() copies it
     bool has_snapshot = r->snapshots.stage == SNAPSHOTS_PREPARED;
     uint64_t done = has_snapshot ? r->snapshots.metadata.index : r->stored_snapshot;
     struct store_batch batch = {.me = &r->me, .entries = r->to_store};
@@ -335,7 +335,7 @@ static bool salvage(struct replica *r)
     }
     r->config.callbacks->log(r->config.context, LOG_ERR, text);
     objects_load_begin(r->objects);
-    objects_load_end(r->objects); // an incomplete snapshot leaves an empty state
+    objects_load_end(r->objects); // ending an incomplete snapshot load resets the objects to empty
     r->compaction = (struct compaction){0};
     raft_driver_init(r, &empty, false);
     return true;

@@ -134,7 +134,7 @@ static void send_or_hold(struct replica *r, const struct raft_effect *effect)
     uint64_t to = effect->send.message.to;
     r->encoded.from = r->encoded.to = 0;
     if (!raft_codec_encode(&r->encoded, r->raft, &effect->send.message)) {
-        return; // Raft treats this as a lost message
+        return; // drop the message; Raft tolerates lost messages
     }
     size_t len = buffer_len(&r->encoded);
     // A leadership transfer is sent only after the queued events are delivered: the successor may

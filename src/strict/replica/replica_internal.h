@@ -64,15 +64,17 @@ struct replica {
     struct replica_flushes flushes;
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
-    bool is_restored;  // the store is a copy of a backup, so the member must start a new cluster
-    bool is_replaying; // entries from before the start are being applied, without callbacks
-    char errmsg[256];  // the failure message; "" once reported
+    bool is_restored; // the store is a copy of a backup, so the member must start a new cluster
+    // Stored log entries are being applied again after a start, without callbacks.
+    bool is_replaying;
+    char errmsg[256]; // the failure message; "" once reported
     struct raft_save save;
     uint64_t stored_seq, stored_bootstrap_vote;
-    bool is_metadata_dirty;   // `me` has changes that are not in the file
+    // The member's identity, term or vote (`me`) has changes that are not yet stored.
+    bool is_metadata_dirty;
     uint64_t stored_snapshot; // the last log index that the snapshot in the store covers
     struct named_values values;
-    bool is_writing_values; // the running transaction changes named values
+    bool is_writing_values; // the running transaction changes the store's named values (metadata)
     // The conditions as last written to the log output, so that only changes are reported.
     bool is_catching_up, is_disk_stalled;
     // The persisted duration of the promise not to vote (stored as "election"); 0: not set yet.

@@ -331,7 +331,7 @@ bool snapshots_receive_chunk(struct snapshots *s, uint64_t from, const uint8_t *
         return false;
     }
     if (a->from != from || offset != buffer_len(&a->bytes) || len > a->total - offset) {
-        return true; // a chunk of an abandoned transfer
+        return true; // ignore a chunk of an abandoned snapshot transfer
     }
     if (!buffer_add(&a->bytes, body, len)) {
         return false;

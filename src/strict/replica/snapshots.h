@@ -27,7 +27,8 @@ struct snapshots_receiver {
 // A snapshot that is being received.
 struct snapshots_incoming {
     uint64_t from, total;
-    struct raft_message message; // built from the header of the first chunk
+    // The Raft message that delivers the snapshot, built from the first chunk's header.
+    struct raft_message message;
     struct raft_snapshot metadata;
     struct buffer bytes;
 };
@@ -50,7 +51,7 @@ struct snapshots {
     size_t objects_bytes; // the objects' memory usage when the snapshot was taken
     struct raft_snapshot metadata;
     struct buffer bytes;
-    bool is_complete; // `bytes` is complete and can be sent
+    bool is_complete; // the serialized snapshot in `bytes` is complete and can be sent
     struct snapshots_receiver receivers[RAFT_MEMBERS_MAX];
     uint32_t count;
     struct snapshots_incoming incoming;

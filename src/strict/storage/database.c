@@ -66,7 +66,7 @@ struct database {
     int wal_pages;
     struct store_metadata me; // the member's identity, term and vote as they are in the file
     uint64_t last;            // the index of the last log entry
-    uint64_t snapshot;        // the last index that the snapshot covers
+    uint64_t snapshot;        // the last log index that the stored snapshot covers
     struct parts parts, prepared;
     uint64_t next_part;
     bool has_dead;
@@ -100,7 +100,7 @@ static const char *meaning_of(int code)
 
 void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size)
 {
-    int type = code & 0xff; // the primary code; the high bits name the failed operation
+    int type = code & 0xff; // SQLite's primary result code; the high bits name the failed operation
     bool is_from_sqlite =
         // False if this program, not SQLite, raised the error.
         (sqlite3_errcode(handle) & 0xff) == type;
@@ -648,7 +648,7 @@ static bool shrink(struct database *d, uint64_t needed_bytes)
     }
     int code = sqlite3_exec(d->handle, "VACUUM", NULL, NULL, NULL);
     if (code == SQLITE_FULL || code == SQLITE_NOMEM) {
-        return true; // rolled back; the free pages remain usable
+        return true; // the VACUUM was rolled back; the free pages remain usable
     }
     return check(d, code) && database_checkpoint(d); // the checkpoint truncates the file
 }

@@ -341,7 +341,7 @@ int store_salvage(struct store *s, const char *file, const struct store_batch *b
         database_open(&fresh, file, &s->me, &s->snapshot, s->errmsg, sizeof s->errmsg) != 0) {
         return -1;
     }
-    database_close(s->database); // a broken database leaves all files alone
+    database_close(s->database); // a database that has failed is closed without modifying its files
     s->database = fresh;
     return 0;
 }

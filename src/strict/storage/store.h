@@ -41,7 +41,8 @@ enum { STORE_NAME_BYTES = 32 }; // maximum size of a named value's name, includi
 // Keys of the stored values that describe the log. Restoring a backup keeps these and drops all
 // others.
 #define STORE_COMPACTED "compacted" // log index, term and members of an entry known to be committed
-#define STORE_MEMORY "memory" // the memory limit for the entries before the first logged limit
+// Key of the memory limit that applies to log entries before the first logged limit.
+#define STORE_MEMORY "memory"
 
 // A named value: a small piece of the member's own metadata. `data` is borrowed.
 struct store_value {

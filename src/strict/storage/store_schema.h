@@ -10,8 +10,8 @@
 #include <sqlite3.h>
 
 enum {
-    SCHEMA_APPLICATION = 0x61637453, // "actS", the application id in the file header
-    SCHEMA_FORMAT = 2,               // format 1 is that of release 0.2.0
+    SCHEMA_APPLICATION = 0x61637453, // "actS", the application id in the SQLite file header
+    SCHEMA_FORMAT = 2,               // the current store format; release 0.2.0 wrote format 1
     // The page size is small because a transaction writes whole pages, and even a small transaction
     // changes about four of them.
     SCHEMA_PAGE_BYTES = 1024,
