@@ -323,7 +323,7 @@ void leader_advance_commit(struct raft *r, struct raft_effects *fx)
     uint64_t index = configuration_quorum_value(stored, count);
     if (index > r->committed && raft_log_term(&r->durable.log, index) == r->term.number) {
         raft_log_commit(r, index);
-        r->term.has_led_last = true;
+        term_on_leader_commit(r);
         r->leader.has_unsent = true;
         send_removal_notice(r, fx);
     }

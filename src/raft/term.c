@@ -174,6 +174,11 @@ void term_end_catch_up(struct raft *r)
     term_on_configuration(r);
 }
 
+void term_on_leader_commit(struct raft *r)
+{
+    r->term.has_led_last = true;
+}
+
 void term_on_removed(struct raft *r)
 {
     r->term.is_campaign_open = false;

@@ -33,6 +33,8 @@ void term_on_stored(struct raft *r);
 // acknowledged data regains it (rule Q12).
 void term_begin_catch_up(struct raft *r);
 void term_end_catch_up(struct raft *r);
+// Records that this member has committed an entry as leader (rule Q12).
+void term_on_leader_commit(struct raft *r);
 // Records that this member was removed from the cluster, so that it stops campaigning (rule Q10).
 void term_on_removed(struct raft *r);
 // Handles a report that the leader has terminated. Its followers campaign at staggered times once
