@@ -38,19 +38,19 @@ void summary_print_table(const struct summary *result, FILE *out)
     fprintf(out, "%-28s %" PRIu64 "\n", "invariant violations", result->violations);
     fprintf(out, "%-28s %.4f\n", "beacons per slot", per_slot(f));
     fprintf(out, "%-28s %.3f %%\n", "slots with a collision", 100 * collision_share(f));
-    fprintf(out, "%-28s %.3f / %.3f / %.3f %%\n", "0 / 1 / more tagged", 100 * f->tagged_share[0],
-            100 * f->tagged_share[1], 100 * f->tagged_share[2]);
-    fprintf(out, "%-28s %" PRIu64 "\n", "slots until rings are full", f->ring_full_slots);
+    fprintf(out, "%-28s %.3f / %.3f / %.3f %%\n", "0 / 1 / more turn leaders",
+            100 * f->tagged_share[0], 100 * f->tagged_share[1], 100 * f->tagged_share[2]);
+    fprintf(out, "%-28s %" PRIu64 "\n", "turns to learn the rotation", f->ring_full_slots);
     fprintf(out, "%-28s %.0f\n", "bytes per node per day", f->bytes_per_day);
     fprintf(out, "%-28s min / median / 99 %% / max (count)\n", "");
-    print_spread(out, "first tag", &f->first_tag_s, " s");
+    print_spread(out, "first turn leader", &f->first_tag_s, " s");
     print_spread(out, "take-over", &f->takeover_s, " s");
     fprintf(out, "%-28s %.3f / %.3f / %.3f %%\n", "0 / 1 / more steady leaders",
             100 * f->steady_share[0], 100 * f->steady_share[1], 100 * f->steady_share[2]);
     print_spread(out, "first steady leader", &f->first_steady_s, " s");
     print_spread(out, "steady leader take-over", &f->steady_takeover_s, " s");
-    print_spread(out, "one ring after a heal", &f->heal_s, " s");
-    print_spread(out, "all have an index", &f->settled_s, " s");
+    print_spread(out, "recovery from a partition", &f->heal_s, " s");
+    print_spread(out, "all nodes have a shard index", &f->settled_s, " s");
     print_spread(out, "turns per node", &f->turns, "");
 }
 

@@ -272,7 +272,7 @@ static void get_ready(void *context, const struct request *request, struct respo
         return;
     }
     if (!actor_link_is_up(api->agent->link)) {
-        response_error(response, 503, "the link is down");
+        response_error(response, 503, "the link is down: this agent is not connected to its group");
         return;
     }
     for (struct agent_group *group = agent_next_group(api->agent, NULL); group != NULL;

@@ -171,7 +171,7 @@ static void serve_health(void *context, const struct request *request, struct re
     const struct bloc *bloc = context;
     (void)request;
     if (!actor_link_is_up(bloc->agent->link)) {
-        response_error(response, 503, "the link is down");
+        response_error(response, 503, "the link is down: this agent is not connected to its group");
     }
 }
 

@@ -44,7 +44,7 @@ int actor_config_set_group(struct actor_config *config, const char *group)
     if (!name_is_valid(name_of(group)) || strcmp(group, "@") == 0) {
         return config_error(&config->errors, __func__,
                             "a group's name must be 1 to 64 bytes of UTF-8, without control "
-                            "characters and without any of / + #, and not @");
+                            "characters, '/', '+' or '#', and not @ alone");
     }
     memcpy(config->group, group, strlen(group) + 1);
     return config_error_clear(&config->errors, __func__);

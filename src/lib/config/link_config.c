@@ -71,7 +71,7 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
     if (!name_is_valid(name_of(name))) {
         return config_error(&config->errors, __func__,
                             "a node's name must be 1 to 64 bytes of UTF-8, without control "
-                            "characters and without any of / + #");
+                            "characters, '/', '+' or '#'");
     }
     memcpy(config->name, name, strlen(name) + 1);
     return config_error_clear(&config->errors, __func__);
@@ -194,8 +194,8 @@ int actor_link_config_set_prefix(struct actor_link_config *config, const char *p
                prefix[0] == '$' || prefix[len - 1] == '/' || !text_is_plain(prefix, len);
     if (bad) {
         return config_error(&config->errors, __func__,
-                            "a prefix must be 1 to %d bytes of UTF-8, without control characters "
-                            "and + #, not begin with / or $ and not end with /",
+                            "a prefix must be 1 to %d bytes of UTF-8 and must not contain control "
+                            "characters, '+' or '#', start with '/' or '$', or end with '/'",
                             PREFIX_MAX);
     }
     memcpy(config->prefix, prefix, len + 1);

@@ -82,7 +82,7 @@ static void check_ring(struct referee *r, int node, const struct event *event)
     if (twice || ring->count == 0 || ring->count > (size_t)params_ring_size(&r->config.params) ||
         event->members > r->config.capacity) {
         add_violation(r, INVARIANT_I7,
-                      "%s reports an invalid ring or member count (ring: %d nodes, members: %u)",
+                      "%s reports an invalid node count (turn order: %d nodes, members: %u)",
                       name_at(r, node), (int)ring->count, event->members);
     }
 }
