@@ -776,6 +776,15 @@ START_TEST(j5_a_listening_node_stops_when_its_name_is_taken)
 }
 END_TEST
 
+START_TEST(j5_a_process_that_leaves_takes_no_name)
+{
+    listening();
+    at(s, 2);
+    hear_left(s, "m", 999);
+    expect(s, "2.000 ! from another node of this node's name\n");
+}
+END_TEST
+
 START_TEST(j5_a_node_that_has_not_spoken_yet_stops_too)
 {
     on_ring("a b");
@@ -1171,6 +1180,7 @@ static void add_j5_the_later_one(Suite *suite)
     TCase *tcase = add_case(suite, "J5: the later one");
     tcase_add_loop_test(tcase, j5_a_listening_node_stops_when_its_name_is_taken, 0,
                         COUNT(other_nonces));
+    tcase_add_test(tcase, j5_a_process_that_leaves_takes_no_name);
     tcase_add_test(tcase, j5_a_node_that_has_not_spoken_yet_stops_too);
     tcase_add_test(tcase, j5_a_node_that_comes_back_is_the_later_one_again);
     tcase_add_test(tcase, j5_stops_even_when_listening_ends_in_the_same_step);
