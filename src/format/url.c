@@ -16,7 +16,8 @@ static void split_host(struct url_authority *authority, const char *text, const 
     bool is_bracketed = text < end && *text == '[';
     const char *stop = memchr(text, is_bracketed ? ']' : ':', (size_t)(end - text));
     if (stop == NULL) {
-        authority->host = is_bracketed ? (struct url_span){0} : span(text, end);
+        const struct url_span none = {0};
+        authority->host = is_bracketed ? none : span(text, end);
         return;
     }
     authority->host = span(text + is_bracketed, stop);

@@ -100,8 +100,8 @@ static const char *const note_texts[] = {
     [NOTE_DUPLICATE] = "F4: duplicate of the leader's beacon; only restarting the timers",
     [NOTE_REPEAT_TURN] = "F4: the leader takes another turn; still following it",
     [NOTE_NEXT_TURN] = "F1: the next turn begins; following the new leader",
-    [NOTE_ON_SCHEDULE] = "Y1: the next turn begins on schedule; following the new leader, but "
-                         "finishing this node's own turn",
+    [NOTE_ON_SCHEDULE] =
+        "Y1: the next leader is on schedule; following it, but finishing this node's own turn",
     [NOTE_MERGE] = "F3: beacon from another partition; following its sender",
     [NOTE_COLLISION_WON] =
         "F2: two beacons collided and the earlier one wins; keeping the current leader",

@@ -57,14 +57,16 @@ static char *make_variable(const char *key, const json_t *value)
 
 char **hook_event_environment(const char *json)
 {
-    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL), *value;
-    const char *key;
-    size_t inherited = 0, count = 0;
+    json_t *event = json_loads(json, JSON_ALLOW_NUL, NULL);
+    size_t inherited = 0;
     while (environ[inherited] != NULL) {
         inherited++;
     }
     char **environment = calloc(inherited + json_object_size(event) + 1, sizeof *environment);
     if (environment != NULL) {
+        const char *key;
+        json_t *value;
+        size_t count = 0;
         for (size_t i = 0; i < inherited; i++) {
             if (strncmp(environ[i], PREFIX, strlen(PREFIX)) != 0) {
                 environment[count++] = strdup(environ[i]);
