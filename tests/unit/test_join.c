@@ -781,7 +781,8 @@ START_TEST(j5_a_process_that_leaves_takes_no_name)
     listening();
     at(s, 2);
     hear_left(s, "m", 999);
-    expect(s, "2.000 ! from another node of this node's name\n");
+    expect(s, "2.000 ! from another node of this node's name\n"
+              "2.000   J5: m\n");
 }
 END_TEST
 
