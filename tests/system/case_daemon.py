@@ -114,7 +114,7 @@ def unusable_buses(world: World) -> dict[str, tuple[str, object]]:
         file.unlink()
         file.mkdir(0o700)
     return {f"{file}/bus": (f"{file}", make_directory),
-            f"{public}": ("everybody", lambda: public.chmod(0o700))}
+            f"{public}": ("world-writable", lambda: public.chmod(0o700))}
 
 
 @case(seconds=15)

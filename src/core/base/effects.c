@@ -108,7 +108,7 @@ static const char *const note_texts[] = {
     [NOTE_COLLISION_LOST] = "F2: two beacons collided and the later one wins; following its sender",
     [NOTE_NO_VALUE] = "F1: ignoring an out-of-order beacon from a node that cannot lead",
     [NOTE_SEND_ONLY] =
-        "F6: a peer does not receive this node's messages; marking the peer as send-only",
+        "F6: a peer does not receive this node's messages; marking it as send-only (deaf)",
     [NOTE_STILL_SEND_ONLY] = "F6: ignoring a beacon from a send-only peer",
     [NOTE_HIST_ADOPTED] =
         "F5: a peer reports a turn that this node missed; adopting its rotation order",
