@@ -51,8 +51,7 @@ const char *option_set_lease(const struct option_value *value)
         ns = ACTOR_LEASE_SHORTEST;
     } else if (strcmp(value->text, "longest") != 0 &&
                (spelling_parse_seconds(value->text, &ns) != NULL || ns <= 0)) {
-        return "must be a number of seconds from 2 * gap to 2 * cycle + 2 * gap, shortest or "
-               "longest";
+        return "must be a number of seconds from 2 gap to 2 cycle + 2 gap, shortest or longest";
     }
     return group_error(value->group, actor_config_set_lease(value->group->config, ns));
 }
