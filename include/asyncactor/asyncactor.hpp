@@ -334,7 +334,8 @@ class actor
         actor_steady_leader(c_actor(), name.data(), name.size());
         return name.data();
     }
-    // Returns the highest known epoch. The event `steady` carries this node's own fencing token.
+    // Returns the highest known epoch (the fencing token of a steady leader). The event `steady`
+    // carries this node's own fencing token.
     uint64_t epoch() const noexcept
     {
         return actor_epoch(c_actor());
@@ -409,7 +410,7 @@ class actor
     }
     static void add_name(void *context, const char *name, uint32_t) noexcept
     {
-        // members() has reserved the vector's capacity.
+        // emplace_back() does not reallocate, because members() has reserved enough capacity.
         static_cast<std::vector<std::string> *>(context)->emplace_back(name);
     }
     std::shared_ptr<state> state_;
@@ -486,8 +487,8 @@ struct answer {
     }
 };
 
-// A member of a strict group. It leaves when it or its actor is destroyed, which must not happen in
-// a callback. The arguments of an operation are a JSON array.
+// A member of a strict group. The member stops when this object or its actor is destroyed, which
+// must not happen in a callback. The arguments of an operation are a JSON array.
 class strict
 {
   public:
@@ -509,7 +510,7 @@ class strict
         state_->leave();
     }
 
-    // Waits for the outcome. Must not be called from a callback.
+    // Calls an operation and blocks until its result arrives. Must not be called from a callback.
     answer call(const std::string &object, const std::string &operation,
                 const std::string &arguments = "[]", nanoseconds timeout = std::chrono::seconds(10))
     {
@@ -547,7 +548,7 @@ class strict
     {
         check(actor_lock(member(), name.c_str(), ttl.count(), true, ignore_lock, nullptr));
     }
-    // Has no effect if the lock was lost.
+    // Releases a lock. Has no effect if the lock was already lost.
     void unlock(const std::string &name)
     {
         actor_unlock(member(), name.c_str());

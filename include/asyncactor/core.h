@@ -28,17 +28,20 @@ enum actor_core_news {
     ACTOR_CORE_FOLLOWS,    // `who` leads
     ACTOR_CORE_JOIN,       // `who` has joined
     ACTOR_CORE_LEAVE,      // `who` has left
-    ACTOR_CORE_NAME_TAKEN, // another node keeps this name; this node never sends again
+    ACTOR_CORE_NAME_TAKEN, // another node uses this name; this node stops sending for good
 };
 
 struct actor_core_config {
-    const char *name;         // 1 to 64 bytes, unique in the group
-    uint64_t number;          // random, 1 to 2^53 - 1, different at each start
-    int64_t cycle_ns, gap_ns; // 0: 10 s and 1.5 s. The group's values are adopted
-    int value;                // in a collision, the higher value wins
-    int64_t lease_ns;  // a leader's limit on the age of the last acknowledged packet; 0: no limit
+    const char *name; // 1 to 64 bytes, unique in the group
+    uint64_t number;  // random, 1 to 2^53 - 1, different at each start
+    // Timing parameters; 0 selects 10 s and 1.5 s. A node that joins a running group adopts the
+    // group's values.
+    int64_t cycle_ns, gap_ns;
+    int value; // if two nodes claim the leadership at once, the higher value wins
+    // A leader steps down when its last acknowledged packet is this old; 0: no limit.
+    int64_t lease_ns;
     bool hears_itself; // the transport may echo this node's packets
-    unsigned nodes;    // capacity of `memory`; further nodes are forgotten
+    unsigned nodes;    // how many nodes the core can track; further nodes are forgotten
     uint32_t (*draw)(void *context); // returns a random number, 0 to 2^32 - 1
     // Sends a packet to the group immediately. Must not call the core.
     void (*send)(void *context, const void *packet, size_t len);

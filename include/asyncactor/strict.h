@@ -63,7 +63,7 @@ int actor_strict_config_reset(struct actor_strict_config *config, const char *ba
 int actor_strict_config_set_renamed_from(struct actor_strict_config *config, const char *name);
 // Sets the endpoint on which this member accepts other members: "ADDRESS:PORT", "[IPV6]:PORT" (port
 // 0: any) or "unix:PATH". Default: any port, on all addresses if a key is set, else on 127.0.0.1.
-// For "any", a member with a store prefers the port of its last run.
+// With port 0, a member that has a store first tries the port of its previous run.
 int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place);
 // Sets the endpoint to advertise if it differs from the listening endpoint (NAT): "HOST[:PORT]",
 // where HOST may be a name. Default: the node's address (actor_link_config_set_address()).
@@ -80,9 +80,10 @@ int actor_strict_config_set_election(struct actor_strict_config *config, int64_t
 int actor_strict_config_set_voters(struct actor_strict_config *config, int voters);
 // Sets whether this member may become a voter. Default: true.
 int actor_strict_config_set_votes(struct actor_strict_config *config, bool votes);
-// Bootstraps the cluster when at least `expect` nodes without a cluster are present and all expect
-// that number, 1 to 7. If twice that many nodes have the setting, they must hear each other when
-// they first start. Default, and 0: wait for actor_strict_create().
+// Bootstraps the cluster automatically once `expect` nodes (1 to 7) are present that have no
+// cluster and have the same setting. If twice that many nodes have the setting, they must be able
+// to reach each other when they first start, or two clusters may form. Default, and 0: wait for
+// actor_strict_create().
 int actor_strict_config_set_expect(struct actor_strict_config *config, int expect);
 // Sets how long a voter may be silent before an observer replaces it: 1 s to 1 year, or 0 for
 // never. Default: 600 s.
@@ -156,7 +157,7 @@ void actor_call_cancel(struct actor_strict *strict, const void *context);
 
 enum actor_read {
     ACTOR_READ_SURE,  // linearizable: the leader confirms with a majority
-    ACTOR_READ_LEASE, // current by the leader's lease, which saves the confirmation
+    ACTOR_READ_LEASE, // relies on the leader's lease instead of asking a majority
     ACTOR_READ_HERE,  // local and possibly stale; see actor_strict_age()
 };
 // Runs a read-only operation at a consistency level. The other arguments are as for actor_call().
@@ -170,8 +171,8 @@ int64_t actor_strict_age(const struct actor_strict *strict);
 // Synchronous actor_call(). Runs the link's loop until the response arrives, or blocks if the link
 // has a thread (actor_link_start()). `*answer_len` is the capacity on entry and the length on
 // return; a response that does not fit is omitted. Returns an actor_result: ACTOR_BAD also for a
-// malformed call, and ACTOR_BUSY also if memory runs out. In a callback, returns ACTOR_ESTATE,
-// which no call has as its result.
+// malformed call, and ACTOR_BUSY also if memory runs out. Returns ACTOR_ESTATE if called from a
+// callback; no completed call has that result.
 int actor_call_wait(struct actor_strict *strict, const char *object, const char *operation,
                     const void *arguments, size_t len, int64_t timeout_ns, void *answer,
                     size_t *answer_len, uint64_t *index);
@@ -194,7 +195,7 @@ typedef void actor_lock_fn(void *context, const char *lock, int64_t until_ns, ui
 // for `ttl_ns` (1 s to 1 h) loses the lock. The actor also emits `lock` and `unlock` events.
 //
 // `lock` and `context` together identify the request. Requests of one node exclude each other like
-// those of different nodes, and are served in order. A request that fails leaves nothing behind.
+// those of different nodes, and are served in order. A request that fails need not be released.
 // Errors: ACTOR_EINVAL for an invalid TTL or name (1 to 251 bytes of UTF-8 without a slash), and
 // ACTOR_ESTATE if the same request exists or the node has 1,000 requests.
 int actor_lock_request(struct actor_strict *strict, const char *lock, int64_t ttl_ns, bool wait,
@@ -233,8 +234,8 @@ int actor_strict_create(struct actor_strict *strict, actor_answer_fn *on_answer,
 int actor_strict_change(struct actor_strict *strict, const char *node, enum actor_role role,
                         int64_t timeout_ns, actor_answer_fn *on_answer, void *context);
 // Leaves the cluster and bootstraps a single-member cluster from the local store. Use it when the
-// majority is permanently lost. Entries that only the other members have stored are lost. If
-// the store is being written, the change follows that write.
+// majority is permanently lost. Entries that only the other members have stored are lost. If the
+// store is being written, the change is made after that write.
 int actor_strict_solo(struct actor_strict *strict);
 // Requests a snapshot as soon as possible.
 void actor_strict_snapshot(struct actor_strict *strict);

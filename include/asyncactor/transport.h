@@ -23,7 +23,7 @@ struct actor_transport; // defined by each transport; opaque to the host
 // A presence notification about another node (PROTOCOL.md H1).
 struct actor_transport_peer {
     const char *name;
-    uint64_t incarnation; // of the node's link; 0: see `about`, or unknown
+    uint64_t incarnation; // random ID of the node's process; 0: given in `about`, or unknown
     bool here;            // false: the node is gone
     const char *about;    // the node's announcement, a JSON object; NULL if unknown
 };
@@ -61,9 +61,9 @@ struct actor_transport_host_ops {
     // space for 4096 bytes. Returns the length, or 0 if this node only listens and must not send.
     // The host does not call the transport from this function.
     size_t (*greeting)(void *host, const char *group, void *packet);
-    // Returns how long a received packet may wait, in nanoseconds, while the transport batches
-    // reads (M5). The result changes with the joined groups and their gaps. The host does not call
-    // the transport from this function. NULL: packets must not wait.
+    // Returns how long, in nanoseconds, the transport may delay reading in order to read several
+    // packets at once (M5). The result depends on the timing parameters of the joined groups. The
+    // host does not call the transport from this function. NULL: packets must not be delayed.
     int64_t (*batch_ns)(void *host);
 };
 
@@ -99,13 +99,14 @@ enum actor_transport_encoding { ACTOR_TRANSPORT_CBOR, ACTOR_TRANSPORT_MSGPACK };
 struct actor_transport_ops {
     const char *const *schemes; // e.g. {"mqtt", "mqtts", NULL}
     const char *const *options; // the allowed URL query keys, NULL-terminated; NULL: none
-    bool proves;                // the transport calls proof(); if false, no lease applies (J3)
+    bool proves;                // the transport calls proof(); a leader then depends on it (J3)
     bool echoes;                // the transport may deliver this node's own packets
-    // An announcement may outlive its node indefinitely, so the host trusts only "gone"
-    // notifications.
+    // Set if the transport may report a dead node as present indefinitely. The host then trusts
+    // only "gone" notifications.
     bool ghosts;
-    // An announcement may outlive its node until it is cleared, so the host trusts a "here"
-    // notification only after a message from the node has arrived or a member list names it.
+    // Set if the transport may report a dead node as present until its announcement is cleared. The
+    // host then trusts a "here" notification only after a message from the node has arrived or a
+    // member list names the node.
     bool lingers;
     enum actor_transport_encoding encoding;
 
@@ -116,8 +117,8 @@ struct actor_transport_ops {
     int (*open)(struct actor_transport **transport, const struct actor_transport_config *config,
                 char *why, size_t why_size);
     // Subscribes to a group, also across reconnects. Returns 0 or a negative errno. `group` is a
-    // name that PROTOCOL.md allows, optionally followed by "/@", and is not joined again before
-    // leave(). The subscription may take effect after this call returns.
+    // name that PROTOCOL.md allows, optionally followed by "/@". The host does not join a group
+    // twice without leave() in between. The subscription may take effect after this call returns.
     int (*join)(struct actor_transport *transport, const char *group);
     // Unsubscribes from a joined group. No further events for the group may follow.
     void (*leave)(struct actor_transport *transport, const char *group);

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: MIT
-// The rules of a bond: connection state, acknowledgements and presence.
+// Combines the connection states, acknowledgements and presence reports of redundant transports.
 #include "bond_rules.h"
 
 bool bond_rules_up(struct bond_rules *rules, unsigned index)
 {
     bool is_first = rules->up == 0;
     rules->up |= 1U << index;
-    if (is_first) { // after a link-up the engine relies on no earlier packet
+    if (is_first) { // forget earlier packets: they no longer matter after a reconnect
         rules->sent_ns = 0;
     }
     rules->sent_before_ns[index] = rules->sent_ns;
     return is_first;
 }
 
-// At startup, one transport's failure is no outage while another is still connecting.
+// Returns true if no transport is up any more. At startup, returns true only once all transports
+// have failed, because the others may still connect.
 bool bond_rules_down(struct bond_rules *rules, unsigned index)
 {
     bool was_up = rules->up != 0;
@@ -22,7 +23,8 @@ bool bond_rules_down(struct bond_rules *rules, unsigned index)
     return rules->up == 0 && (was_up || rules->failed == rules->all);
 }
 
-// A transport without acknowledgements may be the only one that works, and cannot show that.
+// Acknowledgements are required only if every transport supports them. Otherwise a leader would
+// step down while only a transport without acknowledgements is working.
 bool bond_rules_needs_acks(const struct bond_rules *rules)
 {
     return rules->acknowledging == rules->all;
@@ -33,9 +35,10 @@ void bond_rules_sent(struct bond_rules *rules, int64_t now_ns)
     rules->sent_ns = now_ns;
 }
 
-// The engine takes an acknowledgement to cover all earlier packets, but a transport has not carried
-// those from before its connection. Unless another transport has acknowledged them, the node may
-// have been isolated, and its claim would count although no other node has received it.
+// Decides whether to pass an acknowledgement on to the election engine. The engine assumes that an
+// acknowledgement also covers all earlier packets, but a transport has not carried the packets sent
+// before it connected. If no other transport has acknowledged those, they may be lost, and the
+// engine must be warned so that it does not lead on a claim that nobody has received.
 enum bond_ack bond_rules_acked(struct bond_rules *rules, unsigned index, int64_t sent_ns)
 {
     if (!bond_rules_needs_acks(rules) || sent_ns <= rules->acked_ns) {

@@ -13,7 +13,7 @@ enum { BOND_MAX = 4 };
 // A set of a bond's transports: bit i stands for transport i.
 typedef unsigned bond_set;
 
-// Set the first three members, and zero the others.
+// The state of a set of redundant transports. Initialize the first three members; zero the others.
 struct bond_rules {
     bond_set all;
     bond_set acknowledging; // the transports that acknowledge packets (PROTOCOL.md J3)
@@ -21,7 +21,8 @@ struct bond_rules {
     bond_set up;
     bond_set failed; // the transports that have been reported as down at least once
     int64_t sent_ns, acked_ns;
-    // The last packet that was sent before the transport came up. 0: already accounted for.
+    // For each transport, the send time of the last packet before the transport connected. Reset to
+    // 0 by its first new acknowledgement.
     int64_t sent_before_ns[BOND_MAX];
 };
 
@@ -30,7 +31,7 @@ struct bond_rules {
 bool bond_rules_up(struct bond_rules *rules, unsigned index);
 bool bond_rules_down(struct bond_rules *rules, unsigned index);
 
-// Whether a leader on this bond needs its packets acknowledged to keep its role (PROTOCOL.md B2).
+// Whether a leader must step down when its packets are not acknowledged (PROTOCOL.md B2).
 bool bond_rules_needs_acks(const struct bond_rules *rules);
 
 // Records the send time of a packet. Call before sending each packet.
@@ -39,12 +40,14 @@ void bond_rules_sent(struct bond_rules *rules, int64_t now_ns);
 enum bond_ack {
     BOND_ACK_IGNORE,
     BOND_ACK_PASS,
-    // Report that messages may have been missed, then pass the acknowledgement on (PROTOCOL.md B3).
+    // Tell the engine that packets may have been lost, then pass on the acknowledgement
+    // (PROTOCOL.md B3).
     BOND_ACK_AFTER_LOSS
 };
 enum bond_ack bond_rules_acked(struct bond_rules *rules, unsigned index, int64_t sent_ns);
 
-// Presence on redundant links (PROTOCOL.md B4): whether the bond ever reports a node as gone.
+// Whether reports that a node is gone are passed on at all. They are only if every transport
+// reports presence (PROTOCOL.md B4).
 bool bond_rules_reports_gone(const struct bond_rules *rules);
 
 // Whether to tell the engine that a node is gone, after transport `index` has reported so

@@ -47,8 +47,8 @@ static size_t encode_head(const json_t *json, uint8_t head[HEAD_MAX])
         return number < 0 ? cbor_encode_negint((uint64_t)(-1 - number), head, HEAD_MAX)
                           : cbor_encode_uint((uint64_t)number, head, HEAD_MAX);
     case JSON_REAL:
-        // Always a double, as Python nodes write it. The MessagePack form is then no longer than
-        // the CBOR.
+        // Always encode a 64-bit double, as the Python implementation does. The packet then does
+        // not grow when it is converted to MessagePack.
         return cbor_encode_double(json_real_value(json), head, HEAD_MAX);
     case JSON_TRUE:
     case JSON_FALSE:
@@ -59,8 +59,8 @@ static size_t encode_head(const json_t *json, uint8_t head[HEAD_MAX])
     return cbor_encode_null(head, HEAD_MAX);
 }
 
-// Jansson's accessors treat a value of another type as empty, so only the matching content is
-// written.
+// Writes a JSON value as CBOR. No switch on the type is needed: Jansson's string, array and object
+// accessors treat a value of another type as empty.
 static void put_cbor(struct out *out, json_t *json, int depth, bool allow_maps)
 {
     uint8_t head[HEAD_MAX];
@@ -99,7 +99,7 @@ int cbor_json_encode(json_t *json, int max_depth, bool allow_maps, uint8_t *cbor
 struct input {
     const uint8_t *at;
     size_t len;
-    bool is_packet; // CBOR_JSON_PACKET, otherwise CBOR_JSON_VALUE
+    bool is_packet; // true: the style is CBOR_JSON_PACKET; false: CBOR_JSON_VALUE
 };
 
 static json_t *build(struct input *in, int depth);
@@ -112,7 +112,7 @@ static json_t *build_integer(const struct input *in, uint64_t number, bool is_ne
     return json_integer(is_negative ? -1 - (json_int_t)number : (json_int_t)number);
 }
 
-// JSON has no byte strings; h'0a1b' is CBOR's diagnostic notation.
+// Converts a byte string to hexadecimal text: 0a1b, or h'0a1b' in CBOR's diagnostic notation.
 static json_t *build_bytes(const uint8_t *bytes, size_t len, bool is_diagnostic)
 {
     static const char digits[] = "0123456789abcdef";
@@ -205,7 +205,8 @@ static void put_text(struct out *out, const char *text)
     put(out, text, strlen(text));
 }
 
-// Consumes `scalar`, which is NULL for NaN, infinity and invalid UTF-8.
+// Writes `scalar` and releases the reference. NULL, which Jansson returns for NaN, infinity and
+// invalid UTF-8, makes the conversion fail.
 static void put_scalar(struct out *out, json_t *scalar)
 {
     char *text = exact_json_dumps(scalar, 0);
@@ -218,7 +219,7 @@ static void put_scalar(struct out *out, json_t *scalar)
     json_decref(scalar);
 }
 
-// CBOR's integers range from -2^64 to 2^64 - 1, beyond those of Jansson.
+// Formats an integer without Jansson, which cannot hold CBOR's range of -2^64 to 2^64 - 1.
 static void put_integer(struct out *out, const cbor_item_t *item)
 {
     char text[24] = "-18446744073709551616";
@@ -231,7 +232,7 @@ static void put_integer(struct out *out, const cbor_item_t *item)
     put_text(out, text);
 }
 
-// A key that is not a string becomes the string of its JSON text.
+// Writes a map key. JSON keys must be strings, so any other key is quoted: 1 becomes "1".
 static void put_key(struct out *out, const cbor_item_t *key)
 {
     size_t start = out->used;

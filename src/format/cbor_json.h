@@ -9,8 +9,9 @@
 #include <stdint.h>
 
 enum cbor_json_style {
-    // A node's value, whose depth the caller has checked. No spaces and no maps. A byte string
-    // becomes "h'0a1b'", and an integer beyond 64 signed bits becomes a double.
+    // For the value that a node publishes. The caller must have checked the nesting depth. The
+    // output has no spaces, and maps are rejected. A byte string becomes "h'0a1b'", and an integer
+    // beyond 64 signed bits becomes a double.
     CBOR_JSON_VALUE,
     // An untrusted packet of at most 8 levels. A byte string becomes "0a1b", and an integer beyond
     // 64 signed bits wraps around. Keys must be strings; the last duplicate wins.

@@ -26,7 +26,7 @@ enum token_kind {
 // Reading a token sets `kind` and the fields of that kind only.
 struct cbor_token {
     enum token_kind kind;
-    uint64_t number;      // TOKEN_UINT; TOKEN_NINT: -1 - number; element or pair count
+    uint64_t number;      // an integer (TOKEN_NINT means -1 - number), or an array or map size
     double real;          // TOKEN_FLOAT
     const uint8_t *bytes; // TOKEN_BYTES, TOKEN_TEXT: points into the input
     size_t len;

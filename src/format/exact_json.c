@@ -8,7 +8,7 @@
 
 enum { NUMBER_MAX_BYTES = 32 };
 
-// Numbers are formatted and parsed by Jansson, which is independent of the locale.
+// Whether `text` parses to exactly `number`. Uses Jansson, which is independent of the locale.
 static bool reads_as(const char *text, size_t len, const json_t *number)
 {
     json_t *read = json_loadb(text, len, JSON_DECODE_ANY, NULL);
@@ -22,7 +22,8 @@ static size_t shorten(char *text, size_t len)
 {
     json_t *number = len > DBL_DIG ? json_loadb(text, len, JSON_DECODE_ANY, NULL) : NULL;
     double value = json_real_value(number);
-    // Trailing zeros are dropped, so DBL_DIG covers all shorter forms, except for subnormals.
+    // Start at DBL_DIG digits: trailing zeros are not printed, so this also finds any shorter form.
+    // Only subnormal numbers need the search to start at one digit.
     size_t digits = value > -DBL_MIN && value < DBL_MIN ? 1 : DBL_DIG;
     for (; json_is_real(number) && digits < DBL_DECIMAL_DIG; digits++) {
         char shorter[NUMBER_MAX_BYTES];

@@ -71,7 +71,7 @@ enum msgpack_scan_result msgpack_scan(const uint8_t *bytes, size_t len, unsigned
                                       size_t *size)
 {
     uint64_t missing[MSGPACK_DEPTH_MAX + 1] = {1}; // items still expected at each nesting level
-    uint64_t missing_sum = 1;                      // their total; each item needs at least a byte
+    uint64_t missing_sum = 1;                      // the sum of `missing`; each item needs a byte
     uint64_t at = 0;
     unsigned depth = 0;
     assert(depth_max <= MSGPACK_DEPTH_MAX);

@@ -31,7 +31,7 @@ static void split_host(struct url_authority *authority, const char *text, const 
 struct url_authority url_split_authority(const char *text, size_t len)
 {
     struct url_authority authority = {0};
-    const char *at = memrchr(text, '@', len); // the last one: a password may contain '@'
+    const char *at = memrchr(text, '@', len); // the last '@', since a password may contain one
     if (at != NULL) {
         const char *colon = memchr(text, ':', (size_t)(at - text));
         authority.user = span(text, colon != NULL ? colon : at);

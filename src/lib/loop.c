@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Runs a link's event loop: in the application's thread, embedded in another loop, or in its own
-// thread. Also provides events without callbacks.
+// thread. Also lets the application poll for events instead of using callbacks.
 #include "lib/link/link.h"
 #include "os/thread.h"
 
@@ -85,7 +85,7 @@ int actor_link_timeout_ms(struct actor_link *link)
     if (link == NULL || is_reentered(link) || link->has_thread) {
         return 0;
     }
-    // libuv watches a handle that was started outside the loop only after one iteration.
+    // Run one iteration first: libuv adds newly started handles to its epoll set only then.
     uv_update_time(&link->loop);
     run(link, UV_RUN_NOWAIT);
     return link->state != LINK_CLOSED ? uv_backend_timeout(&link->loop) : 0;
@@ -140,8 +140,9 @@ static void thread_main(void *context)
     link_unlock(link);
 }
 
-// The thread blocks all signals, which belong to the application. libuv sizes the stack by
-// RLIMIT_STACK; musl's default is only 128 KiB.
+// Starts the loop's thread with all signals blocked, so that the application's threads receive
+// them. Uses uv_thread_create(), which sizes the stack by RLIMIT_STACK; musl's pthread default is
+// only 128 KiB.
 static int start_thread(struct actor_link *link)
 {
     sigset_t saved;
@@ -170,7 +171,7 @@ int actor_link_start(struct actor_link *link)
 
 // --- Freeing -------------------------------------------------------------------------------------
 
-// For the misuse of a call that cannot return an error.
+// Prints a message and aborts. Reports API misuse in functions that cannot return an error.
 static _Noreturn void abort_misuse(const char *message)
 {
     fprintf(stderr, "libasyncactor: %s\n", message);

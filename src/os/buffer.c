@@ -7,11 +7,12 @@
 
 enum {
     CAPACITY_MIN = 4096, // the minimum capacity, which buffer_trim() never frees
-    UNDERUSED_MAX = 32,  // light uses, such as heartbeats, before memory is freed
+    UNDERUSED_MAX = 32,  // buffer_trim() frees the memory after this many mostly empty uses
 };
 
-// Makes space by moving the contents to the front. Requires the move to free a quarter of the
-// capacity, so that no byte is moved often.
+// Makes space by moving the contents to the front. Returns false instead if the move would free too
+// little: less than needed, or less than a quarter of the capacity, which would cause frequent
+// copying.
 static bool move_to_front(struct buffer *buffer, size_t len)
 {
     size_t used = buffer_len(buffer);

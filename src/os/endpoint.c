@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { ZONED_IP_MAX = 39 }; // characters read before a zone, as in uv_ip6_addr()
+enum { ZONED_IP_MAX = 39 }; // maximum IPv6 text length before "%zone", as in uv_ip6_addr()
 
 static const char unix_scheme[] = "unix:";
 

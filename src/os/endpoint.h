@@ -24,10 +24,12 @@ struct endpoint {
 // Whether `text` is an IPv4 or IPv6 address without brackets or zone. False for NULL.
 bool endpoint_is_ip(const char *text);
 
-// These three return false for invalid text. An IPv6 address may end in "%INTERFACE".
+// These three functions fill in an endpoint, and return false for invalid text. An IPv6 address may
+// end in "%INTERFACE".
 bool endpoint_from_ip(struct endpoint *endpoint, const char *ip, int port);
 bool endpoint_from_path(struct endpoint *endpoint, const char *path);
-bool endpoint_parse(struct endpoint *endpoint, const char *text); // as endpoint_format() writes
+// Parses "IPV4:PORT", "[IPV6]:PORT" or "unix:PATH".
+bool endpoint_parse(struct endpoint *endpoint, const char *text);
 
 // Writes "IPV4:PORT", "[IPV6]:PORT" or "unix:PATH".
 void endpoint_format(const struct endpoint *endpoint, char text[ENDPOINT_TEXT_MAX]);
@@ -42,7 +44,8 @@ bool endpoint_is_local(const struct sockaddr *address);
 // mode 0660 less the umask. Returns the descriptor, or -1 with errno set.
 int endpoint_listen(struct endpoint *endpoint, int backlog);
 
-// Returns the errno that endpoint_listen() would fail with, or 0. An endpoint in use gives 0.
+// Returns the errno that endpoint_listen() would fail with, or 0. Also returns 0 if the endpoint is
+// merely in use.
 int endpoint_probe(const struct endpoint *endpoint);
 
 // Unlinks a Unix socket that refuses connections, as left behind by a killed process. Returns true

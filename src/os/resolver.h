@@ -8,10 +8,11 @@ struct addrinfo;
 struct resolver;
 struct uv_loop_s;
 
-// Runs on the loop, never inside resolver_start(). The lookup has ended and must not be cancelled.
-// `error` is the result of getaddrinfo(). On success `found` lists each IPv4 and IPv6 address once,
-// and the callee frees the list with freeaddrinfo(); on failure `found` is NULL. The addresses suit
-// any socket type, although ai_socktype is SOCK_STREAM.
+// Receives the result of a lookup. Runs on the loop, never inside resolver_start(). The lookup has
+// ended, so resolver_cancel() must no longer be called. `error` is the result of getaddrinfo(). On
+// success `found` lists each IPv4 and IPv6 address once, and the callee frees the list with
+// freeaddrinfo(); on failure `found` is NULL. The addresses suit any socket type, although
+// ai_socktype is SOCK_STREAM.
 typedef void resolver_done_fn(void *context, int error, struct addrinfo *found);
 
 // Starts a lookup; call on the loop's thread. `host` is copied. Returns NULL if memory or a thread

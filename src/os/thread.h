@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Background threads and signal masks. Signals belong to the application's own threads.
+// Background threads and signal masks. Background threads block all signals, so that only the
+// application's own threads receive them.
 #ifndef OS_THREAD_H
 #define OS_THREAD_H
 

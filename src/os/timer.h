@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// One-shot timers on a timerfd. Unlike libuv's timers, these can run during a suspension.
+// One-shot timers on a timerfd. Unlike libuv's timers, these can keep counting while the host is
+// suspended.
 #ifndef OS_TIMER_H
 #define OS_TIMER_H
 

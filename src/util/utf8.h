@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// Returns the length that a sequence has according to its first byte, or 0 for a continuation byte
+// Returns the length of the UTF-8 sequence that begins with `first`, or 0 for a continuation byte
 // and for the overlong forms 0xc0 and 0xc1.
 static inline size_t utf8_lead_len(uint8_t first)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Passes the link's calls to every transport, and the transports' events to the link as
-// bond/bond_rules.h decides.
+// Makes redundant transports look like one: forwards each call to all transports, and forwards
+// their events to the link, filtered by the rules in bond/bond_rules.h.
 #include "bond.h"
 #include "bond_presence.h"
 #include "os/clock.h"
@@ -19,7 +19,7 @@ struct port {
     struct bond *bond;
     struct transport_slot *slot;
     unsigned index;
-    char client_id[CLIENT_ID_MAX + 1]; // the default
+    char client_id[CLIENT_ID_MAX + 1]; // the MQTT client identifier, unless one is configured
 };
 
 struct bond {
@@ -31,10 +31,10 @@ struct bond {
     struct port ports[BOND_MAX];
     unsigned count;
     bool is_open;    // all transports have opened
-    bool is_closing; // the host expects no event but closed()
+    bool is_closing; // close() was called: report no more events, except closed()
 };
 
-// Iterates over the transports that are open. A transport that has failed permanently is closed.
+// Iterates over the transports that are open. Skips those that have failed permanently.
 #define EACH_OPEN(slot, bond)                                                    \
     for (struct transport_slot * (slot) = next_open(bond, NULL); (slot) != NULL; \
          (slot) = next_open(bond, slot))
@@ -52,7 +52,7 @@ static struct transport_slot *next_open(const struct bond *bond, struct transpor
 
 // --- Events of the transports --------------------------------------------------------------------
 
-// The host may close the bond in any callback.
+// Reports a transport's new state to the link, unless an earlier callback has closed the bond.
 static void report_change(const struct port *port)
 {
     if (!port->bond->is_closing) {
@@ -178,8 +178,8 @@ static const struct bond *bond_of(const struct actor_transport *transport)
     return (const struct bond *)transport;
 }
 
-// Combines the results of one call on several transports, starting from -ENOTCONN. One success
-// suffices, and any other error says more than -ENOTCONN.
+// Combines the results of one call on several transports, starting from -ENOTCONN. Returns 0 if any
+// transport has succeeded, and otherwise the first error other than -ENOTCONN, if there is one.
 static int best_of(int so_far, int result)
 {
     return result == 0 || so_far == -ENOTCONN ? result : so_far;
@@ -236,7 +236,8 @@ static int64_t keepalive_ns(const struct actor_transport *transport)
     return min_ns;
 }
 
-// The first transport selects the announced address, so the loss of a transport changes no address.
+// Returns the server address of the first transport only. This node derives its own announced
+// address from the result, and that address must not change when a transport fails.
 static const char *other_end(const struct actor_transport *transport)
 {
     const struct transport_slot *slot = bond_of(transport)->ports[0].slot;
@@ -320,8 +321,8 @@ static void close_all(struct actor_transport *transport, bool orderly)
 
 // --- Opening and closing -------------------------------------------------------------------------
 
-// Merges a transport's capabilities into the bond's. `echoes` stays false, so the replay protection
-// drops this node's own packets, whichever transport returns them.
+// Merges a transport's capabilities into the bond's. `echoes` is deliberately not merged: while it
+// is false, the replay protection drops this node's own packets if a transport echoes them.
 static void add_abilities(struct bond *bond, const struct actor_transport_ops *ops, bond_set bit)
 {
     bond->rules.all |= bit;
@@ -364,8 +365,8 @@ struct bond *bond_new(struct transport_slot *slots, unsigned count,
     return bond;
 }
 
-// Two transports may reach one broker or cluster, which disconnects a client whose identifier is
-// used again.
+// Opens one transport. Each additional transport gets its own client identifier, because two may
+// reach the same MQTT broker, which disconnects a client whose identifier is used again.
 static int open_port(struct port *port, char *error_text, size_t error_size)
 {
     struct actor_transport_config config = port->bond->common;

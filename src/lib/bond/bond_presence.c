@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The presence table of a bond.
+// Tracks which nodes each of the redundant transports reports as present.
 #include "bond_presence.h"
 
 #include <jansson.h>
 
-// Bounds the memory that other nodes can make this node use, as in the link's table of peers.
+// The maximum number of nodes tracked per transport, so that other nodes cannot exhaust the memory.
 enum { NODES_MAX = 4096 };
 
 static void add(json_t *nodes, const char *name, const char *key)

@@ -8,14 +8,18 @@
 
 // Zero-initialize before use.
 struct bond_presence {
-    struct json_t *nodes[BOND_MAX]; // by name: the node's groups as keys; "" stands for all groups
+    // For each transport, a JSON object of the form {NODE: {GROUP: true}}. The group "" stands for
+    // all groups.
+    struct json_t *nodes[BOND_MAX];
 };
 
-// Records a report of transport `index`, for one group or (NULL) for all groups.
+// Records that transport `index` has reported a node as present or gone, in `group` or, if that is
+// NULL, in all groups.
 void bond_presence_update(struct bond_presence *presence, unsigned index, const char *group,
                           const struct actor_transport_peer *peer);
 
-// Returns the transports on which the node is present in the group, or (NULL) in any group.
+// Returns the transports on which the node is present in `group`, or in any group if `group` is
+// NULL.
 bond_set bond_presence_of(const struct bond_presence *presence, const char *group,
                           const char *name);
 

@@ -41,7 +41,8 @@ static int reject_option(const struct actor_transport_ops *ops, const char *key,
     return ACTOR_EINVAL;
 }
 
-// Separates a temporary lack of resources from errors that a retry cannot fix.
+// Maps a temporary lack of resources to ACTOR_ENOMEM or ACTOR_ESTATE, and any other errno, which a
+// retry cannot fix, to ACTOR_EIO.
 int transport_open_error(int opened)
 {
     switch (opened) {

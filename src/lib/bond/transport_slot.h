@@ -11,7 +11,7 @@ struct transport_slot {
     struct actor_transport *transport;
     struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
     bool is_up;
-    bool has_reported;              // up() or down() was called
+    bool has_reported;              // the transport has reported its state at least once
     char reason[ERROR_MESSAGE_MAX]; // why the transport is down
     uint64_t received, outages;
     int64_t received_ns;
@@ -21,12 +21,13 @@ struct transport_slot {
 void transport_slot_init(struct transport_slot *slot, const struct actor_link_config *config,
                          unsigned index);
 
-// Opens the transport. `common` has the members that all transports of the link share, the host,
-// and a default client identifier. Returns ACTOR_OK, or an error with a message in `error_text`.
+// Opens the transport. `common` supplies the settings that all transports of the link share, the
+// callbacks, and the default client identifier. Returns ACTOR_OK, or an error with a message in
+// `error_text`.
 int transport_slot_open(struct transport_slot *slot, const struct actor_transport_config *common,
                         char *error_text, size_t error_size);
 
-// Records up() if `reason` is NULL, otherwise down().
+// Records that the transport is up if `reason` is NULL, and otherwise that it is down for `reason`.
 void transport_slot_set_state(struct transport_slot *slot, const char *reason);
 void transport_slot_count_packet(struct transport_slot *slot);
 

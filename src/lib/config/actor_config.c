@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETTLE_MAX_NS (604800 * NS_PER_S) // a week, which suffices for the longest cycle
+#define SETTLE_MAX_NS (604800 * NS_PER_S) // one week, enough for the longest allowed `cycle`
 
 #define LEASE_BOUNDS "lease must be 2 gap to 2 cycle + 2 gap"
 
@@ -22,7 +22,7 @@ struct actor_config *actor_config_new(void)
     strcpy(config->group, "default");
     config->params = params_default;
     config->enabled = true;
-    config->value_len = 1; // the CBOR integer 0
+    config->value_len = 1; // the default value is 0, which CBOR encodes as one zero byte
     return config;
 }
 
@@ -50,8 +50,8 @@ int actor_config_set_group(struct actor_config *config, const char *group)
     return config_error_clear(&config->errors, __func__);
 }
 
-// Accepts a parameter that is within its own bounds. Cycle and gap may be set in any order, so
-// actor_config_check() compares them later.
+// Stores the changed parameters if the changed one is within its own bounds. `cycle` and `gap` may
+// be set in any order, so their ratio is not checked here, but in actor_config_check().
 static int set_params(struct actor_config *config, const char *setter, const struct params *changed)
 {
     struct params alone = *changed;

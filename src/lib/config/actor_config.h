@@ -7,13 +7,14 @@
 #include "core/engine.h"
 #include "link_config.h"
 
-// Only the setters write the settings. Any call that rejects the configuration writes `errors`.
+// The settings for joining a group. Only the public setters change them. A call that rejects the
+// configuration stores its message in `errors`.
 struct actor_config {
     char group[NAME_MAX_BYTES + 1];
     struct params params;
     bool locked, enabled, raw, recorded;
-    int64_t settle_ns; // 0: derived from the parameters
-    int64_t lease_ns;  // or ACTOR_LEASE_LONGEST, ACTOR_LEASE_SHORTEST
+    int64_t settle_ns; // how long membership must be stable; 0: derived from `params`
+    int64_t lease_ns;  // a duration, or ACTOR_LEASE_LONGEST or ACTOR_LEASE_SHORTEST
     struct preference preference;
     int64_t drain_ns;
     enum takeover takeover;

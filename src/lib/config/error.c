@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The messages for error codes, the library's version, and a configuration's failed setters.
+// Error strings, the library version, and the record of which configuration setters have failed.
 #include "error.h"
 
 #include "asyncactor/actor.h"

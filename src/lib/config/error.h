@@ -12,7 +12,7 @@ struct config_errors {
     char message[ERROR_MESSAGE_MAX];        // the message of the last failed call
     const char *setters[CONFIG_ERRORS_MAX]; // setters whose last call failed, oldest first
     int count;
-    char first_message[ERROR_MESSAGE_MAX]; // the message of setters[0]; "": no longer known
+    char first_message[ERROR_MESSAGE_MAX]; // the error message for setters[0]; "" if not known
 };
 
 // Records a failed setter and its message. With `setter` NULL, records only the message. Returns

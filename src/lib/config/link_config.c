@@ -77,7 +77,8 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
     return config_error_clear(&config->errors, __func__);
 }
 
-// actor_link_config_check() looks up the scheme, because a custom transport may be set later.
+// The URL scheme is checked later, by actor_link_config_check(), because the application may still
+// install a custom transport for the scheme.
 int actor_link_config_set_url(struct actor_link_config *config, const char *text)
 {
     char error_text[ERROR_MESSAGE_MAX];
@@ -94,8 +95,8 @@ int actor_link_config_set_url(struct actor_link_config *config, const char *text
     return config_error_clear(&config->errors, __func__);
 }
 
-// Returns the member for a URL option that is a setting of the transport, or NULL. `option` is
-// "KEY=VALUE".
+// Returns the member of `to` that stores the URL option "KEY=VALUE", and writes its size. Returns
+// NULL if no member belongs to KEY.
 static char *setting_for(struct transport_settings *to, const char *option, size_t *size)
 {
     const struct {
@@ -116,8 +117,8 @@ static char *setting_for(struct transport_settings *to, const char *option, size
     return NULL;
 }
 
-// Moves the settings in the query of `url` to `to`, and leaves the other options in place. Returns
-// false for an invalid or repeated setting.
+// Removes the options password-file, ca, cert, key and client-id from `url`, and stores their
+// values in `to`. Returns false if one of them is invalid or repeated.
 static bool take_settings(struct transport_settings *to, char *url)
 {
     char *query = strncmp(url, "local:", 6) != 0 ? strchr(url, '?') : NULL;
@@ -181,7 +182,7 @@ int actor_link_config_add_url(struct actor_link_config *config, const char *text
         return config_error(&config->errors, __func__, "%s", error_text);
     }
     config->transport_count++;
-    return ACTOR_OK; // an accepted URL does not clear the rejection of another URL
+    return ACTOR_OK; // no config_error_clear(): an earlier invalid URL must stay an error
 }
 
 int actor_link_config_set_prefix(struct actor_link_config *config, const char *prefix)
@@ -217,7 +218,7 @@ int actor_link_config_set_login(struct actor_link_config *config, const char *us
                             sizeof config->transports[0].user);
     }
     explicit_bzero(config->transports[0].password,
-                   sizeof config->transports[0].password); // erases a longer old password
+                   sizeof config->transports[0].password); // the old password may be longer
     memcpy(config->transports[0].user, user, strlen(user) + 1);
     memcpy(config->transports[0].password, password, strlen(password) + 1);
     config->transports[0].has_login = true;
@@ -321,7 +322,7 @@ int actor_link_config_set_tag(struct actor_link_config *config, const char *key,
     memcpy(config->tags[i].key, key, key_len + 1);
     memcpy(config->tags[i].text, text, text_len + 1);
     config->tag_count += i == config->tag_count;
-    return ACTOR_OK; // an accepted tag does not clear the rejection of another tag
+    return ACTOR_OK; // no config_error_clear(): an earlier invalid tag must stay an error
 }
 
 // Accepts an IP address or an interface name. Text that looks like an address must be valid, but
@@ -399,7 +400,7 @@ void actor_link_config_set_log(struct actor_link_config *config, enum actor_log_
     config->log_context = context;
 }
 
-// A custom transport handles only the schemes that it lists.
+// Whether the custom transport `ops`, which may be NULL, lists this URL scheme.
 static bool serves(const struct actor_transport_ops *ops, const char *scheme)
 {
     const char *const *known = ops != NULL ? ops->schemes : NULL;

@@ -27,17 +27,18 @@ struct tag {
     char text[TAG_TEXT_MAX + 1];
 };
 
-// The settings that each transport of a link has for itself.
+// The per-transport settings of a link.
 struct transport_settings {
     struct url url;
     bool has_login; // `user` and `password` override the URL's
     char user[128], password[128];
-    char password_file[FILE_MAX + 1]; // "": none, as for the following files
+    char password_file[FILE_MAX + 1]; // this and the following paths are "" if not set
     char ca_file[FILE_MAX + 1], cert_file[FILE_MAX + 1], key_file[FILE_MAX + 1];
     char client_id[CLIENT_ID_MAX + 1]; // "": the default
 };
 
-// Only the setters write the settings. A link keeps its own copy, whose tags it may replace.
+// The settings of a link. Only the public setters change them. An open link has its own copy, in
+// which actor_link_set_tags() may replace the tags.
 struct actor_link_config {
     char name[NAME_MAX_BYTES + 1];
     char prefix[PREFIX_MAX + 1];
@@ -55,7 +56,8 @@ struct actor_link_config {
     void *announced_context;
     struct config_errors errors;
     unsigned transport_count;
-    struct transport_settings transports[BOND_MAX]; // last, because few are in use
+    // Must be the last member: make_link() copies only the entries that are in use.
+    struct transport_settings transports[BOND_MAX];
 };
 
 // The errors of a configuration, or NULL if the configuration is NULL.

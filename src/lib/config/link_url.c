@@ -8,7 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-// The message shows only the text before the first colon: a password must not reach a log.
+// Formats an error message and returns -1. The message quotes only the URL's scheme, so that a
+// password cannot reach a log.
 static int fail(char *error_text, size_t error_size, const char *text, const char *problem)
 {
     snprintf(

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-// URL_OPTIONS_MAX includes the peers.
+// The maximum numbers of `peer=` options in a URL, and of all its options together.
 enum { URL_PEERS_MAX = 32, URL_OPTIONS_MAX = 8 + URL_PEERS_MAX };
 
 #define URL_PATH "path" // the option that holds a WebSocket URL's path

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Steps a group's engine and applies the effects.
+// Feeds inputs to a group's election engine, and carries out the actions ("effects") that the
+// engine returns.
 #include "driver.h"
 #include "lib/link/packet.h"
 
@@ -14,7 +15,7 @@ void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count)
         actor->drops = calloc(1, sizeof *actor->drops);
     }
     if (actor->drops == NULL) {
-        return; // the drop goes uncounted
+        return; // out of memory: the dropped packet is not counted
     }
     actor->drops->counts[reason] += count;
     if (!ratelimit_allow(&actor->drops->log_limits[reason], clock_boottime_ns())) {
@@ -24,7 +25,8 @@ void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count)
              drop_text(reason), (unsigned long long)actor->drops->counts[reason]);
 }
 
-// Logs a missing acknowledgement once per outage, not once per turn.
+// Returns the log level for a note of the engine. Repeated notes about missing acknowledgements are
+// lowered to debug level, so that an outage causes only one warning.
 static enum actor_log_level level_of(struct actor *actor, enum note note)
 {
     bool is_known = note == NOTE_NO_ACK && actor->is_unacked;
@@ -60,7 +62,7 @@ static void copy_name(char to[NAME_MAX_BYTES + 1], struct name name)
     to[name.len] = '\0';
 }
 
-// Caches the state that the query functions return.
+// Updates the cached leader names, index and member count, which the public getters return.
 static void cache_event(struct actor *actor, const struct event *event)
 {
     switch (event->type) {
@@ -128,8 +130,8 @@ static bool is_member_anywhere(const struct actor_link *link, struct name node)
     return handle != NULL;
 }
 
-// Presence with encryption (PROTOCOL.md K6): the nodes of an encrypted group exchange their
-// metadata with their handshakes.
+// Whether this node and `node` have already exchanged their metadata, which the nodes of an
+// encrypted group do right after their handshake (PROTOCOL.md K6).
 static bool is_introduced(const struct actor *actor, struct name node)
 {
     char name[NAME_MAX_BYTES + 1];
@@ -188,7 +190,7 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     const struct actor_link *link = actor->link;
     uint8_t packet[MESSAGE_MAX_BYTES];
     if (actor->withholds_offers && message->type == MESSAGE_RELEASE && message->lease.offer) {
-        return; // preemption is suspended: the engine sees this as a lost packet
+        return; // actor_suspend_preempt() is in effect: drop this node's offer to take over
     }
     size_t len = packet_encode(link, message, packet);
     if (len == 0) {
@@ -235,9 +237,9 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
     }
 }
 
-// Random delays must differ between the nodes of a group, but need not differ between the groups of
-// a node. On a link with very many groups, draws within the same second differ only in the top
-// three bits, so the groups send in 8 batches.
+// Returns a random number for the engine's send delays. On a link with 100 or more groups, numbers
+// drawn in the same second differ only in their top three bits, so the groups send in 8 batches.
+// This is safe because delays need only differ between nodes, not between one node's groups.
 static uint32_t batched_random(struct actor_link *link)
 {
     enum { GROUPS_IN_STEP = 100 };
@@ -275,8 +277,8 @@ void driver_publish_roles(struct actor *actor)
 
 enum { INITIAL_CAPACITY = 4 };
 
-// Membership (PROTOCOL.md H4): the table of known nodes grows on demand. Returns false if out of
-// memory.
+// Reallocates the engine so that its table of known nodes has at least `needed` entries
+// (PROTOCOL.md H4). Returns false if memory runs out.
 static bool grow_engine(struct actor *actor, uint32_t needed)
 {
     uint32_t capacity = engine_entries_allocated(actor->engine);
@@ -311,7 +313,8 @@ static void apply_effects(struct actor *actor, int64_t now_ns)
     }
 }
 
-// `received` is the packet of a message input, otherwise NULL.
+// Runs one engine step and applies its effects. `received` is the raw packet if the input is a
+// message, and otherwise NULL.
 static void step_with(struct actor *actor, const struct input *input,
                       const struct received_packet *received)
 {
@@ -328,12 +331,13 @@ static void step_with(struct actor *actor, const struct input *input,
     if (actor->recorder != NULL) {
         recorder_end(actor->recorder, actor->engine, &link->effects);
     }
-    driver_publish_roles(actor); // before the events, because a callback may query the roles
+    driver_publish_roles(actor); // do this first: event callbacks may query the roles
     apply_effects(actor, input->now_ns);
 }
 
-// Acknowledgements (PROTOCOL.md J3): delivers the latest acknowledgement before any other input,
-// dated at its arrival. Earlier acknowledgements add no information.
+// Passes the link's latest acknowledgement to the engine, with the time of its arrival, unless the
+// engine has already seen it (PROTOCOL.md J3). Called before any other input. Older
+// acknowledgements are skipped, because the latest one covers them.
 static void deliver_ack(struct actor *actor, int64_t now_ns)
 {
     struct actor_link *link = actor->link;
@@ -351,8 +355,8 @@ static void deliver_ack(struct actor *actor, int64_t now_ns)
     }
 }
 
-// Epochs (PROTOCOL.md L8): the two clocks drift apart only when the wall clock is set, so this
-// input is rare.
+// Tells the engine the offset between the wall clock and CLOCK_BOOTTIME, from which it derives
+// fencing tokens (PROTOCOL.md L8). The offset rarely changes: only when the wall clock is set.
 static void update_wall_clock(struct actor *actor, int64_t now_ns)
 {
     enum { TOLERANCE_US = 100000 };
@@ -393,8 +397,9 @@ void driver_on_input(struct link_group *handle, const struct input *input)
 
 enum { MANY_GROUPS = 16 };
 
-// A timer may be late by the slack. With many groups, deadlines are rounded up by at most a quarter
-// of the slack, so that this process and its receivers wake once for several groups.
+// Returns the engine's next deadline. On a link with many groups, the deadline is rounded up by at
+// most a quarter of the allowed timer delay ("slack"), so that several groups share one wake-up,
+// both in this process and at the receivers.
 int64_t driver_deadline_ns(const struct link_group *handle)
 {
     const struct actor *actor = (const struct actor *)handle;
@@ -403,7 +408,7 @@ int64_t driver_deadline_ns(const struct link_group *handle)
         return at_ns;
     }
     int64_t step_ns = 1, max_ns = params_slack_ns(engine_params(actor->engine)) / 4;
-    while (2 * step_ns <= max_ns) { // powers of two align across groups
+    while (2 * step_ns <= max_ns) { // a power of two, so that the deadlines of groups coincide
         step_ns *= 2;
     }
     return (at_ns + step_ns - 1) & -step_ns;
@@ -427,7 +432,8 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .lease_ns = link_lease_ns(link),
         .echoes = link->ops->echoes,
         .lingers = link->ops->lingers,
-        // Anyone with write access to the channel could forge a leader's departure.
+        // With encryption, always wait for the end of a departed leader's turn: the report of its
+        // departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
         .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,

@@ -13,7 +13,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
 // Runs one step and applies its effects. Must not be called during another step on the same link.
 void driver_step(struct actor *actor, const struct input *input);
 
-// Like driver_step(), for the message that packet_decode() has stored in the link.
+// Like driver_step(), with the received message in `link->message` as the input.
 void driver_step_packet(struct actor *actor, const struct received_packet *received);
 
 // Returns the current time and parameters for the group's replay guard.
@@ -29,10 +29,12 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
 // Counts dropped packets, and logs each reason at most once a minute (PROTOCOL.md M2).
 void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count);
 
-// Publishes the expiry times of the roles to all threads.
+// Copies the expiry times of this node's roles from the engine into atomic variables, which any
+// thread may read.
 void driver_publish_roles(struct actor *actor);
 
-// The engine's part of the `step` and `deadline_ns` callbacks of struct link_group_ops.
+// These functions implement `step` and `deadline_ns` of struct link_group_ops for the engine alone.
+// sealed.c wraps them to add the handshakes of encrypted groups.
 void driver_on_input(struct link_group *handle, const struct input *input);
 int64_t driver_deadline_ns(const struct link_group *handle);
 

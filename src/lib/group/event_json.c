@@ -63,7 +63,7 @@ static void put_member(struct out *out, enum event_field_type type, const void *
     case FIELD_INT64:
         put(out, "%" PRId64, *number);
         break;
-    case FIELD_SECONDS: // a double would lose digits
+    case FIELD_SECONDS: // formatted as integers, because a double would lose digits
         put(out, "%" PRId64 ".%09" PRId64, *number / NS_PER_S, *number % NS_PER_S);
         break;
     case FIELD_DURATION:

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Converts the engine's events to struct actor_event, and maps its notes to log levels.
+// Converts the engine's events to struct actor_event, and assigns log levels to its diagnostic
+// notes.
 #include "events.h"
 #include "format/cbor_json.h"
 #include "os/clock.h"
@@ -39,7 +40,7 @@ static struct actor_names copy_history(struct strings *strings, const char **nam
     return (struct actor_names){history->count, names};
 }
 
-// A view fits into one packet, so its names fit into `strings`.
+// Copies a member list. The list fits into one packet, so its names cannot overflow `strings`.
 static struct actor_names copy_members(struct strings *strings, const struct members *members)
 {
     for (size_t i = 0; i < members->count; i++) {
@@ -256,7 +257,7 @@ enum actor_log_level events_level(enum note note)
         return ACTOR_LOG_NOTICE;
     case NOTE_MERGE:
         return ACTOR_LOG_INFO;
-    case NOTE_DUPLICATE_NAME: // the dropped packet is logged instead
+    case NOTE_DUPLICATE_NAME: // debug only: the dropped packet is already logged
     case NOTE_JOIN_LISTEN:
     case NOTE_JOIN_FIRST:
     case NOTE_JOIN_RING:

@@ -15,7 +15,7 @@ struct event_listener {
     const char *group, *node;
     actor_event_fn *on_event; // NULL: events are discarded
     void *context;
-    const _Atomic int64_t *until_ns; // three deadlines: turn, steady role, index
+    const _Atomic int64_t *until_ns; // expiry times of the three roles: turn, steady leader, index
 };
 
 // Delivers an event from the effects of an engine step. `members` is the current number of members,
@@ -23,7 +23,8 @@ struct event_listener {
 void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
-// The `until` of a turn that is planned to last until `ends_ns` (PROTOCOL.md J3).
+// Returns the time until which this node may act as leader: the planned end `ends_ns`, or an
+// earlier time that depends on the last acknowledgement (PROTOCOL.md J3).
 int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 
 // Fills in the event's group, node and times, and delivers the event.
@@ -34,14 +35,15 @@ void events_emit_other(const struct event_listener *to, struct actor_event *even
 void events_emit_link(const struct event_listener *to, bool up, const char *url,
                       const char *reason);
 
-// Likewise for `transport-up` and `transport-down`.
+// Delivers `transport-up`, or `transport-down` with the reason. Same restriction as
+// events_emit_link().
 void events_emit_transport(const struct event_listener *to, bool up, const char *url,
                            const char *reason);
 
 // Delivers a received CBOR message as a `raw` event, unless its JSON form is too long.
 void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_t len);
 
-// The level at which a note of the engine is logged.
+// Returns the log level for a diagnostic note of the engine.
 enum actor_log_level events_level(enum note note);
 
 #endif

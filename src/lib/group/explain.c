@@ -12,7 +12,7 @@
 // Expands to the arguments for "%.*s".
 #define NAME(name) (int)(name).len, (name).text
 
-// The history and the timestamp for the current call.
+// The log to which entries are added, and the timestamp that they get.
 struct recording {
     struct explain_log *history;
     struct explain_time at;
@@ -117,7 +117,8 @@ static void record_leave(const struct recording *recording, const struct event *
               had_turn ? takeover_text(takeover) : "it is no longer a member");
 }
 
-// The event repeats with each heartbeat, so only a change of leader is recorded.
+// Logs who the steady leader is, but only if that has changed: the event repeats with each
+// heartbeat.
 static void record_steady(const struct recording *recording, struct name node, bool is_self)
 {
     char *steady = recording->history->steady;
@@ -195,7 +196,7 @@ static void record_event(const struct recording *recording, const struct event *
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
-    case EVENT_SEND_ONLY: // NOTE_SEND_ONLY has more detail
+    case EVENT_SEND_ONLY: // recorded from NOTE_SEND_ONLY instead, which has more detail
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
@@ -204,11 +205,11 @@ static void record_event(const struct recording *recording, const struct event *
 
 // --- Notes ---------------------------------------------------------------------------------------
 
-// Sentences for the notes that explain a departure from the election order, or a missing leader.
-// The other notes are not recorded.
+// The log text for each engine note that explains why the leader is not the expected one, or why
+// there is none. Notes without an entry here are not recorded.
 static const struct {
     enum explain_topic topic;
-    bool has_name; // the node's name precedes the words
+    bool has_name; // `phrase` is printed after the node's name
     const char *phrase;
 } note_texts[] = {
     [NOTE_JOIN_LISTEN] = {EXPLAIN_LINK, false,
@@ -258,7 +259,8 @@ static const struct {
                            "did not answer the hand-over -> this node keeps the role"},
 };
 
-// Whether the note gives the turn to the node that it names. The event follows one gap later.
+// Whether the note means that the node named in it is about to become the leader. The corresponding
+// event is emitted only later, after the collision window (`gap`).
 static bool begins_turn(enum note note)
 {
     return note == NOTE_JOIN_RING || note == NOTE_NEXT_TURN || note == NOTE_REPEAT_TURN ||

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A history of sentences that explain a node's current role. Each topic keeps its own latest
-// entries, so frequent turns cannot evict the reason why a node left.
+// entries, so that frequent leader changes cannot push out rarer entries, such as why a node left.
 #ifndef LIB_GROUP_EXPLAIN_H
 #define LIB_GROUP_EXPLAIN_H
 
@@ -27,14 +27,14 @@ struct explain_entry {
 
 // Zero-initialize, then set `takeover`. Release with explain_free().
 struct explain_log {
-    enum takeover takeover; // as configured in the engine
+    enum takeover takeover; // a copy of the group's failover policy
     uint64_t count;
     char leader[NAME_MAX_BYTES + 1]; // the other node that began the last turn; "": none
     char steady[NAME_MAX_BYTES + 1]; // the steady leader; ".": this node; "": none
     uint32_t counts[EXPLAIN_TOPIC_COUNT];
     struct explain_entry
         *entries[EXPLAIN_TOPIC_COUNT]
-                [EXPLAIN_ENTRIES_PER_TOPIC]; // ring buffers; NULL: unused, or out of memory
+                [EXPLAIN_ENTRIES_PER_TOPIC]; // a ring buffer per topic; unused entries are NULL
 };
 
 void explain_free(struct explain_log *history);
@@ -49,7 +49,8 @@ static inline struct explain_time explain_now(void)
     return (struct explain_time){clock_realtime_ms(), clock_boottime_ns()};
 }
 
-// Records an effect of an engine step. `gap_ns` is the group's gap.
+// Adds a sentence for an output of the engine, if that output is worth explaining. `gap_ns` is the
+// group's `gap` parameter.
 void explain_record(struct explain_log *history, struct explain_time at,
                     const struct effect *effect, int64_t gap_ns);
 void explain_record_link_down(struct explain_log *history, struct explain_time at,

@@ -54,7 +54,8 @@ static enum request_type pop_request(struct actor *actor)
     return request;
 }
 
-// Deferred from actor_new(), which may be called while the effects of another step are carried out.
+// Runs a new group's first engine step, and tells the group the link's current state. actor_new()
+// cannot do this directly, because it may be called from a callback during another group's step.
 static void step_first(struct actor *actor)
 {
     struct actor_link *link = actor->link;
@@ -166,7 +167,8 @@ static const struct link_group_ops group_ops = {
 
 // --- Joining and leaving -------------------------------------------------------------------------
 
-// Without a channel for views the node still takes part, but gets no index.
+// Subscribes to the channel that carries the member lists. If that fails, the node still takes part
+// in elections, but gets no index.
 static void join_views(struct actor *actor)
 {
     struct actor_link *link = actor->link;

@@ -15,14 +15,15 @@
 
 #include <stdatomic.h>
 
-// Views use a separate channel, because a Python node exits on receiving a view. No valid group
-// name has this suffix.
+// Appended to a group's name to form the channel for member lists ("views"). The lists need their
+// own channel because the Python implementation exits if it receives one. No valid group name has
+// this suffix.
 #define VIEWS_SUFFIX "/@"
 enum { CHANNEL_MAX = NAME_MAX_BYTES + sizeof VIEWS_SUFFIX };
 
 // Requests of the application. They run in call order, and never during an engine step.
 enum request_type {
-    REQUEST_BEGIN, // the first step
+    REQUEST_BEGIN, // runs the first engine step after joining
     REQUEST_VALUE,
     REQUEST_ENABLE,
     REQUEST_DISABLE,
@@ -34,7 +35,7 @@ enum request_type {
     REQUEST_EPOCH,
     REQUEST_RETAIN,
     REQUEST_RELEASE,
-    REQUEST_LEAVE, // final: later requests do not run
+    REQUEST_LEAVE, // leaves the group; requests queued after it are discarded
     REQUEST_COUNT
 };
 
@@ -58,71 +59,76 @@ struct drop_stats {
 // The number of time-limited roles: one for each bit of enum actor_roles.
 enum { ROLE_COUNT = 3 };
 
-// An election method that replaces the engine's turns. Used by strict groups.
+// Callbacks of an alternative election, which replaces the built-in one. Strict groups use them to
+// elect the leader with Raft.
 struct election_ops {
     // Offers a message from another node. Returns true if the election has consumed the message.
     bool (*on_message)(void *context, const char *sender, const void *bytes, size_t len);
     void (*link_changed)(void *context, bool up);
     int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
     int (*hand_over)(void *context, const char *node);
-    void (*enable)(void *context, bool enabled); // whether this node may lead
-    // Stop before start (PROTOCOL.md L7): releases a retained lease.
+    void (*enable)(void *context, bool enabled); // allows or forbids this node to lead
+    // Releases the lease that actor_retain_lease() has kept after the role ended (PROTOCOL.md L7).
     void (*release)(void *context);
 };
 
 struct actor {
-    struct link_group handle;                // the link's view of the actor
-    const struct election_ops *election_ops; // NULL: the engine elects
+    struct link_group handle;                // this group's entry in the link; must come first
+    const struct election_ops *election_ops; // NULL: the built-in election is used
     void *election_context;
     struct actor_link *link;
     struct engine *engine;
-    struct recorder *recorder;        // NULL: nothing is recorded
-    struct replay_guard *guard;       // NULL: the link has no keys
-    int64_t handshake_ns, welcome_ns; // when the last handshake, and the last welcome, were sent
-    // Replay challenges (PROTOCOL.md K3): derived from the delay of the last handshake's
-    // acknowledgement.
+    struct recorder *recorder;  // the flight recorder; NULL if recording is off
+    struct replay_guard *guard; // replay protection; NULL if the link is not encrypted
+    // When this node last sent a handshake, and when it last sent its metadata to a new node.
+    int64_t handshake_ns, welcome_ns;
+    // Four times the delay with which the server acknowledged the last handshake. Lengthens the
+    // handshake timeouts on a slow connection (PROTOCOL.md K3).
     int64_t pace_ns;
     bool is_handshake_unacked;
-    struct ratelimit unanswered_log, clock_log; // for the guard's log messages
+    struct ratelimit unanswered_log, clock_log; // limit the warnings of the replay protection
     char group[NAME_MAX_BYTES + 1];
-    char views[CHANNEL_MAX]; // the channel for views; "": none
-    struct params wanted;    // as last requested by the application
+    char views[CHANNEL_MAX]; // the name of the channel for member lists; "": none
+    struct params wanted;    // the parameters that the application last requested
     struct event_listener listener;
     struct turn_report turn;
     struct explain_log explain;
     actor_told_fn *on_told;
     void *told_context;
-    bool silent;    // has stopped sending for good: duplicate node name
+    bool silent;    // this node has stopped sending, because another node has its name
     bool emits_raw; // the application wants raw events
-    // Acknowledgements (PROTOCOL.md J3): an unacknowledged turn has been logged.
+    // The warning about missing acknowledgements (PROTOCOL.md J3) has been logged since this node
+    // last became the leader.
     bool is_unacked;
     // The lease is kept after the role ends, until the work has stopped (PROTOCOL.md L7).
     bool retains_lease;
-    bool withholds_offers; // Runners (PROTOCOL.md L10): preemption is suspended
-    // Epochs (PROTOCOL.md L8): the wall clock, as the engine knows it.
+    // Set by actor_suspend_preempt(): this node does not ask to take over (PROTOCOL.md L10).
+    bool withholds_offers;
+    // The wall clock minus CLOCK_BOOTTIME, as last passed to the engine (PROTOCOL.md L8).
     int64_t clock_offset_us;
-    uint64_t term;   // of a strict group, as last reported
+    uint64_t term;   // in a strict group, the highest Raft term reported in an event
     uint32_t others; // number of other members
-    // Acknowledgements (PROTOCOL.md J3): send time last acknowledged to the engine.
+    // The send time of the latest acknowledged packet, as passed to the engine (PROTOCOL.md J3).
     int64_t engine_acked_ns;
-    int64_t last_send_ns;    // the last send that needs an acknowledgement
-    int64_t acknowledged_ns; // `engine_acked_ns` before send_window_correct()
-    // Send times of the last beacon, and of the last claim or heartbeat.
+    int64_t last_send_ns;    // when the last packet that needs an acknowledgement was sent
+    int64_t acknowledged_ns; // the send time of the latest acknowledged packet, uncorrected
+    // When this node sent its last beacon, and its last claim or heartbeat as the steady leader.
     struct send_window beacon, renewal;
     uint8_t pending[REQUEST_COUNT], pending_count; // pending requests, oldest first
-    struct request_args *args;                     // NULL: no pending arguments
-    // The expiry time of each role of enum actor_roles; 0: not held. Read by any thread. A role
-    // that the application gives up ends here at once.
+    struct request_args *args;                     // their arguments; NULL if there are none
+    // The expiry time of each role of enum actor_roles; 0: not held. Read by any thread. Set to 0
+    // as soon as the application gives the role up, before the engine has processed that request.
     _Atomic int64_t until_ns[ROLE_COUNT];
     unsigned given_up;
-    // B1: the transports that were down at link-up and have not connected since, one bit each.
-    // Cleared when this node takes a role or learns of a leader.
+    // A bit for each redundant transport that was down when the link came up and has not connected
+    // since. When one connects, this node joins the group again (PROTOCOL.md B1). Cleared when this
+    // node takes a role or learns of a leader.
     unsigned unjoined;
-    char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1]; // as last reported
-    uint32_t index, total;                                              // as last reported
+    char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1]; // from the latest events
+    uint32_t index, total;                                              // from the latest events
     struct peer_events peer_events;
     uint64_t beacons_sent, beacons_received;
-    struct drop_stats *drops; // NULL: nothing was dropped
+    struct drop_stats *drops; // counters of dropped packets; NULL until the first drop
 };
 
 static inline struct actor *actor_of(struct link_group *handle)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Builds `peer` events from untrusted metadata.
+// Builds `peer` events from the metadata that other nodes announce, which must be validated first.
 #include "peer_events.h"
 #include "os/clock.h"
 #include "os/endpoint.h"

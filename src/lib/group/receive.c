@@ -11,7 +11,7 @@
 
 // --- Announcements and application messages ------------------------------------------------------
 
-// PROTOCOL.md S6: the prefix of a node's announcement in a packet, and of a request for one.
+// Marks an application message that carries a node's metadata, or requests it (PROTOCOL.md S6).
 #define ANNOUNCE_PREFIX "about"
 
 void receive_announce_request(struct link_group *handle, const char *about)
@@ -37,7 +37,7 @@ void receive_announce_request(struct link_group *handle, const char *about)
     }
 }
 
-// Returns whether the message is an announcement.
+// Handles a message that carries or requests node metadata. Returns false for any other message.
 static bool receive_announcement(struct actor_link *link, const char *sender,
                                  const struct message *message)
 {
@@ -61,7 +61,7 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
     return true;
 }
 
-// PROTOCOL.md S6: delivers an application message from another node. This node's own echo is
+// Delivers an application message from another node (PROTOCOL.md S6). This node's own echo is
 // ignored.
 static void receive_app_message(struct actor *actor, const struct message *message)
 {
@@ -90,8 +90,8 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     }
 }
 
-// Presence (PROTOCOL.md H1): marks the sender, and the members of a view, as present. A set message
-// does not count, since a Python node repeats it under another node's name.
+// Marks the sender, and all nodes in a received member list, as present (PROTOCOL.md H1). Messages
+// that set parameters are ignored, because Python nodes forward them under another node's name.
 static void confirm_peers(struct peers *peers, const struct message *m)
 {
     bool is_from_node = m->type == MESSAGE_INIT || m->type == MESSAGE_PING ||
@@ -107,8 +107,8 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-// Missing metadata (PROTOCOL.md H5): only actord nodes send these messages. A Python node has no
-// metadata to ask for.
+// Notes the sender, so that its metadata is requested if it is missing (PROTOCOL.md H5). Only
+// message types that Python nodes never send are considered, because those nodes have no metadata.
 static void note_sender(struct actor *actor, const struct message *m)
 {
     if (m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left)) {
@@ -118,7 +118,7 @@ static void note_sender(struct actor *actor, const struct message *m)
     }
 }
 
-// Delivers the message that has been decoded into the link.
+// Passes the decoded message in `link->message` to the application or to the engine.
 static void deliver(struct actor *actor, const struct received_packet *received)
 {
     struct actor_link *link = actor->link;
@@ -182,7 +182,8 @@ void receive_overrun(struct link_group *handle, uint64_t count)
 
 // --- Link changes --------------------------------------------------------------------------------
 
-// The limits may change with each connection, since servers differ.
+// Returns the link's current lease time and packet size limits, and an estimate of the group's
+// size. They may change with each connection, because servers differ.
 static struct link_limits limits_of(const struct actor *actor)
 {
     const struct actor_link *link = actor->link;
@@ -208,8 +209,9 @@ static unsigned transports_down(const struct actor_link *link)
     return down;
 }
 
-// B1: members that only a later transport reaches have missed this node's hello and `init`. Each
-// transport repeats the join at most once, so a flapping transport cannot keep the node waiting.
+// Repeats this node's join messages when a redundant transport connects late, because members that
+// only this transport reaches have missed them (PROTOCOL.md B1). Happens at most once for each
+// transport, so that an unstable transport cannot keep restarting the join.
 static void join_again(struct actor *actor)
 {
     unsigned connected = actor->unjoined & ~transports_down(actor->link);
@@ -225,7 +227,7 @@ static void join_again(struct actor *actor)
 void receive_transport_change(struct link_group *handle, const struct transport_slot *slot)
 {
     struct actor *actor = actor_of(handle);
-    if (has_begun(actor)) { // otherwise step_first() reads the state
+    if (has_begun(actor)) { // before the first step, step_first() will report the state
         bool was_busy = link_begin_callback(actor->link);
         events_emit_transport(&actor->listener, slot->is_up, slot->settings->url.text,
                               slot->reason);
@@ -244,7 +246,7 @@ void receive_link_change(struct link_group *handle, bool up)
         input.limits = limits_of(actor);
     }
     if (!has_begun(actor)) {
-        return; // step_first() reads the link's state
+        return; // the group has not started yet; step_first() will report the link's state
     }
     actor->unjoined = up ? transports_down(link) : 0;
     sealed_link_changed(actor, up);

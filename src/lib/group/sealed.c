@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Connects an encrypted group's replay guard to the link and the engine.
+// Connects the replay protection of an encrypted group to the link and to the election engine.
 #include "sealed.h"
 #include "driver.h"
 #include "lib/seal/replay_guard.h"
@@ -25,8 +25,9 @@ bool sealed_open(struct actor *actor)
 
 enum { ACK_GAPS_MAX = 8, PACE_FACTOR = 4 };
 
-// Replay challenges (PROTOCOL.md K3): a slow server delays the next handshake and all timeouts.
-// Repeats would slow it down further.
+// Returns when the next handshake or challenge timeout is due. While the server has not
+// acknowledged the last handshake, both are postponed by up to 8 * gap, because retransmissions
+// would only add load to a slow server (PROTOCOL.md K3).
 static int64_t handshake_deadline_ns(const struct actor *actor)
 {
     int64_t due_ns = guard_deadline_ns(actor->guard);
@@ -51,8 +52,8 @@ static size_t encode_probe(struct actor_link *link, uint8_t *packet)
     return packet_encode_probe(link, false, link_random(link) | 1, packet);
 }
 
-// Handshakes use the group's channel, because turns must work without the view channel. A lost
-// handshake is repeated on the next challenge.
+// Sends a handshake on the group's main channel, because elections must work even if the channel
+// for member lists does not. A lost handshake is sent again when the peer repeats its challenge.
 static void send_handshake(struct actor *actor, const struct handshake *handshake, uint8_t *packet,
                            size_t probe_len)
 {
@@ -71,8 +72,8 @@ static void send_handshake(struct actor *actor, const struct handshake *handshak
     }
 }
 
-// PROTOCOL.md S6: the metadata follows the handshake, so that it is known when this node becomes a
-// member.
+// Sends this node's metadata. Called right after a handshake, so that the other nodes have the
+// metadata by the time this node becomes a member (PROTOCOL.md S6).
 static void send_metadata(struct actor *actor)
 {
     if (actor->link->peers.announced != NULL && actor->link->state == LINK_UP) {
@@ -101,13 +102,14 @@ static void send_due_handshake(struct actor *actor, const struct guard_time *tim
     bool is_welcome = false;
     size_t len = encode_probe(actor->link, packet), max = packet_max(actor->link, actor->group);
     size_t capacity = handshake_capacity(actor->link->config.name, max > len ? max - len : 0);
-    // Without room for an entry the transport refuses the packet, and the challenge times out.
+    // Write at least one entry, even if it does not fit. The transport then rejects the oversized
+    // packet, and the challenge times out as usual.
     if (guard_write(actor->guard, time, capacity > 0 ? capacity : 1, &handshake, &is_welcome)) {
         send_handshake(actor, &handshake, packet, len);
     }
     bool is_busy = guard_is_crowded(actor->guard) || time->now_ns - actor->welcome_ns < NS_PER_S;
     if (is_welcome && is_busy) {
-        announce_to_newcomer(actor->link); // one packet serves many newcomers
+        announce_to_newcomer(actor->link); // delayed, so that several new nodes share one packet
     } else if (is_welcome) {
         actor->welcome_ns = time->now_ns;
         send_metadata(actor);
@@ -151,13 +153,13 @@ static void on_timer(struct actor *actor, const struct input *input)
 
 // A transport's report that a node is gone is not authenticated, so the node is challenged first
 // (PROTOCOL.md K6). A node of release 0.2.0 cannot respond to a challenge, so a report about such a
-// node is believed.
+// node is accepted unchecked.
 static void on_gone(struct actor *actor, const struct input *input)
 {
     if (peers_is_legacy(&actor->link->peers, input->peer.name)) {
         driver_step(actor, input);
     } else if (!peer_events_is_member(&actor->peer_events, input->peer.name)) {
-        guard_note_departure(actor->guard, input->peer.name); // for example, a disabled node
+        guard_note_departure(actor->guard, input->peer.name); // not a member, e.g. a disabled node
     } else if (actor->link->state == LINK_UP) {
         const struct guard_time time = driver_guard_time(actor);
         guard_check(actor->guard, &time, input->peer.name);
@@ -220,7 +222,8 @@ static void log_clock(struct actor *actor, const struct guard_time *time,
 
 static bool is_accepted(struct actor *actor, enum guard_verdict verdict)
 {
-    // Redundant links (PROTOCOL.md B1): in a bond each transport delivers a copy.
+    // Duplicates are not counted as drops if the link has redundant transports, because each
+    // transport delivers a copy (PROTOCOL.md B1).
     if ((verdict == GUARD_REPLAY && actor->link->bond == NULL) || verdict == GUARD_CLOCK) {
         driver_count_drop(actor, verdict == GUARD_REPLAY ? DROP_REPLAY : DROP_TIMESTAMP, 1);
     }
@@ -266,7 +269,7 @@ bool sealed_receive(struct actor *actor, const char *channel, struct received_pa
         driver_count_drop(actor, drop, 1);
         return false;
     }
-    // The sender of a probe is still connecting, and would miss a challenge.
+    // Ignore connectivity probes: their sender is still connecting, and would miss a challenge.
     return !is_probe(&link->message, &header) && is_fresh(actor, &time, &header, received);
 }
 

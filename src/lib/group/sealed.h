@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: MIT
-// Runs the replay guard of an encrypted group: its handshakes, its timer, and the check of a node
-// that is reported gone. In a group without keys, inputs pass straight to the driver.
+// Runs the replay protection of an encrypted group: sends its handshakes, runs its timer, and
+// checks whether a node that is reported gone still responds. In an unencrypted group, inputs pass
+// straight to the engine.
 #ifndef LIB_GROUP_SEALED_H
 #define LIB_GROUP_SEALED_H
 
 #include "group.h"
 #include "lib/link/packet.h"
 
-// Creates the guard if the link has keys. Returns false if memory runs out.
+// Sets up the replay protection if the link is encrypted. Returns false if memory runs out.
 bool sealed_open(struct actor *actor);
 
-// Decrypts and decodes a packet, and returns whether the message in the link is to be delivered
-// now. Counts a dropped packet.
+// Decrypts a packet and decodes it into `link->message`. Returns true if the caller must deliver
+// the message now, and false if the packet was a handshake, was buffered or was dropped.
 bool sealed_receive(struct actor *actor, const char *channel, struct received_packet *received);
 
-// Decodes the next held packet that has turned out to be fresh. Must follow each sealed_receive()
-// until the result is false.
+// Decodes the next buffered packet whose sender has now been verified. Call after each
+// sealed_receive(), repeatedly, until the result is false.
 bool sealed_release(struct actor *actor, struct received_packet *received);
 
-// Must precede the engine's step for a change of the link's state.
+// Sends the first handshake when the link comes up, and resets the replay protection when the link
+// goes down. Call before the engine is told of the change.
 void sealed_link_changed(struct actor *actor, bool up);
 
 // The `step` and `deadline_ns` callbacks of struct link_group_ops.

@@ -9,7 +9,8 @@
 
 // --- Announcements in packets (S6) ---------------------------------------------------------------
 
-// An announcement is repeated against packet loss, unless a server acknowledges it.
+// Each announcement is sent three times in case of packet loss, or once on an encrypted link whose
+// server acknowledges packets.
 enum { SEND_COUNT = 3, INTERVAL_MS = 700, SPREAD_MS = 1000 };
 
 static void on_timer(uv_timer_t *timer)
@@ -104,7 +105,7 @@ void announce_soon(struct actor_link *link)
 
 void announce_link_up(struct actor_link *link)
 {
-    announce_node(link); // the route to the other end may select another local address
+    announce_node(link); // the local address may have changed with the route to the server
     if (link->announces_in_packets) {
         schedule_packets(&link->announcer, send_count(link), 0);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// This node's own presence: announces its metadata to the other nodes. If the transport cannot
-// carry metadata or the link has keys, each group sends the metadata in packets (PROTOCOL.md S6).
+// Announces this node's metadata (addresses, tags, groups) to the other nodes. If the transport
+// cannot carry metadata or the link is encrypted, each group sends the metadata in its own packets
+// instead (PROTOCOL.md S6).
 #ifndef LIB_LINK_ANNOUNCE_H
 #define LIB_LINK_ANNOUNCE_H
 
@@ -12,7 +13,7 @@ struct actor_link;
 struct announcer {
     uv_timer_t timer;
     int left;        // the number of packets still to send to each group
-    bool is_pending; // the metadata has changed: announce_node() is due
+    bool is_pending; // announce_node() must run in the next loop iteration
     bool has_failed; // the last announcement failed; the error was logged
 };
 
@@ -25,11 +26,12 @@ void announce_node(struct actor_link *link);
 // Defers announce_node() to the next loop iteration, so that several changes share an announcement.
 void announce_soon(struct actor_link *link);
 
-// Must follow each link-up.
+// Announces this node again. Call each time a transport has connected.
 void announce_link_up(struct actor_link *link);
 
-// Schedules one packet for a node that has just joined or has asked, if metadata travels in
-// packets. All members do so, and a random delay spreads their packets over a second.
+// Schedules one packet with this node's metadata, for a node that has just joined or has requested
+// it. Every member responds, so the packet is delayed randomly by up to a second. Does nothing
+// unless `announces_in_packets` is set.
 void announce_to_newcomer(struct actor_link *link);
 
 // The `announce` callback of struct peers_ops. `context` is the link.

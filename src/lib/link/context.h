@@ -21,13 +21,13 @@
 #include <stdatomic.h>
 #include <uv.h>
 
-// The link's calls into a group. They come from the loop or from link_run_deferred(), never while
-// the effects of a step are being applied.
+// The callbacks through which the link drives a group. They are called from the event loop or from
+// link_run_deferred(), never while the results of an engine step are being applied.
 struct link_group_ops {
     // Returns the engine's next deadline, or NEVER. Queried after calls that may change the
     // deadline.
     int64_t (*deadline_ns)(const struct link_group *handle);
-    // Returns the group's current gap.
+    // Returns the group's current `gap` parameter, the maximum latency that the protocol assumes.
     int64_t (*gap_ns)(const struct link_group *handle);
     // Passes an input to the engine. Acknowledgements arrive only after link_await_ack().
     void (*step)(struct link_group *handle, const struct input *input);
@@ -37,11 +37,11 @@ struct link_group_ops {
     // Reports that `count` packets were lost because this node did not read in time
     // (PROTOCOL.md M3).
     void (*overrun)(struct link_group *handle, uint64_t count);
-    // Writes a probe (PROTOCOL.md M4) for a channel into MESSAGE_MAX_BYTES. Returns its length, or
-    // 0 if the channel is not the group's or the actor only listens.
+    // Writes a connectivity probe (PROTOCOL.md M4) into `packet`, which holds MESSAGE_MAX_BYTES.
+    // Returns its length, or 0 if the channel is not the group's or the actor only listens.
     size_t (*probe)(const struct link_group *handle, const char *channel, uint8_t *packet);
-    // Sends this node's metadata to the group in a packet, or "?/NAME/.../" to request others'
-    // (PROTOCOL.md S6).
+    // Sends `about` to the group in a packet. `about` is this node's metadata, or "?/NAME/.../" to
+    // request the metadata of the named nodes (PROTOCOL.md S6).
     void (*announce)(struct link_group *handle, const char *about);
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);
@@ -58,7 +58,8 @@ struct link_group_ops {
 // thread uses the link before that.
 struct link_lock {
     bool is_shared; // set once, before the second thread starts
-    // A waiting thread holds `queue`, so the thread that has just unlocked cannot overtake it.
+    // `mutex` is the lock itself. A thread locks `queue` while it waits for `mutex`, so that a
+    // thread that has just unlocked `mutex` cannot take it again first.
     pthread_mutex_t queue, mutex;
     _Atomic(const void *) owner; // the owning thread; NULL: none
     int depth;                   // the recursion depth: a callback may call the library
@@ -70,16 +71,18 @@ struct actor_link {
     struct actor_link_config config;
     uv_loop_t loop;
     struct link_timer timer;
-    bool presence_complete;                // peers_remove_unreported() is due
-    const struct actor_transport_ops *ops; // of the bond, or else of the only transport
+    bool presence_complete;                // the next timer run must call peers_remove_unreported()
+    const struct actor_transport_ops *ops; // the transport's functions (the bond's, if several)
     struct actor_transport *transport;
-    struct bond *bond;         // NULL: the link has one transport
-    bool announces_in_packets; // PROTOCOL.md S6: the link has keys, or no announcements of its own
+    struct bond *bond; // NULL: the link has one transport
+    // This node's metadata is sent in group packets, because the link is encrypted or the transport
+    // cannot distribute it (PROTOCOL.md S6).
+    bool announces_in_packets;
     enum link_state state;
     char down_reason[ERROR_MESSAGE_MAX];
     uint64_t nonce;
     struct seal *seal;       // NULL: packets are not encrypted
-    uint32_t counter_blocks; // see struct guard_config
+    uint32_t counter_blocks; // how many ranges of packet counters the groups have allocated
     uint64_t random;         // the state of the random generator
     struct group_table group_table;
     struct link_group_list requesting; // groups with pending requests
@@ -93,20 +96,20 @@ struct actor_link {
     int error;                      // the error that ended the loop
     pthread_t thread;               // the link's own thread, which runs the loop
     bool has_thread, stop_requested, has_ended,
-        is_joined;         // written while no other thread is in the link
-    bool has_state_change; // the groups have not yet seen a change of `is_up`
+        is_joined;         // written only while no other thread uses the link
+    bool has_state_change; // `is_up` has changed, and the groups have not been told yet
     bool is_up;            // the state last reported by the transport
     int64_t acked_ns;      // the send time of the last acknowledged packet
     int64_t ack_received_ns;
-    unsigned closing_members; // freed strict members, whose stores close in the thread pool
-    bool shutdown;            // requested by the application
+    unsigned closing_members; // freed Raft members whose database is still being closed
+    bool shutdown;            // the application has called actor_link_shutdown()
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];
     struct peer_query peer_query;
     // Scratch space shared by all groups, for the effects of a step and the message being decoded.
     struct effects effects;
     struct message message;
-    struct members_buffer view_names;       // the names of the view being decoded
+    struct members_buffer view_names;       // the names in the member list being decoded
     uint8_t decrypted[MESSAGE_MAX_BYTES];   // the decrypted packet
     uint8_t transcoded[TRANSCODE_CBOR_MAX]; // the packet as CBOR, if it arrived as MessagePack
 };
@@ -115,8 +118,8 @@ struct actor_link {
 void link_log(const struct actor_link *link, enum actor_log_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-// Returns the maximum age of the last acknowledgement while this node leads (PROTOCOL.md J3): the
-// keepalive, or less if the other end demands that. 0: the link has no lease.
+// Returns how long a leader may go without an acknowledged packet before it steps down: the
+// configured keepalive, or the server's if that is shorter (PROTOCOL.md J3). 0: no limit.
 int64_t link_lease_ns(const struct actor_link *link);
 
 // Returns a random number for the engines. `link` is a struct actor_link.
@@ -128,17 +131,17 @@ bool link_is_open(const struct actor_link *link);
 // Wakes the link's thread after another thread has changed the link.
 void link_wake(struct actor_link *link);
 
-// These two functions bracket each application callback, so that its requests are deferred. Pass
-// the result of link_begin_callback() to link_end_callback().
+// Call these two functions around each application callback, so that requests made in the callback
+// run only after it has returned. Pass the result of link_begin_callback() to link_end_callback().
 bool link_begin_callback(struct actor_link *link);
 void link_end_callback(struct actor_link *link, bool was_busy);
 
-// Makes the lock effective. Must precede the start of the link's thread.
+// Turns locking on; until then link_lock() does nothing. Call before starting the link's thread.
 void link_lock_enable(struct actor_link *link);
-// No thread may hold the lock, now or later.
+// Destroys the lock. No thread may hold it or take it afterwards.
 void link_lock_destroy(struct actor_link *link);
 
-// Returns the link without `const`, because a query locks the link too.
+// Locks the link and returns it as a non-const pointer, so that getters can lock a const link.
 struct actor_link *link_lock(const struct actor_link *link);
 void link_unlock(struct actor_link *link);
 
@@ -147,8 +150,8 @@ static inline void link_unlock_scope(struct actor_link **link)
     link_unlock(*link);
 }
 
-// For public calls: locks the link until the end of the enclosing block, and names the link
-// `held`.
+// Locks the link until the end of the enclosing block, and declares `held`, a non-const pointer to
+// the link. Used by the public functions.
 #define LINK_LOCK_SCOPE(link)                                                              \
     __attribute__((cleanup(link_unlock_scope))) struct actor_link *held = link_lock(link); \
     (void)held

@@ -21,7 +21,7 @@ enum event_field_type {
 };
 
 enum {
-    FIELD_ALIAS = 1,   // another row has the same member, so the queue skips this row
+    FIELD_ALIAS = 1,   // another row covers the same struct member; do not copy it twice
     FIELD_OPTIONAL = 2 // omitted from the JSON if 0 or NULL; for TEXT, INT64 and SECONDS
 };
 
@@ -31,11 +31,11 @@ struct event_field {
     const char *name; // the JSON key
     enum event_field_type type;
     unsigned offset; // in struct actor_event
-    uint64_t events; // bit N: the JSON of event type N has this field
+    uint64_t events; // bit N is set if events of type N have this field in their JSON
     unsigned flags;
 };
 
-// In the order of the JSON keys. The last row has no name.
+// All fields, in the order in which they appear in the JSON. A row with a NULL name ends the table.
 extern const struct event_field event_fields[];
 
 #endif

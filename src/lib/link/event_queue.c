@@ -11,7 +11,7 @@
 struct queued_event {
     TAILQ_ENTRY(queued_event) entry, plain;
     struct actor_event event;
-    const char *names[]; // the entries of the event's lists, followed by all strings
+    const char *names[]; // storage for the event's name lists, followed by all its strings
 };
 
 // --- Copies --------------------------------------------------------------------------------------
@@ -81,7 +81,8 @@ static struct queued_event *copy_event(const struct actor_event *original)
 
 // --- Overflow ------------------------------------------------------------------------------------
 
-// The states whose events must stay consistent. Each state begins, may be renewed, and ends.
+// The state that an event reports on. Events begin, renew and end each of these states, and must
+// still make sense as a sequence after an overflow has dropped some of them.
 enum role { ROLE_NONE, ROLE_LINK, ROLE_TURN, ROLE_STEADY, ROLE_INDEX, ROLE_LOCK, ROLE_FATAL };
 enum phase { BEGINS, CONTINUES, ENDS };
 
@@ -112,7 +113,7 @@ static struct transition transition_of(const struct queued_event *item)
         return (struct transition){ROLE_INDEX, BEGINS};
     case ACTOR_EVENT_SETTLING:
         return (struct transition){ROLE_INDEX, ENDS};
-    case ACTOR_EVENT_LOCK: // a grant cannot be distinguished from a renewal
+    case ACTOR_EVENT_LOCK: // the first grant of a lock is treated like a renewal
         return (struct transition){ROLE_LOCK, CONTINUES};
     case ACTOR_EVENT_UNLOCK:
         return (struct transition){ROLE_LOCK, ENDS};
@@ -173,8 +174,9 @@ static bool concerns(const struct queued_event *item, enum role role,
            (role != ROLE_LOCK || is_same(item->event.object, other->event.object));
 }
 
-// Merges an event with the next event of its role, or drops the events that have become obsolete.
-// Returns whether an event was dropped.
+// Shortens the queue using `item` and the next event about the same role: a renewal is merged into
+// the start, a start and its end cancel out, and an outdated event is dropped. Returns whether an
+// event was dropped.
 static bool compact(struct event_queue *queue, struct queued_event *item)
 {
     struct transition transition = transition_of(item);
@@ -199,8 +201,8 @@ static bool compact(struct event_queue *queue, struct queued_event *item)
     return true;
 }
 
-// Drops the oldest event that concerns no role. Without such an event, compacts the events of the
-// newest event's role, so that few events remain for each group.
+// Makes room in a full queue by dropping the oldest event that is not about one of this node's
+// roles. If there is none, merges older events about the same role and group as the newest event.
 static void handle_overflow(struct event_queue *queue, const struct queued_event *last)
 {
     struct queued_event *plain = TAILQ_FIRST(&queue->plain), *item;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A bounded queue of event copies for the application. On overflow, events that concern no role are
-// dropped first. Then the start and the end of a role are dropped together, so the application
-// never sees a `tag` without its `untag`.
+// A bounded queue of event copies for the application. On overflow, purely informational events are
+// dropped first. Then the events that start and end a role are dropped in pairs, so the application
+// never sees the start of its leadership (`tag`) without the end (`untag`).
 #ifndef LIB_LINK_EVENT_QUEUE_H
 #define LIB_LINK_EVENT_QUEUE_H
 
@@ -9,14 +9,14 @@
 
 #include <sys/queue.h>
 
-enum { EVENT_QUEUE_MAX = 1000 }; // exceeded only by role events that cannot be merged
+enum { EVENT_QUEUE_MAX = 1000 }; // a soft limit: role changes that cannot be merged may exceed it
 
 struct queued_event; // an event with copies of all its strings and lists
 TAILQ_HEAD(queued_events, queued_event);
 
 struct event_queue {
     struct queued_events queued_events;
-    struct queued_events plain; // the queued events that concern no role
+    struct queued_events plain; // the informational events, which are dropped first
     unsigned count;
     uint32_t skipped; // events dropped since the last insertion
     int fd;           // an eventfd, readable while events are queued; -1: not created yet
@@ -29,7 +29,8 @@ void event_queue_close(struct event_queue *queue);
 // Returns a descriptor that is readable while events are queued, or -1 if none can be created.
 int event_queue_fd(struct event_queue *queue);
 
-// Queues a copy of the event. If memory runs out, the next event counts this event as skipped.
+// Queues a copy of the event. If memory runs out, the event is lost and is counted in the next
+// event's `skipped`.
 void event_queue_push(struct event_queue *queue, const struct actor_event *event);
 
 // Wakes a reader that polls the descriptor, because no more events will arrive.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Recognizes floating addresses by their short lifetime.
+// Recognizes floating (virtual) IP addresses by their short lifetime.
 #include "floating_address.h"
 
 #include <linux/rtnetlink.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The floating addresses that this host holds at the moment. A node must not announce them as its
-// own, because they move to other hosts.
+// The floating (virtual) IP addresses that this host holds at the moment. A node must not announce
+// them as its own, because they move to other hosts.
 #ifndef LIB_LINK_FLOATING_ADDRESS_H
 #define LIB_LINK_FLOATING_ADDRESS_H
 

@@ -11,7 +11,7 @@ enum { INITIAL_CAPACITY = 4 };
 
 // --- Hash table by name --------------------------------------------------------------------------
 
-// A group's name contains no slash.
+// Returns the group of a channel name: the part before the first slash.
 static struct name group_of(const char *channel)
 {
     return (struct name){channel, strcspn(channel, "/")};

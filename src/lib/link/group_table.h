@@ -10,19 +10,20 @@
 
 struct link_group_ops; // defined in context.h
 
-// The link's view of an actor, and the first member of struct actor. The actor sets `ops` and
-// `group`; the link owns the other members.
+// A group's entry in the link's table. It is the first member of struct actor. The actor sets `ops`
+// and `group`; the link owns the other members.
 struct link_group {
     const struct link_group_ops *ops;
     const char *group;
     struct link_group *next;           // in insertion order
     struct link_group **at;            // the list pointer that points to this entry
     struct link_group *next_in_bucket; // the next entry in the hash bucket
-    uint64_t number;                   // breaks ties between deadlines: the lower runs first
+    // insertion number; with equal deadlines, the lower runs first
+    uint64_t number;
     int64_t due_ns;
     uint32_t heap_position;
     bool has_requests, is_awaiting;
-    int64_t awaits_ns; // the send time for which an acknowledgement is awaited
+    int64_t awaits_ns; // the send time of the packet whose acknowledgement the group waits for
     TAILQ_ENTRY(link_group) requesting, awaiting;
 };
 TAILQ_HEAD(link_group_list, link_group);

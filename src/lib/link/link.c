@@ -18,7 +18,7 @@ static void arm_timer(struct actor_link *link)
     link_timer_set(&link->timer, next != NULL ? next->due_ns : NEVER);
 }
 
-// Must follow each call into a group that may have changed the group's deadline.
+// Re-reads a group's deadline into the heap. Call after anything that may have changed it.
 static void update_deadline(struct actor_link *link, struct link_group *handle)
 {
     group_table_set_deadline(&link->group_table, handle, handle->ops->deadline_ns(handle));
@@ -40,7 +40,8 @@ static void on_timer(void *context, int64_t now_ns)
             handle->ops->step(handle, &(struct input){.type = INPUT_TIMER, .now_ns = now_ns});
         }
         int64_t next_ns = handle->ops->deadline_ns(handle);
-        // A group that is due again at once waits until the other groups have run.
+        // If the group's new deadline has already passed, postpone it to the next timer run, so
+        // that the other groups are not starved.
         group_table_set_deadline(&link->group_table, handle,
                                  next_ns > now_ns ? next_ns : now_ns + 1);
     }
@@ -89,7 +90,7 @@ static void run_requests(struct actor_link *link)
     if (handle != NULL) {
         TAILQ_REMOVE(&link->requesting, handle, requesting);
         handle->has_requests = false;
-        if (handle->ops->run_requests(handle)) { // false: the group was freed
+        if (handle->ops->run_requests(handle)) { // returns false if a request has freed the group
             update_deadline(link, handle);
         }
     }
@@ -150,7 +151,8 @@ static void log_state(const struct actor_link *link, const struct transport_slot
     }
 }
 
-// A bond records the state of its transports, and reports to on_transport_changed().
+// Records and logs that the link is up (`reason` is NULL) or down. With redundant transports, the
+// bond records each transport's state itself, so only a total outage is logged here.
 static void record_state(struct actor_link *link, const char *reason)
 {
     if (link->bond == NULL) {
@@ -161,7 +163,8 @@ static void record_state(struct actor_link *link, const char *reason)
     }
 }
 
-// B1: the change of a single transport ends no role.
+// Called when one of several redundant transports goes up or down. This alone never ends a
+// leadership role (PROTOCOL.md B1).
 static void on_transport_changed(void *host, const struct transport_slot *slot)
 {
     struct actor_link *link = host;
@@ -182,7 +185,8 @@ static void on_up(void *host)
     struct actor_link *link = host;
     link->is_up = link->has_state_change = true;
     link->presence_complete = false;
-    // A bond's list of present nodes is complete only if every transport reports presence.
+    // Start the timer that removes nodes that are not reported again. With redundant transports, do
+    // so only if all of them report presence, because the reports are otherwise incomplete.
     if (link->bond == NULL || bond_has_presence(link->bond)) {
         peers_link_up(&link->peers);
     }
@@ -216,8 +220,8 @@ static void on_message(void *host, const char *group, const void *bytes, size_t 
     link_run_deferred(link);
 }
 
-// Only the groups that wait for this acknowledgement are woken; the others learn of it at their
-// next step. A group that waits again during this call is served by the next acknowledgement.
+// Passes an acknowledgement to the groups that are waiting for it; the other groups read it at
+// their next step. A group that starts waiting again during this call gets the next one.
 static void on_ack(void *host, int64_t sent_ns)
 {
     struct actor_link *link = host;
@@ -242,7 +246,8 @@ static void on_overrun(void *host, uint64_t count)
     struct actor_link *link = host;
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
-        // Redundant links (PROTOCOL.md B3): a bond reports a possible loss without a count.
+        // `count` is 0 if redundant transports may have lost an unknown number of packets
+        // (PROTOCOL.md B3).
         if (count > 0) {
             handle->ops->overrun(handle, count);
         }
@@ -281,8 +286,9 @@ static size_t on_probe(void *host, const char *group, void *packet)
     return handle != NULL ? handle->ops->probe(handle, group, packet) : 0;
 }
 
-// Large groups (PROTOCOL.md M5): a tenth of the shortest gap. A gap above the default counts as the
-// default, because leases and the link's shutdown wait for responses too.
+// Returns how long the transport may delay reads in order to batch them: a tenth of the smallest
+// `gap` parameter of any group (PROTOCOL.md M5). The default gap is the upper limit, because lease
+// renewals and the shutdown also wait for responses.
 static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;
@@ -419,7 +425,7 @@ static int open_single(struct actor_link *link, const struct actor_transport_con
 static int open_bond(struct actor_link *link, char *error_text, size_t error_size)
 {
     link->transport = bond_transport(link->bond);
-    link->state = LINK_CLOSING; // after a failure, bond_open() runs the loop
+    link->state = LINK_CLOSING; // suppresses work if a failing bond_open() runs the loop
     int error = bond_open(link->bond, error_text, error_size);
     link->state = LINK_DOWN;
     return error;
@@ -445,8 +451,8 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
         }
     }
     link->ops = link->bond != NULL ? bond_ops(link->bond) : link->slots[0].ops;
-    // Presence with encryption (PROTOCOL.md K6): presence notifications are not authenticated, so
-    // an encrypted link trusts only packets.
+    // An encrypted link learns which nodes are present only from their packets, because the
+    // transport's presence notifications are not authenticated (PROTOCOL.md K6).
     link->peers.is_sealed = link->seal != NULL;
     link->peers.ignores_presence = link->ops->ghosts || link->peers.is_sealed;
     link->announces_in_packets = link->ops->announce == NULL || link->peers.is_sealed;
@@ -462,7 +468,8 @@ static void close_loop(struct actor_link *link)
     announce_close(link);
     peer_query_close(link);
     link_timer_close(&link->timer);
-    // After uv_stop() on a loop that was not running, the first uv_run() does nothing.
+    // Run the loop up to twice to close the handles: after uv_stop() on a loop that was not
+    // running, the first uv_run() does nothing.
     for (int i = 0; i < 2 && uv_loop_alive(&link->loop); i++) {
         uv_run(&link->loop, UV_RUN_NOWAIT);
     }
@@ -502,7 +509,8 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     return error == ACTOR_OK ? open_transports(link, error_text, error_size) : error;
 }
 
-// Unlike multicast, a unicast port can be reached from beyond the LAN.
+// Warns about UDP unicast without encryption: unlike multicast, it is reachable from outside the
+// LAN.
 static void warn_if_open_to_forgery(struct actor_link *link)
 {
     const struct url *url = &link->config.transports[0].url;
@@ -529,7 +537,8 @@ static struct actor_link *make_link(const struct actor_link_config *config)
     struct actor_link *link = calloc(1, sizeof *link);
     if (link != NULL) {
         size_t unused = (BOND_MAX - config->transport_count) * sizeof *config->transports;
-        memcpy(&link->config, config, sizeof *config - unused); // keeps unused pages untouched
+        // skip unused entries to save memory
+        memcpy(&link->config, config, sizeof *config - unused);
         strcpy(link->down_reason, "not connected yet");
         link->group_table.last = &link->group_table.first;
         TAILQ_INIT(&link->requesting);
@@ -577,7 +586,8 @@ void link_close(struct actor_link *link)
     if (link_is_open(link)) {
         close_transport(link, false);
     }
-    // The thread pool reports to the loop, so the loop must outlive its work.
+    // Run the loop until the transport and all databases are closed. The databases close in libuv's
+    // thread pool, which needs the loop to report completion.
     while (link->state != LINK_CLOSED || link->closing_members > 0) {
         uv_run(&link->loop, UV_RUN_ONCE);
     }

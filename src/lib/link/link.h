@@ -15,13 +15,13 @@ bool link_add_group(struct actor_link *link, struct link_group *handle);
 // are being applied.
 void link_remove_group(struct actor_link *link, struct link_group *handle);
 
-// Passes a presence notification for each known member to a newly added group.
+// Tells a newly added group which of its members are already known to be present.
 void link_replay_presence(struct actor_link *link, const struct link_group *handle);
 
 // Marks a group as having pending requests or a new deadline, and calls link_run_deferred().
 void link_schedule_requests(struct actor_link *link, struct link_group *handle);
 
-// Subscribes the group to the next acknowledgement of a packet sent at or after `sent_ns`
+// Asks the link to notify the group when a packet sent at or after `sent_ns` is acknowledged
 // (PROTOCOL.md J3). A group that is already waiting keeps its earlier time.
 void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t sent_ns);
 

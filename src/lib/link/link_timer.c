@@ -16,11 +16,11 @@
 
 #include <poll.h>
 
-// An endless stream of packets must not delay a timer forever.
+// The timer fires after this many loop iterations even if packets keep arriving.
 enum { ITERATIONS_MAX = 256 };
 
-#define LATE_NS (NS_PER_S / 10)  // longer than a normal loop iteration
-#define GRACE_NS (NS_PER_S / 50) // enough for a thread to drain its socket
+#define LATE_NS (NS_PER_S / 10)  // a timer this late suggests that the process was paused
+#define GRACE_NS (NS_PER_S / 50) // the time that a transport thread gets to read its socket
 
 static void arm(struct link_timer *timer, int64_t at_ns)
 {
@@ -41,7 +41,8 @@ static void on_awake(uv_idle_t *idle)
 
 static void on_iteration_end(uv_check_t *check);
 
-// The clock is read before the check, so all packets that arrived by `now_ns` have been read.
+// Fires the timer, or waits another loop iteration if input is still unread. The clock is read
+// before polling, so the callback can rely on all packets up to `now_ns` having been read.
 static void fire_or_read(struct link_timer *timer)
 {
     int64_t now_ns = clock_boottime_ns();

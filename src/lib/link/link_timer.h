@@ -8,12 +8,12 @@
 #include <stdint.h>
 #include <uv.h>
 
-// All packets that arrived by `now_ns` have been read.
+// The timer's callback. All packets that arrived by `now_ns` have already been read.
 typedef void link_timer_fn(void *context, int64_t now_ns);
 
 enum link_timer_stage {
     LINK_TIMER_SET,
-    LINK_TIMER_LATE,   // long overdue: the transport's threads get a moment to read
+    LINK_TIMER_LATE,   // expired long ago: waiting briefly for transport threads to read input
     LINK_TIMER_READING // expired: pending input is being read
 };
 
@@ -32,10 +32,10 @@ struct link_timer {
 // Returns false, with errno set, on failure.
 bool link_timer_open(struct link_timer *timer, uv_loop_t *loop, link_timer_fn *fire, void *context);
 
-// Also valid after a failed open. The loop must run once more to close the handles.
+// Closes the timer, even after a failed open. The loop must run once more to close the handles.
 void link_timer_close(struct link_timer *timer);
 
-// Sets the expiry; INT64_MAX disarms. An expired timer ignores the call until the timer fires.
+// Sets the expiry; INT64_MAX disarms. Has no effect between the timer's expiry and its callback.
 void link_timer_set(struct link_timer *timer, int64_t at_ns);
 
 // Makes the timer expire now, unless it has expired already. The callback may run during this call.

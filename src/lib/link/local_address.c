@@ -71,7 +71,8 @@ static bool drain_notifications(const struct local_address_watcher *addresses)
     return had_some;
 }
 
-// Waits until the changes stop, but at most a second: some hosts change their routes constantly.
+// Reports the change once no more notifications arrive, but after one second at the latest, because
+// some hosts change their routes constantly.
 static void on_settled(uv_timer_t *timer)
 {
     struct local_address_watcher *addresses = timer->data;
@@ -83,7 +84,8 @@ static void on_settled(uv_timer_t *timer)
     addresses->changed(addresses->context);
 }
 
-// The socket is not polled during the wait, so a burst of changes causes few wake-ups.
+// Starts the debounce timer, and stops polling the socket meanwhile, so that a burst of changes
+// causes few wake-ups.
 static void on_notification(uv_poll_t *poll, int status, int events)
 {
     struct local_address_watcher *addresses = poll->data;
@@ -95,8 +97,8 @@ static void on_notification(uv_poll_t *poll, int status, int events)
     uv_timer_start(&addresses->settle, on_settled, SETTLE_MS, SETTLE_MS);
 }
 
-// An overflow must not raise ENOBUFS, which would end the poll. The queued notifications suffice to
-// trigger a refresh.
+// Subscribes to address and route changes. ENOBUFS is turned off, because that error would end the
+// polling. Lost notifications do no harm: any one notification causes a full refresh.
 static bool subscribe(int fd, const struct sockaddr_nl *groups)
 {
     const int on = 1;
@@ -230,7 +232,8 @@ static bool find_by_route(const struct floating_addresses *floating, const char 
     if (!parse_address(other_end, &to) || !find_source(&to, &from) || is_loopback(&from)) {
         return false;
     }
-    // The kernel selects a floating address if that is the oldest address of its subnet.
+    // The kernel may choose a floating IP as the source, if it is the oldest address in its subnet.
+    // Use a permanent address of the same interface instead.
     unsigned index = floating_address_interface(floating, &from.any);
     if (index != 0) {
         char interface[IF_NAMESIZE];
@@ -243,8 +246,8 @@ static bool find_by_route(const struct floating_addresses *floating, const char 
 
 // --- Selection -----------------------------------------------------------------------------------
 
-// The fallback for a host without a default route. Gives no result if several interfaces have
-// addresses, as on a host with containers.
+// Finds the address of the host's only interface; the fallback if there is no default route. Finds
+// nothing if several interfaces have addresses, as on a host with containers.
 static void find_on_only_interface(const struct floating_addresses *floating,
                                    char text[INET6_ADDRSTRLEN])
 {

@@ -15,9 +15,9 @@ struct json_t *local_address_list(void);
 
 struct local_address_watcher {
     uv_poll_t poll;
-    uv_timer_t settle; // merges a burst of changes
+    uv_timer_t settle; // debounces a burst of changes
     int fd;            // the rtnetlink socket; -1: changes are not reported
-    int extensions;    // how often `settle` was extended
+    int extensions;    // how often the debounce timer was extended
     void (*changed)(void *context);
     void *context;
 };
@@ -26,7 +26,7 @@ void local_address_watch(struct local_address_watcher *addresses, uv_loop_t *loo
                          void (*changed)(void *context), void *context);
 void local_address_unwatch(struct local_address_watcher *addresses);
 
-// Inputs of the selection. No member may be NULL; "" means unknown.
+// The arguments of local_address_select(). No member may be NULL; "" means unknown.
 struct local_address_hints {
     const char *chosen;    // configured by the user: an address or an interface name
     const char *interface; // the link's interface
@@ -34,9 +34,9 @@ struct local_address_hints {
 };
 
 // Writes the first available of: the configured address, the interface's address, the source
-// address of the route to the other end (unless that is this host), the source address of the
-// default route, and the address of the only interface. Writes "" if none is available. Sends no
-// packet. Selects a floating address only if the user has configured it.
+// address of the route to the server (unless that is this host), the source address of the default
+// route, and the address of the only interface. Writes "" if none is available. Sends no packet.
+// Selects a floating address only if the user has configured it.
 void local_address_select(const struct local_address_hints *hints, char text[INET6_ADDRSTRLEN]);
 
 #endif

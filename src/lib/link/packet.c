@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// Turn history (PROTOCOL.md F3): the number of history names that must fit into a beacon.
+// A beacon must have room for the names of at least this many recent leaders (PROTOCOL.md F3).
 enum { NAMES_MIN = 4 };
 
 size_t packet_max(const struct actor_link *link, const char *group)
@@ -66,8 +66,8 @@ size_t packet_encode(const struct actor_link *link, const struct message *messag
     return len;
 }
 
-// No node has the probe's name, so reporting that the node has left or drained changes nothing. The
-// default parameters are older than any configured version.
+// A probe is an ordinary message that receivers ignore: it says that a node with an unused name has
+// left or has stopped its work, and its parameters have a version too old to be adopted.
 size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
                            uint8_t *packet)
 {
@@ -85,7 +85,7 @@ size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t
 
 // --- Size limits -------------------------------------------------------------------------------
 
-// The maximum size of the length prefix of `data`.
+// The maximum size of the length prefix before the payload of an application message.
 enum { DATA_HEAD_BYTES = 3 };
 
 size_t packet_tell_max(const struct actor_link *link, const char *group)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Queries missing metadata: on the presence topic of a broker, or in a packet.
+// Requests missing metadata from other nodes, on an MQTT topic or in a group packet.
 #include "peer_query.h"
 #include "context.h"
 
@@ -8,17 +8,17 @@
 #include <stdlib.h>
 
 enum {
-    DELAY_MS = 1500, // before a query; a node normally announces itself within this time
+    DELAY_MS = 1500, // the wait before a query; a node normally announces itself by then
     JITTER_MS = 500,
-    QUERIES_MAX = 3, // for each node, so that a node that cannot respond causes no lasting traffic
-    NAMES_MAX = 16,  // for each round, because every response goes to all nodes
-    TEXT_MAX = 200,  // of a query in a packet; fits on every transport
+    QUERIES_MAX = 3, // queries per node; bounds the traffic if a node never responds
+    NAMES_MAX = 16,  // nodes queried at once; limited because each response is broadcast
+    TEXT_MAX = 200,  // the maximum length of a query packet's text; fits every transport
     MISSING_MAX = 4096,
 };
 
 // The keys of an entry in `missing`.
-#define GROUP_KEY "group"     // a group in which the node was heard
-#define QUERIES_KEY "queries" // sent so far
+#define GROUP_KEY "group"     // a group in which the node has sent a message
+#define QUERIES_KEY "queries" // the number of queries sent for the node
 
 static void on_timer(uv_timer_t *timer);
 
@@ -37,7 +37,8 @@ static bool has_query_topic(const struct actor_link *link)
     return link->ops->lingers && link->ops->publish != NULL;
 }
 
-// The queries of one round: one for a broker's topic, and one packet in one group.
+// The queries that are sent together: `names` is published on the MQTT topic, and `text` is sent as
+// a packet in the group `handle`.
 struct batch {
     int count;
     json_t *names;
@@ -45,7 +46,7 @@ struct batch {
     char text[TEXT_MAX];
 };
 
-// Returns false if the node has to wait for another round.
+// Adds a node to the batch. Returns false if the node must wait for the next batch.
 static bool add_query(const struct actor_link *link, struct batch *batch, const char *name,
                       const char *group)
 {
@@ -56,7 +57,7 @@ static bool add_query(const struct actor_link *link, struct batch *batch, const 
     struct link_group *handle = group_table_find(&link->group_table, group);
     size_t used = strlen(batch->text);
     if (handle == NULL) {
-        return true; // the group was left
+        return true; // this node has left the group, so there is nothing to send
     }
     if ((batch->handle != NULL && batch->handle != handle) || used + strlen(name) + 2 > TEXT_MAX) {
         return false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Asks a node for its metadata if the node is heard without any (PROTOCOL.md H5).
+// Requests a node's metadata if its messages arrive but its metadata is unknown (PROTOCOL.md H5).
 #ifndef LIB_LINK_PEER_QUERY_H
 #define LIB_LINK_PEER_QUERY_H
 
@@ -17,7 +17,7 @@ struct peer_query {
 void peer_query_open(struct actor_link *link);
 void peer_query_close(struct actor_link *link);
 
-// Notes a message of an actord node in a group, and schedules queries if its metadata is unknown.
+// Call when a message from a non-Python node arrives. Schedules queries if its metadata is unknown.
 void peer_query_heard(struct actor_link *link, const char *group, struct name node);
 
 // Ends the queries for a node that has left all groups.

@@ -9,13 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Bounds the memory that other nodes can make this node use.
+// The maximum number of nodes in each table, so that other nodes cannot exhaust the memory.
 enum { PEERS_MAX = 4096 };
 
 // The keys of a node's entry in `known`:
 //   text         its announcement, unparsed: 4 KiB of JSON may take 66 KiB as Jansson values
 //   incarnation  from the announcement
-//   link         `downs` at the last report, or IN_DOUBT, or FROM_PACKET (announced in a packet)
+//   link         the link's outage count (`downs`) when the node was last reported; or IN_DOUBT
+//                (the node may be gone), or FROM_PACKET (the node announced itself in a packet)
 //   duplicate    another process with this name was reported, and never reported as gone
 //   confirmed    the announcement is trusted to show that the node is present (H1)
 #define TEXT_KEY "text"
@@ -23,13 +24,14 @@ enum { PEERS_MAX = 4096 };
 #define LINK_KEY "link"
 #define DUPLICATE_KEY "duplicate"
 #define CONFIRMED_KEY "confirmed"
-#define SERIAL_KEY "serial" // in `sealed`: orders the announcements of one process
-#define STALE_KEY "stale"   // in `sealed`: another process of this name has been verified since
+#define SERIAL_KEY "serial" // sequence number of an encrypted announcement, for ordering
+#define STALE_KEY "stale"   // true if the node has restarted since its encrypted announcement
 #define GROUPS_KEY "groups" // the node's groups, if the transport reports presence per group
 
 enum { IN_DOUBT = -1, FROM_PACKET = -2 };
 
-// The time in which the transport reports all present nodes, after a link-up or a doubt.
+// How long the transport may take to report all present nodes, after connecting or after presence
+// information has become unreliable.
 enum { REPORT_TIMEOUT_MS = 5000 };
 
 // --- This node's metadata ----------------------------------------------------------------------
@@ -65,7 +67,7 @@ static const char *find_local_address(const struct peers *peers, char text[INET6
     return text[0] != '\0' ? text : NULL;
 }
 
-// The most important fields come first.
+// The most important fields come first in the JSON, because a transport may omit the last ones.
 int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
 {
     char ip[INET6_ADDRSTRLEN];
@@ -84,7 +86,8 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     return error;
 }
 
-// Every group carries the announcement, so a long list of groups is never sent.
+// A list of more than 16 groups is always omitted, because the announcement is sent once in every
+// group.
 char *peers_fit_announcement(const struct peers *peers, size_t max)
 {
     enum { GROUPS_LISTED_MAX = 16 };
@@ -132,7 +135,8 @@ static const json_t *trusted_entry(const struct peers *peers, const char *name)
     return sealed == NULL && trusts_transport ? json_object_get(peers->known, name) : sealed;
 }
 
-// Accepts an entry or an announcement. Returns 0 for a missing or invalid incarnation.
+// Returns the incarnation (the random ID of a process) from a table entry or an announcement, or 0
+// if it is missing or invalid.
 static uint64_t incarnation_of(const json_t *about)
 {
     json_int_t number = json_integer_value(json_object_get(about, INCARNATION_KEY));
@@ -165,7 +169,7 @@ static void notify(const struct peers *peers, struct peers_presence presence)
     peers->ops->presence(peers->context, &presence);
 }
 
-// Notifies only the groups that the announcement lists.
+// Reports the node as present to the groups that its announcement lists.
 static void notify_present(const struct peers *peers, const char *name, const json_t *about)
 {
     if (!peers->ignores_presence) {
@@ -189,7 +193,7 @@ static void remove_peer(struct peers *peers, const char *name)
 {
     uint64_t incarnation = incarnation_of(json_object_get(peers->known, name));
     notify(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
-    json_object_del(peers->known, name); // last: the notified groups may read the entry
+    json_object_del(peers->known, name); // delete last: notify() may still read the entry
 }
 
 static bool is_reported(const struct peers *peers, const json_t *known)
@@ -216,7 +220,7 @@ void peers_remove_unreported(struct peers *peers)
     char name[NAME_MAX_BYTES + 1];
     const char *unreported;
     while ((unreported = find_unreported(peers)) != NULL) {
-        snprintf(name, sizeof name, "%s", unreported); // the key is freed with the entry
+        snprintf(name, sizeof name, "%s", unreported); // copy: remove_peer() frees the key
         remove_peer(peers, name);
     }
 }
@@ -227,9 +231,9 @@ static void on_report_timeout(uv_timer_t *timer)
     peers->ops->presence_complete(peers->context);
 }
 
-// Presence (PROTOCOL.md H1): a "gone" notification may not identify the process. If two processes
-// had this name, the entry is only marked as doubtful, and a surviving process announces itself
-// again.
+// Handles a report that a node is gone (PROTOCOL.md H1). If two processes have used the name, the
+// report may concern either of them. The entry is then kept until a timeout, so that the surviving
+// process can announce itself again.
 static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
@@ -255,8 +259,9 @@ static bool is_duplicate(const struct peers *peers, const json_t *old, const jso
            json_is_true(json_object_get(old, DUPLICATE_KEY));
 }
 
-// Presence (PROTOCOL.md H1): a record that a broker has retained, or a bridge redelivers, may
-// belong to a dead process.
+// Whether an announcement can be trusted to show that its node is alive (PROTOCOL.md H1). A broker
+// may redeliver the announcement of a dead process, so there the process must have been confirmed
+// before.
 static bool is_confirmed(const struct peers *peers, const json_t *old, const json_t *new)
 {
     return !peers->needs_confirmation || (json_is_true(json_object_get(old, CONFIRMED_KEY)) &&
@@ -323,8 +328,8 @@ void peers_confirm(struct peers *peers, struct name name)
     }
 }
 
-// A notification for a group affects only that group. The entry stays until the node has left its
-// last group, because the notified group may read the metadata.
+// Handles a presence report for a single group. The node's entry is deleted only after it has left
+// its last group and that group has been notified, because the group may read the metadata.
 static void on_group_report(struct peers *peers, const char *group,
                             const struct actor_transport_peer *peer)
 {
@@ -355,8 +360,8 @@ static bool is_another(struct peers *peers, const char *name)
     return name_is_valid(name_of(name)) && strcmp(name, peers->config->name) != 0;
 }
 
-// A full table evicts its oldest entry, because no transport reports these nodes as gone. Creates
-// the table on first use.
+// Makes room for `name` by evicting the oldest entry of a full table; no transport reports these
+// nodes as gone, so entries could accumulate. Creates the table on first use.
 static void make_room(json_t **table, const char *name)
 {
     if (*table == NULL) {
@@ -366,7 +371,8 @@ static void make_room(json_t **table, const char *name)
     }
 }
 
-// Packets may be reordered, so an announcement never replaces a later one of the same process.
+// Stores metadata from an encrypted packet. Packets may be reordered, so the metadata is ignored if
+// a newer version from the same process is already stored.
 static void store_sealed(struct peers *peers, const char *name, const char *text)
 {
     json_t *about = parse(text);
@@ -411,7 +417,7 @@ void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy)
     } else if (json_object_get(peers->legacy, key) == NULL) {
         make_room(&peers->legacy, key);
         json_object_set_new(peers->legacy, key, json_true());
-        if (json_object_del(peers->sealed, key) == 0) { // the node was downgraded
+        if (json_object_del(peers->sealed, key) == 0) { // the node was downgraded to release 0.2.0
             peers->ops->changed(peers->context, key);
         }
     }
@@ -483,8 +489,8 @@ void peers_replay_presence(struct peers *peers, const char *group)
     }
 }
 
-// Searches the text as peers_announce() writes it, which avoids parsing every announcement of a
-// large group. Misses a group name that JSON escapes.
+// Whether a node's announcement lists the group. Uses a substring search, to avoid parsing every
+// announcement of a large group, and therefore misses a group name that JSON escapes.
 static bool may_list_group(const json_t *known, const char *quoted_group)
 {
     const char *text = json_string_value(json_object_get(known, TEXT_KEY));

@@ -18,8 +18,8 @@ struct peers_presence {
     const char *name;
     uint64_t incarnation; // 0: unknown
     bool here;
-    const char *group;          // the only group concerned; NULL: see `about`
-    const struct json_t *about; // lists the groups concerned; NULL: all groups
+    const char *group;          // the group to notify; NULL: `about` selects the groups
+    const struct json_t *about; // metadata that lists the groups to notify; NULL: all groups
 };
 
 // Callbacks into the link. They are called from the loop, and from the functions below.
@@ -30,9 +30,10 @@ struct peers_ops {
     void (*addresses_changed)(void *context);
     // Passes a presence notification to the engines.
     void (*presence)(void *context, const struct peers_presence *presence);
-    // The transport has had time to report all present nodes: peers_remove_unreported() is due.
+    // The transport has had time to report all present nodes. The link must now call
+    // peers_remove_unreported().
     void (*presence_complete)(void *context);
-    // Returns the numeric address of the link's other end, or "" if unknown.
+    // Returns the numeric address of the link's server, or "" if unknown.
     const char *(*other_end)(void *context);
     // A node's metadata has changed. Any presence notification follows this call.
     void (*changed)(void *context, const char *node);
@@ -42,13 +43,12 @@ struct peers {
     const struct peers_ops *ops;
     void *context;
     const struct actor_link_config *config;
-    // These three are set before the transport opens.
-    // Presence with encryption (PROTOCOL.md K6): metadata counts only from packets, except for
-    // legacy nodes.
+    // The link is encrypted, so metadata is accepted only from packets, except for nodes of release
+    // 0.2.0 (PROTOCOL.md K6). This flag and the next two are set before the transport opens.
     bool is_sealed;
-    bool ignores_presence;   // a report does not show that a node is present; only its packets do
-    bool needs_confirmation; // a report may be stale, and counts after the node's first packet
-    bool has_unconfirmed;    // a reported node may still await its first packet
+    bool ignores_presence;   // the transport's reports that a node is present are ignored
+    bool needs_confirmation; // a node counts as present only after its first packet has arrived
+    bool has_unconfirmed;    // some node was reported present, but may have sent no packet yet
     struct json_t *known;    // one entry for each node, by name
     struct json_t *sealed;   // the metadata from encrypted packets, by name
     struct json_t *legacy;   // the names of the nodes that send encrypted packets of release 0.2.0
@@ -73,8 +73,8 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *gro
 // text would exceed `max` bytes. The caller frees the result, which is NULL if memory runs out.
 char *peers_fit_announcement(const struct peers *peers, size_t max);
 
-// Nodes of release 0.2.0 (PROTOCOL.md K7): records whether a node of an encrypted group runs
-// release 0.2.0, whose metadata and departure are known only from the transport.
+// Records whether a node of an encrypted group runs release 0.2.0. The metadata and the departure
+// of such a node are known only from the transport (PROTOCOL.md K7).
 void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy);
 bool peers_is_legacy(const struct peers *peers, struct name name);
 
@@ -87,16 +87,15 @@ void peers_on_report(struct peers *peers, const char *group,
 // notification.
 void peers_store_metadata(struct peers *peers, const char *name, const char *about);
 
-// Records that a process of an encrypted group has been verified. Stored metadata of another
-// process of that name stays readable, but counts as missing (PROTOCOL.md H5) until new metadata
-// arrives.
+// Records which process (`incarnation`) of a node has passed the encrypted handshake. Metadata from
+// another process of that node stays readable, but is requested again (PROTOCOL.md H5).
 void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation);
 
 // Removes an entry stored by peers_store_metadata(), which the transport will never report as gone.
 void peers_remove_metadata(struct peers *peers, struct name name);
 
-// Records that a node's packet has arrived or a view lists the node, and emits the notification
-// that was held back. Needed only while `has_unconfirmed` is set.
+// Confirms that a node is alive, because its packet has arrived or a member list names it, and
+// emits its postponed presence notification. Needed only while `has_unconfirmed` is set.
 void peers_confirm(struct peers *peers, struct name name);
 
 // Emits a notification for each known member of a group that this node has just joined.
@@ -106,20 +105,20 @@ void peers_replay_presence(struct peers *peers, const char *group);
 // including those that have sent no packet yet (PROTOCOL.md M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
 
-// The link is up: the transport reports all present nodes, and presence_complete() follows after a
-// delay.
+// Call when the link comes up. Gives the transport time to report all present nodes, and then calls
+// presence_complete().
 void peers_link_up(struct peers *peers);
-// The link is down: each known node must be reported again after the next link-up.
+// Call when the link goes down. Each known node must then be reported again after the reconnect.
 void peers_link_down(struct peers *peers);
 
-// Removes the nodes that were not reported since the link came up, or are in doubt, and emits
-// "gone" notifications.
+// Removes the nodes that the transport has not reported again since the reconnect, or since an
+// ambiguous "gone" report, and notifies the groups that these nodes are gone.
 void peers_remove_unreported(struct peers *peers);
 
 // Whether a notification concerns the group.
 bool peers_presence_concerns(const struct peers_presence *presence, const char *group);
 
-// Whether peers_get_metadata() has a result for the node that is not known to be stale.
+// Whether metadata of the node is stored, and is not known to be outdated.
 bool peers_has_metadata(const struct peers *peers, const char *node);
 
 // Returns a new reference to a node's metadata, a JSON object, or NULL if the node is unknown.

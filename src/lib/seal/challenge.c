@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Writes and reads handshakes. The key and the head of its value have the same length in CBOR and
-// MessagePack, and come first in the map, so the body is at a fixed offset.
+// Encodes and decodes handshakes. A handshake is a byte string under the first key, "seal", of a
+// CBOR or MessagePack map. Its offset is the same in both encodings, so no parser is needed.
 #include "challenge.h"
 #include "util/byte_order.h"
 
 enum {
-    KEY_BYTES = 6,               // the key, and the type of a byte string with a 16-bit length
-    BODY_AT = 1 + KEY_BYTES + 2, // after the map's head, the key and that length
+    KEY_BYTES = 6,               // the encoded key "seal", and the type byte of its value
+    BODY_AT = 1 + KEY_BYTES + 2, // offset of the handshake: after map header, key and length
     HEAD_BYTES = 6,              // flags, `listening_ms` and the length of the name
     ENTRY_BYTES = 24,
     FLAG_HELLO = 1,
@@ -30,7 +30,7 @@ size_t handshake_write(const struct handshake *handshake, bool is_msgpack, uint8
     size_t body_len = HEAD_BYTES + name_len + handshake->count * ENTRY_BYTES;
     uint8_t *at = packet + BODY_AT;
     memmove(at + body_len, packet + 1, len - 1);
-    packet[0]++; // a probe has fewer than 15 keys, so the map's head is one byte
+    packet[0]++; // add one to the key count, which fits into the map's one-byte header
     memcpy(packet + 1, is_msgpack ? msgpack_key : cbor_key, KEY_BYTES);
     be_store(at - 2, body_len, 2);
     at[0] = handshake->is_hello ? FLAG_HELLO : 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The wire format of a handshake (PROTOCOL.md K3). A handshake is a probe (M4) with one more key,
-// so release 0.2.0 reads it as a probe and ignores it.
+// The wire format of the challenge-response handshake (PROTOCOL.md K3). A handshake is sent as an
+// extra key in a connectivity probe (M4), so that release 0.2.0 ignores it.
 #ifndef LIB_SEAL_CHALLENGE_H
 #define LIB_SEAL_CHALLENGE_H
 
@@ -8,23 +8,23 @@
 
 enum { HANDSHAKE_ENTRIES_MAX = 128 };
 
-// A challenge, a response or both, for one other process.
+// The part of a handshake that addresses one other process: a challenge, a response or both.
 struct handshake_entry {
-    uint64_t incarnation; // of the addressed process
+    uint64_t incarnation; // the random ID of the addressed process
     bool is_challenge;
-    uint64_t quoted; // the counter of the handshake that is being answered; 0: no response
-    uint64_t floor;  // the sender's first counter that the addressed process may accept
+    uint64_t quoted; // the packet counter of the challenge being answered; 0: no response
+    uint64_t floor;  // the lowest packet counter that the recipient may accept from the sender
 };
 
 struct handshake {
     char name[NAME_MAX_BYTES + 1]; // of the sender
     bool is_hello;                 // the sender has just connected, and challenges everybody
-    uint32_t listening_ms;         // how long the sender's link has been up, at least
+    uint32_t listening_ms;         // a lower bound on how long the sender has been connected
     size_t count;
     struct handshake_entry entries[HANDSHAKE_ENTRIES_MAX];
 };
 
-// Returns how many entries fit into `space` bytes beside a probe.
+// Returns how many entries a handshake from node `name` can hold within `space` bytes.
 size_t handshake_capacity(const char *name, size_t space);
 
 // Inserts the handshake into the encoded probe at `packet`, and returns the new length. The caller

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Tracks each process that sends to a group: its counters, its clock, and its challenge.
+// Detects replayed packets. For each process that sends to the group, tracks the packet counters,
+// the clock offset, and the challenge that verifies that the process is alive.
 #include "replay_guard.h"
 #include "replay_window.h"
 #include "util/time_units.h"
@@ -13,11 +14,11 @@ enum {
     SENDER_IDLE_S = 3600, // the entry of a process that has been silent for this long may be reused
     HELD_BYTES_MAX = 256 * 1024,
     MARKS = 64,
-    CHALLENGES = 4, // sent at 0, 1/4, 1/2 and 1 gap
-    // In a large group, delays grow by their base value for each CROWD processes (PROTOCOL.md M5).
+    CHALLENGES = 4, // attempts per challenge, sent after 0, 1/4, 1/2 and 1 times `gap`
+    // Challenge timeouts are multiplied by 1 + (number of processes) / CROWD (PROTOCOL.md M5).
     CROWD = 16,
-    PAUSE_STEPS = 64, // each process adds this fraction of a gap to the pause between handshakes
-    // Delayed packets (PROTOCOL.md K4): two running clocks may drift apart by 0.1 %.
+    PAUSE_STEPS = 64, // the pause between handshakes is gap / PAUSE_STEPS for each process
+    // The clocks of two hosts may drift apart by 1 part in DRIFT_DIVISOR (PROTOCOL.md K4).
     DRIFT_DIVISOR = 1000,
     LEGACY_AGE_MAX_S = 300, // tolerated clock difference to a node of release 0.2.0
 };
@@ -27,14 +28,15 @@ enum {
 // A process that sends to the group.
 struct sender {
     uint64_t incarnation;
-    bool is_legacy;    // release 0.2.0, which cannot respond to a challenge
-    bool is_verified;  // packets from `floor` on are accepted
-    bool was_verified; // at any time
-    bool is_retired;   // replaced by a later process, or silent through a challenge
-    bool has_departed; // the node has left the group, and the process has been silent since
-    // Presence with encryption (PROTOCOL.md K6): reported gone, and not heard to respond since.
+    bool is_legacy;    // the sender runs release 0.2.0, which cannot answer a challenge
+    bool is_verified;  // packets with a counter of at least `floor` are accepted
+    bool was_verified; // the sender has been verified at least once
+    bool is_retired;   // the node has restarted, or did not answer a challenge in time
+    bool has_departed; // the node has left the group, and has sent nothing since
+    // The transport has reported the node as gone, and the process has not yet answered the
+    // resulting challenge (PROTOCOL.md K6).
     bool is_suspect;
-    bool is_new; // the process has connected, and has not been answered yet
+    bool is_new; // the process has just connected, and this node has not responded to it yet
     char name[NAME_MAX_BYTES + 1];
     struct replay_window window;
     uint64_t floor;
@@ -43,24 +45,25 @@ struct sender {
     // is the next value of `overtaken`, and was recorded at `pending_ns`.
     uint64_t overtaken, pending;
     int64_t pending_ns;
-    // Delayed packets (PROTOCOL.md K4): the local time minus the sender's time stamp, for a packet
-    // without delay, and the time of that estimate.
+    // The estimated offset of the local clock from the sender's clock, and when it was estimated.
+    // Used to detect delayed packets (PROTOCOL.md K4).
     int64_t offset_ns, offset_at_ns;
-    // Nodes of release 0.2.0 (PROTOCOL.md K7): legacy packets under this name must be stamped
-    // later.
+    // Packets in the format of release 0.2.0 that carry this node name are rejected as replays
+    // unless their time stamp is later than this (PROTOCOL.md K7).
     int64_t barrier_s;
     // This node's challenge to the sender.
-    int challenges;           // sent so far
-    int64_t challenge_ns;     // when the next one is due, or the last one times out
-    uint64_t challenge_floor; // a response must quote this counter or a later one
-    uint64_t successor_floor; // the same limit for a new process of this name
+    int challenges;           // the number of attempts so far
+    int64_t challenge_ns;     // when the next attempt is due, or the last one times out
+    uint64_t challenge_floor; // the lowest packet counter that a valid response may echo
+    uint64_t successor_floor; // the lowest counter that a new process of this name may echo
     // This node's response to the sender's challenge.
     int64_t response_ns;  // when the response is due
-    uint64_t quoted;      // the counter of its newest handshake
-    int64_t listening_ns; // since when its link has been up
+    uint64_t quoted;      // the counter of the sender's latest handshake, to be echoed
+    int64_t listening_ns; // when the sender connected
 };
 
-// This node sent the counters from `counter` up to the next mark's between these two times.
+// Records when this node sent a range of packets: those from `counter` up to the next mark's
+// counter were sent between `first_ns` and `last_ns`.
 struct mark {
     uint64_t counter;
     int64_t first_ns, last_ns;
@@ -78,18 +81,18 @@ struct replay_guard {
     struct guard_config config;
     int64_t opened_s, up_ns;
     uint64_t first_counter, next_counter;
-    struct mark marks[MARKS]; // a ring
+    struct mark marks[MARKS]; // a ring buffer of this node's recent send times
     uint64_t mark_count;
     struct replay_window echoes;
     struct sender *senders;
     size_t count, capacity;
     TAILQ_HEAD(, held) held; // oldest first
     size_t held_bytes;
-    bool has_fresh;        // a held packet may be fresh
-    struct held *released; // borrowed by the caller of guard_release()
+    bool has_fresh;        // `held` may contain packets that are ready for delivery
+    struct held *released; // the packet last returned by guard_release(); freed by the next call
     int64_t crowd;         // the number of other processes at the last count_crowd()
-    int64_t due_ns;        // no challenge or response is due earlier
-    int64_t quiet_ns;      // no handshake is sent earlier
+    int64_t due_ns;        // the earliest time at which a challenge or response is due
+    int64_t quiet_ns;      // the earliest time at which the next handshake may be sent
 };
 
 static int64_t max_ns(int64_t a, int64_t b)
@@ -102,11 +105,12 @@ static int64_t min_ns(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-// The time that one mark covers at most.
+// The longest time span that one entry of `marks` covers.
 #define MARK_NS (NS_PER_S / 32)
 
-// The longest accepted delay of a packet (PROTOCOL.md K4). Every timeout that an older packet would
-// have started has already expired. The 2 s allow for time stamps in whole seconds.
+// Returns the longest accepted delay of a packet (PROTOCOL.md K4). An older packet is useless,
+// because any protocol timeout that it would start has already expired. Two seconds are added
+// because time stamps have a resolution of one second.
 static int64_t age_max_ns(const struct guard_time *time)
 {
     return 2 * time->cycle_ns + 3 * time->gap_ns + 2 * NS_PER_S;
@@ -134,7 +138,8 @@ struct seal_header guard_next_header(struct replay_guard *guard, const struct gu
                                 .time_s = (uint32_t)time->wall_s};
 }
 
-// Returns the first counter that was sent at or after `since_ns`, as far as the marks reach.
+// Returns the counter of the first packet that this node sent at or after `since_ns`. The search
+// goes back only as far as the `marks` ring buffer.
 static uint64_t first_counter_since(const struct replay_guard *guard, int64_t since_ns)
 {
     uint64_t counter = guard->next_counter;
@@ -148,7 +153,8 @@ static uint64_t first_counter_since(const struct replay_guard *guard, int64_t si
     return counter;
 }
 
-// Another copy of an own packet is normal after a rejoin or on a second link, and is not reported.
+// Handles an echo of this node's own packet, and accepts it at most once. Further copies are
+// dropped silently, because they are normal after rejoining or with redundant transports.
 static enum guard_verdict receive_own(struct replay_guard *guard, const struct guard_time *time,
                                       const struct seal_header *header)
 {
@@ -167,7 +173,8 @@ static struct held *unlink_held(struct replay_guard *guard, struct held *held)
     return held;
 }
 
-// A packet for which there is no memory counts as lost. The oldest packets make room.
+// Buffers a packet until its sender is verified, and evicts the oldest packets if the buffer is
+// full. Drops the packet if memory runs out.
 static void hold(struct replay_guard *guard, const struct seal_header *header,
                  const struct guard_packet *packet)
 {
@@ -186,7 +193,8 @@ static void hold(struct replay_guard *guard, const struct seal_header *header,
     TAILQ_INSERT_TAIL(&guard->held, held, entry);
 }
 
-// Marks a process's packets from `floor` on as fresh. Drops the others, and returns their number.
+// Marks the buffered packets of a process as deliverable if their counter is at least `floor`.
+// Drops its other packets, and returns how many were dropped.
 static uint32_t settle_held(struct replay_guard *guard, uint64_t incarnation, uint64_t floor)
 {
     uint32_t dropped = 0;
@@ -237,7 +245,8 @@ static bool grow(struct replay_guard *guard)
     return senders != NULL;
 }
 
-// Replayed packets only create unverified entries, so those are evicted first.
+// Returns the entry to evict from a full table: the one that has been silent longest. Unverified
+// entries go first, because replayed packets can create only those.
 static struct sender *least_needed(struct replay_guard *guard)
 {
     struct sender *found = NULL;
@@ -280,9 +289,9 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     return unused;
 }
 
-// Replay protection (PROTOCOL.md K2): records a counter. A packet that has been overtaken is
-// accepted for at least a gap or a second, and at most three times as long, so that a lost packet
-// is of no use to an attacker later.
+// Records a packet counter, and returns false for a duplicate or a late packet (PROTOCOL.md K2). An
+// out-of-order packet is accepted for one to three times max(gap, 1 s) after a newer one, so that
+// an attacker cannot deliver a lost packet much later.
 static bool is_unseen(struct sender *sender, const struct guard_time *time, uint64_t counter)
 {
     int64_t limit_ns = max_ns(time->gap_ns, NS_PER_S);
@@ -298,8 +307,9 @@ static bool is_unseen(struct sender *sender, const struct guard_time *time, uint
 
 // --- Challenges ----------------------------------------------------------------------------------
 
-// Replayed packets do not count, because their senders are retired by the first challenge. Silent
-// processes do count, because most members of a large group send nothing for many cycles.
+// Counts the live processes in the group. Senders of replayed packets are excluded once they have
+// failed a challenge. Idle processes are included, because most members of a large group rarely
+// send.
 static void count_crowd(struct replay_guard *guard)
 {
     guard->crowd = 0;
@@ -323,8 +333,8 @@ bool guard_is_crowded(const struct replay_guard *guard)
     return guard->crowd >= CROWD;
 }
 
-// Large groups (PROTOCOL.md M5): all members of a large group address a newcomer, so they spread
-// their handshakes.
+// Returns a random delay for a handshake, which grows with the group's size, so that the members of
+// a large group do not all answer a new node at once (PROTOCOL.md M5).
 static int64_t spread_ns(const struct replay_guard *guard, const struct guard_time *time)
 {
     uint64_t span_ns = (uint64_t)(guard->crowd / CROWD * time->pace_ns / 2);
@@ -332,8 +342,8 @@ static int64_t spread_ns(const struct replay_guard *guard, const struct guard_ti
     return span_ns > 0 ? (int64_t)(random % span_ns) : 0;
 }
 
-// A challenge that is already being repeated keeps its schedule. A verified process must prove that
-// it is alive now, so its responses to earlier handshakes do not count.
+// Schedules a challenge to `sender`, unless one is in progress. An already verified process must
+// prove that it is alive now, so its responses to earlier handshakes will not count.
 static void challenge(struct replay_guard *guard, struct sender *sender, int64_t at_ns)
 {
     if (sender->challenges == 0) {
@@ -344,7 +354,8 @@ static void challenge(struct replay_guard *guard, struct sender *sender, int64_t
     }
 }
 
-// A late response may still verify a process that has never been verified.
+// Marks a sender as unverified. If it was verified before, it must answer a new handshake;
+// otherwise a late response to an earlier one is still accepted.
 static void distrust(const struct replay_guard *guard, struct sender *sender)
 {
     sender->is_verified = sender->is_suspect = false;
@@ -412,7 +423,8 @@ void guard_link_up(struct replay_guard *guard, const struct guard_time *time,
     hello->is_hello = true;
 }
 
-// The last wait has a minimum, so that a short stall does not fail a check.
+// Returns how long to wait for a response after attempt number `challenges`. The last wait is at
+// least 0.5 s, so that a briefly stalled process is not declared dead.
 static int64_t challenge_wait_ns(const struct guard_time *time, int challenges)
 {
     return challenges == CHALLENGES ? max_ns(time->pace_ns, NS_PER_S / 2)
@@ -420,8 +432,8 @@ static int64_t challenge_wait_ns(const struct guard_time *time, int challenges)
                                     : time->pace_ns / 4;
 }
 
-// If a sender is owed both a first challenge and a response, both are sent as soon as either is
-// due.
+// Builds the handshake entry for one sender. If both a first challenge and a response are
+// scheduled, the entry carries both, even if only one is due.
 static struct handshake_entry write_entry(const struct replay_guard *guard,
                                           const struct guard_time *time, struct sender *sender)
 {
@@ -459,7 +471,8 @@ bool guard_write(struct replay_guard *guard, const struct guard_time *time, size
         }
         guard->due_ns = min_ns(guard->due_ns, min_ns(sender->challenge_ns, sender->response_ns));
     }
-    // The pause bounds the traffic that replays can cause, and lets one handshake serve many.
+    // Pause before the next handshake. This limits the traffic that replayed packets can trigger,
+    // and lets the next handshake address several processes at once.
     if (handshake->count > 0) {
         guard->quiet_ns =
             time->now_ns + time->pace_ns / PAUSE_STEPS * min_ns(guard->crowd, PAUSE_STEPS);
@@ -497,7 +510,8 @@ static int64_t offset_of(const struct guard_time *time, const struct seal_header
     return time->now_ns - header->time_s * NS_PER_S;
 }
 
-// Restarts (PROTOCOL.md K5): earlier processes of this name must prove again that they are alive.
+// Marks all earlier processes with this node name as unverified, because the node has apparently
+// restarted (PROTOCOL.md K5).
 static void supersede(struct replay_guard *guard, const char *name)
 {
     for (size_t i = 0; i < guard->count; i++) {
@@ -526,8 +540,9 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
     settle_held(guard, sender->incarnation, sender->floor);
 }
 
-// Restarts (PROTOCOL.md K5): if the quoted handshake was sent before another process of the name
-// was first verified, the response may come from that process's dead predecessor.
+// Whether a response may be a delayed packet from a node's previous, dead process (PROTOCOL.md K5).
+// That is possible if it answers a handshake that was sent before another process with the same
+// name was first verified.
 static bool may_be_predecessor(const struct replay_guard *guard, const struct sender *sender,
                                uint64_t quoted)
 {
@@ -540,8 +555,8 @@ static bool may_be_predecessor(const struct replay_guard *guard, const struct se
     return false;
 }
 
-// Replay challenges (PROTOCOL.md K3): only a live process can quote a recent counter of this
-// incarnation.
+// Whether a response proves that its sender is alive: it must echo the counter of a packet that
+// this node has sent recently (PROTOCOL.md K3).
 static bool is_proof(const struct replay_guard *guard, const struct guard_time *time,
                      const struct sender *sender, const struct handshake_entry *entry)
 {
@@ -585,7 +600,7 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
     bool has_proved = is_proof(guard, time, sender, &entry);
     if (has_proved && may_be_predecessor(guard, sender, entry.quoted)) {
         has_proved = false;
-        end_challenge(sender); // a new challenge starts below
+        end_challenge(sender); // discard this challenge; a new one is started below
     } else if (has_proved) {
         verify(guard, time, sender, header, entry.floor);
     }
@@ -602,8 +617,9 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
 
 // --- Other packets -------------------------------------------------------------------------------
 
-// Delayed packets (PROTOCOL.md K4): compares the time stamp with the sender's own earlier stamps,
-// never with this host's date. The least delayed packet sets the offset.
+// Whether a packet has arrived without excessive delay (PROTOCOL.md K4). Its time stamp is compared
+// with the sender's earlier stamps, so the two hosts' dates need not agree. The clock offset is
+// estimated from the least delayed packet.
 static bool is_timely(struct sender *sender, const struct guard_time *time,
                       const struct seal_header *header)
 {
@@ -617,8 +633,8 @@ static bool is_timely(struct sender *sender, const struct guard_time *time,
     return true;
 }
 
-// Nodes of release 0.2.0 (PROTOCOL.md K7): whether a process with handshakes has run under this
-// name since the time stamp.
+// Whether the named node is known to have run a release newer than 0.2.0 at or after `time_s`. A
+// packet in the old format with that time stamp is then a replay (PROTOCOL.md K7).
 static bool is_upgraded(const struct replay_guard *guard, struct name name, int64_t time_s)
 {
     bool is_upgraded = name_equal(name, name_of(guard->config.name)) && time_s <= guard->opened_s;
@@ -630,7 +646,8 @@ static bool is_upgraded(const struct replay_guard *guard, struct name name, int6
     return is_upgraded;
 }
 
-// A packet without its sender's name is held until the process has named itself.
+// Handles a packet from release 0.2.0. Packets are buffered until one of them reveals the sender's
+// name, which is needed for the replay check.
 static enum guard_verdict receive_legacy(struct replay_guard *guard, struct sender *sender,
                                          const struct seal_header *header,
                                          const struct guard_packet *packet)
@@ -669,12 +686,13 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
         return GUARD_DEFER;
     }
     if (!is_unseen(sender, time, header->counter)) {
-        // A packet that was in flight when the link came up is not worth reporting.
+        // Just after connecting, packets sent before the connection are expected. Drop them without
+        // reporting a replay.
         bool is_early = time->now_ns - guard->up_ns < max_ns(2 * time->gap_ns, 2 * NS_PER_S);
         return is_early && header->counter < sender->floor ? GUARD_DEFER : GUARD_REPLAY;
     }
     if (sender->is_legacy && time->now_ns - sender->heard_ns > 2 * time->gap_ns) {
-        settle_held(guard, sender->incarnation, UINT64_MAX); // held for too long
+        settle_held(guard, sender->incarnation, UINT64_MAX); // drop its outdated buffered packets
     }
     sender->heard_ns = time->now_ns;
     sender->has_departed = false;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
-// A sliding window over one sender's packet counters, as in IPsec: each counter passes once.
+// A sliding window over one sender's packet counters, as in IPsec: each counter is accepted once.
 #ifndef LIB_SEAL_REPLAY_WINDOW_H
 #define LIB_SEAL_REPLAY_WINDOW_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// A packet may be overtaken by fewer packets than this, for example on a faster link.
+// The window's size. A reordered packet is accepted if its counter is less than this far behind the
+// newest one.
 enum { REPLAY_WINDOW_BITS = 256 };
 
 // Zero-initialize before use.

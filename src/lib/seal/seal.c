@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-// An encrypted packet begins with a byte that starts no map in CBOR or MessagePack. The nonce
-// follows: the sender's incarnation (8 bytes), a sequence number (8), the time in seconds (4), and
-// a random number (4).
+// An encrypted packet begins with a marker byte, which no unencrypted packet (a CBOR or MessagePack
+// map) can begin with. The nonce follows: the sender's incarnation (8 bytes), a sequence number
+// (8), the time in seconds (4), and a random number (4).
 enum {
     MARKER = 0xc1,
     NONCE_BYTES = crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
@@ -25,7 +25,8 @@ enum {
 _Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES,
                "the overhead must equal the size of marker, nonce and tag");
 
-// Set in the incarnation by senders that have handshakes. Release 0.2.0 ignores the bit.
+// A flag in the packet's incarnation field: the sender supports challenge-response handshakes.
+// Release 0.2.0 neither sets nor reads the flag.
 #define HAS_HANDSHAKES (UINT64_C(1) << 63)
 
 struct seal {

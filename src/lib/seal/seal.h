@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Authenticated encryption of packets ("sealed" packets, PROTOCOL.md K1), with libsodium's
-// XChaCha20-Poly1305. replay_guard.h decides whether an authentic packet is fresh.
+// XChaCha20-Poly1305. replay_guard.h decides whether an authenticated packet is a replay.
 #ifndef LIB_SEAL_SEAL_H
 #define LIB_SEAL_SEAL_H
 
@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SEAL_OVERHEAD_BYTES = 41 }; // the overhead of encryption
+enum { SEAL_OVERHEAD_BYTES = 41 }; // the bytes that encryption adds to a packet
 
 struct seal;
 
@@ -22,13 +22,14 @@ void seal_free(struct seal *seal);
 
 // The part of a packet that is authenticated but not encrypted.
 struct seal_header {
-    uint64_t incarnation; // of the sender's link, up to NONCE_MAX
-    uint64_t counter;     // never repeats for an incarnation
+    uint64_t incarnation; // the random ID of the sending process, at most NONCE_MAX
+    uint64_t counter;     // the packet's sequence number, unique for the sending process
     int64_t time_s;       // the sender's wall clock, modulo 2^32
     bool is_legacy;       // the sender is release 0.2.0, which has no handshakes
 };
 
-// A packet is valid only on the channel for which it was encrypted.
+// The channel name, which is authenticated with each packet so that the packet cannot be replayed
+// on another channel.
 struct seal_context {
     const char *prefix, *channel;
 };
@@ -41,7 +42,8 @@ size_t seal_encrypt(const struct seal *seal, const struct seal_context *context,
 // Whether a packet has the marker and the minimum length of an encrypted packet.
 bool seal_is_encrypted(const uint8_t *bytes, size_t len);
 
-// Authenticates and decrypts into MESSAGE_MAX_BYTES at `packet`.
+// Authenticates a packet and decrypts it into `packet`, which holds MESSAGE_MAX_BYTES. Returns
+// DROP_NONE, or the reason for dropping the packet.
 enum drop seal_decrypt(const struct seal *seal, const struct seal_context *context,
                        const uint8_t *bytes, size_t len, struct seal_header *header,
                        uint8_t *packet, size_t *packet_len);
