@@ -16,7 +16,7 @@ static double seconds(int64_t ns)
     return (double)ns / 1e9;
 }
 
-// An upper bound is rounded up: to a tenth of a second, or to a hundredth below one second.
+// Converts a time limit to seconds, rounded up to a tenth, or to a hundredth below one second.
 static double bound(int64_t ns)
 {
     int64_t step_ns = ns < NS_PER_S ? 10 * NS_PER_MS : 100 * NS_PER_MS;
@@ -31,8 +31,9 @@ static void print_failover(int64_t killed_ns, int64_t silent_ns, int64_t orderly
     printf("  failover, orderly stop: at most %g s\n", bound(orderly_ns));
 }
 
-// A follower campaigns within two election timeouts, and a split vote is repeated within 3/4 of a
-// timeout. The leader sends ten heartbeats per timeout, and each gets a response.
+// The failover bound is three election timeouts: a follower starts an election within two, and an
+// election without a winner is repeated within 3/4 of a timeout. The packet rate follows from ten
+// heartbeats per timeout, each with a response.
 static void print_strict(const struct settings *settings, const struct group_settings *group)
 {
     int64_t failover_ns = 3 * group->election_ns;
@@ -89,7 +90,8 @@ static void print_group(const struct settings *settings, const struct group_sett
 
 // --- Effective settings --------------------------------------------------------------------------
 
-// A login, a query, and the path of a notification URL may be secret.
+// Prints a URL with its password masked. In an HTTP URL the path and query are masked too, because
+// they may contain a token.
 static void print_url(const char *url)
 {
     const char *slashes = strstr(url, "://");
@@ -129,7 +131,8 @@ static void print_values(const struct raw_values *raw_values, const char *group)
     }
 }
 
-// Arguments may be secret, so they are only counted.
+// Prints the action of a hook or health check. A program's arguments may be secret, so only their
+// number is printed.
 static void print_action(const struct hook_action *task)
 {
     int count = 0;

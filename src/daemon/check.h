@@ -5,7 +5,7 @@
 
 #include "daemon/config/settings.h"
 
-// False: the agent would not start; the causes have been logged.
+// Returns false, after logging the causes, if the agent would not start with these settings.
 bool check_run(const struct settings *settings);
 
 void check_warn_if_unconfigured(const struct settings *settings);

@@ -43,8 +43,8 @@ static const struct file_system {
     {0xff534d42, "CIFS", REMOTE},    {0xfe534d42, "SMB", REMOTE},     {0x01021997, "9P", REMOTE},
 };
 
-// Returns NULL if the file system of the store, which may not exist yet, is not known to be
-// unsuitable.
+// Returns the entry of `unsuitable` for the file system that holds the file `store`, or NULL if
+// there is none. The file need not exist yet.
 static const struct file_system *find_unsuitable(const char *store)
 {
     struct statfs info;

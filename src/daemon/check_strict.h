@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// What the settings of a strict group guarantee, and which of them weaken those guarantees.
+// Describes the guarantees of a strict (Raft) group, and warns of settings that weaken them.
 #ifndef DAEMON_CHECK_STRICT_H
 #define DAEMON_CHECK_STRICT_H
 
 #include "daemon/config/settings.h"
 
-// Prints indented lines for actord --check.
+// Prints the group's guarantees as indented lines, for actord --check.
 void check_strict_print_guarantees(const struct settings *settings,
                                    const struct group_settings *group);
 

@@ -34,8 +34,8 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
     }
 }
 
-// A departing node is disabled until its work has stopped. The event reports the real reason,
-// "stop".
+// Dispatches the event that ends a leader role. Before it leaves a group, the agent disables this
+// node to make its services stop; the event's reason is then changed to the real one, "stop".
 static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
     struct actor_event copy = *event;
@@ -85,7 +85,7 @@ static struct agent_group *find_free(struct agent *agent)
     return &agent->groups[i];
 }
 
-// A new strict member is enabled by default.
+// Starts this node's Raft member. The member starts enabled, so it is disabled here if necessary.
 static int open_strict(struct agent_group *group)
 {
     int error = actor_strict_new(&group->strict, group->actor, group->settings->strict);
@@ -95,8 +95,8 @@ static int open_strict(struct agent_group *group)
     return error;
 }
 
-// A module may disable the node from the start. If the library refuses the join, the modules
-// release their state for the group.
+// Joins the group. The modules are called first, because they may disable this node before it
+// joins. If the join fails, they are told to free their state for the group.
 static int join_group(struct agent_group *group)
 {
     struct actor_config *config = group->settings->config;
@@ -130,7 +130,9 @@ static const char *join_error_text(const struct group_settings *settings, int er
     return error == ACTOR_EINVAL ? actor_config_why(settings->config) : actor_strerror(error);
 }
 
-// The group of bloc is never drained, because the bloc clients need the group.
+// Sets whether this node starts disabled or drained in the group, from the settings or from the
+// stored result of `actorctl disable`. The group that serves --bloc is never drained, because the
+// clients of that listener depend on it.
 static void restore_participation(struct agent_group *group)
 {
     const struct settings *all = group->agent->settings;
@@ -233,7 +235,7 @@ bool groups_release_stopped(struct agent *agent)
 
 // --- Reset and restore ---------------------------------------------------------------------------
 
-// A strict member that is closing and will be reopened.
+// A request to reset or restore a Raft member, kept while the member closes and is reopened.
 struct reset {
     struct agent_group *group;
     struct actor *actor; // the group's actor at the time of the request
@@ -242,8 +244,9 @@ struct reset {
     void *context;
 };
 
-// An unusable backup leaves the store unchanged, so the member is reopened as it was. Returns the
-// cause of a failure as a CBOR text in `answer`, and its length in `*len`.
+// Reopens the member with an empty store, or from the backup. An unusable backup leaves the store
+// unchanged, so the member is reopened as it was; the error message is then written to `answer` as
+// a CBOR string, and its length to `*len`.
 static int reopen_member(const struct reset *reset, uint8_t *answer, size_t size, size_t *len)
 {
     struct actor_strict_config *config = reset->group->settings->strict;

@@ -5,20 +5,23 @@
 
 #include "daemon/agent/module.h"
 
-// Joins a group, unless the node is drained there.
+// Joins a group. A group that the operator has drained (taken this node out of) only gets an entry
+// in the agent's table.
 enum status groups_join(struct agent *agent, const struct group_settings *settings,
                         struct diagnostics *errors);
 
-// Announces the departure to the group and the modules. The group's last events follow.
+// Tells the other members and the modules that this node is about to leave. The modules still
+// receive the group's events until it has left.
 void groups_announce_leave(struct agent_group *group);
 
 // Leaves a group immediately.
 void groups_leave(struct agent_group *group);
 
-// Releases each retained lease whose work has stopped. Returns whether a lease is still retained.
+// A former leader keeps its lease until its services have stopped. Releases the lease in each group
+// where they have, and returns whether any group is still waiting.
 bool groups_release_stopped(struct agent *agent);
 
-// Implement `set_drained` and `reset_member` of struct agent.
+// The implementations of the callbacks `set_drained` and `reset_member` in struct agent.
 bool groups_set_drained(struct agent_group *group, bool drained);
 bool groups_reset_member(struct agent_group *group, const char *backup, actor_answer_fn *on_done,
                          void *context);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks of the links, listeners, files and groups that the settings name.
+// Checks the links, listeners, files and groups in the settings, without using them.
 #include "preflight.h"
 
 #include "daemon/api/listener_check.h"
@@ -21,9 +21,9 @@
 
 // --- Links ---------------------------------------------------------------------------------------
 
-// A transport that never connects.
+// A stub transport that never connects.
 struct actor_transport {
-    uv_idle_t handle; // closing the handle defers closed() to the loop
+    uv_idle_t handle; // used only to call closed() later, from the loop
     struct actor_transport_config config;
 };
 
@@ -40,8 +40,9 @@ static void close_stub(struct actor_transport *transport, bool orderly)
     uv_close((uv_handle_t *)&transport->handle, on_stub_closed);
 }
 
-// Stands in for open() of MQTT and Serf, which connect at once: a second connection with the same
-// client identifier would make the broker drop the running agent.
+// Replaces open() of the MQTT and Serf transports, and only validates the options. The real open()
+// connects at once, and a second connection with the same client identifier would make the broker
+// disconnect the running agent.
 static int open_stub(struct actor_transport **transport,
                      const struct actor_transport_config *config, char *why, size_t why_size)
 {
@@ -69,8 +70,9 @@ static int open_stub(struct actor_transport **transport,
     return uv_idle_init(config->loop, &(*transport)->handle);
 }
 
-// udp and the local bus send nothing until a group is joined, so these transports are really
-// opened. One stub serves all links of a configuration, because Serf cannot be one of several.
+// Replaces the transport of `url` with the stub. UDP and the local transport need no stub, because
+// they send nothing until a group is joined. One stub is enough for all links of a configuration,
+// because Serf cannot be combined with other links.
 static void install_stub(struct actor_link_config *config, const char *url)
 {
     static struct actor_transport_ops stub_ops;
@@ -78,7 +80,7 @@ static void install_stub(struct actor_link_config *config, const char *url)
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
     const struct actor_transport_ops *ops = actor_transport_find(scheme);
     if (ops != NULL && strcmp(scheme, "udp") != 0 && strcmp(scheme, "local") != 0) {
-        stub_ops = *ops; // a link without groups calls only open() and close()
+        stub_ops = *ops; // only open() and close() are called during the check
         stub_ops.open = open_stub;
         stub_ops.close = close_stub;
         actor_link_config_set_transport(config, &stub_ops);
@@ -153,7 +155,7 @@ static void check_readable(const struct settings *settings, const char *name, bo
     check_path(name, raw_values_text(settings->raw_values, name), is_secret, warnings);
 }
 
-// The URL of --link names its files in options.
+// Checks the files named by the query options of a --link URL, such as ?ca=FILE.
 static void check_link_files(const char *url, struct diagnostics *warnings)
 {
     static const char *const keys[] = {"password-file=", "ca=", "cert=", "key="};
@@ -236,7 +238,8 @@ static bool has_store(const struct settings *settings, const char *path)
     return is_found;
 }
 
-// Closing any descriptor of a store would release the POSIX locks that SQLite holds on it.
+// Skips the check of a store that this process already has open: closing a second descriptor of the
+// file would release SQLite's POSIX locks on it.
 void preflight_group(const struct group_settings *group, const struct settings *running,
                      struct diagnostics *errors)
 {

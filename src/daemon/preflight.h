@@ -11,11 +11,12 @@
 void preflight(const struct settings *settings, struct diagnostics *errors,
                struct diagnostics *warnings);
 
-// The parts of preflight(), for a reload.
+// Individual checks of preflight(). A reload runs only those that it needs.
 void preflight_links(const struct settings *settings, struct diagnostics *errors);
 void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors);
 void preflight_files(const struct settings *settings, struct diagnostics *warnings);
-// `running` are the settings of this process, whose stores are not touched; NULL: none.
+// Checks the settings of one strict group. `running` are the settings now in force, or NULL; a
+// store that they name is already open in this process, and is not checked.
 void preflight_group(const struct group_settings *group, const struct settings *running,
                      struct diagnostics *errors);
 

@@ -25,7 +25,7 @@ static void discard(struct settings **settings)
     *settings = NULL;
 }
 
-// Whether a group of `next` is new, or has changed in a way that needs a rejoin.
+// Whether a group in the settings `next` is new, or has changed in a way that needs a rejoin.
 static bool must_join(const struct settings *old, const struct settings *next, const char *name)
 {
     return settings_group(old, name) == NULL ||
@@ -39,7 +39,7 @@ static bool must_leave(const struct settings *old, const struct settings *next, 
 
 // --- Validation ----------------------------------------------------------------------------------
 
-// Returns the name of a setting that needs a restart, or NULL.
+// Returns the name of a changed setting that needs a restart of the agent, or NULL.
 static const char *find_restart_cause(const struct settings *old, const struct settings *next)
 {
     const struct option_def *changed =
@@ -62,8 +62,9 @@ static bool has_line(const struct diagnostics *diagnostics, const char *line)
     return has;
 }
 
-// At startup an unusable file is only a warning. A reload refuses a newly named unusable file,
-// because a typing error would break the link or the health checks of a working agent.
+// Reports an error for each unusable file that only the new settings name. At startup such a file
+// is just a warning, but in a reload a typing error would break the link or the health checks of a
+// working agent.
 static void check_new_files(const struct settings *old, const struct settings *next,
                             struct diagnostics *errors)
 {
@@ -95,14 +96,15 @@ static void check_joins(const struct settings *old, struct settings *next, bool 
     }
 }
 
-// The keys take effect as soon as they are read, so this step is the last that may fail.
+// Rereads the encryption keys. They take effect at once and cannot be rolled back, so this must be
+// the last step of the validation.
 static void read_keys(struct reload *reload)
 {
     struct diagnostics *errors = &reload->report.errors;
     if (actor_link_read_keys(reload->agent->link) == ACTOR_OK) {
         return;
     }
-    preflight_links(reload->next, errors); // finds the cause
+    preflight_links(reload->next, errors); // adds a specific error message, if it finds one
     if (errors->count == 0) {
         diagnostics_add(errors, "key-file", "cannot read the keys; the log has the cause");
     }
@@ -129,8 +131,8 @@ static void validate(struct reload *reload)
 
 // --- Switching -----------------------------------------------------------------------------------
 
-// Ends the steady role in each group that must be left while its work is running. Returns whether
-// there is such a group.
+// Disables this node in each group that the reload must leave and whose service still runs here,
+// which makes the service stop. Returns whether the reload must wait for any such group.
 static bool stop_services(const struct reload *reload)
 {
     struct agent *agent = reload->agent;
@@ -146,7 +148,8 @@ static bool stop_services(const struct reload *reload)
     return must_wait;
 }
 
-// A change of the setting `disabled` overrides actorctl, except in a drained group.
+// The state set by `actorctl enable` or `disable` is kept, unless the setting `disabled` itself has
+// changed. A drained group always stays drained.
 void reload_carry_over(struct reload *reload)
 {
     for (int i = 0; i < reload->current->group_count; i++) {
@@ -199,7 +202,8 @@ static void leave_changed(struct reload *reload)
     }
 }
 
-// A value from actorctl stays unless the setting itself has changed.
+// Applies the new settings to a group that stays joined. The node's value (--value) is set only if
+// that setting has changed, so a value set through actorctl survives the reload.
 static void update_group(struct agent_group *group, const struct group_settings *old,
                          struct diagnostics *errors)
 {
@@ -274,8 +278,8 @@ void reload_begin(struct reload *reload, struct settings *next)
     }
 }
 
-// Some errors show only when a group is joined, such as a store that another process has locked.
-// The previous settings are then put back by the same steps.
+// Some errors, such as a store that another process has locked, appear only when a group is joined.
+// The loop then runs once more with the previous settings, to roll the reload back.
 bool reload_advance(struct reload *reload)
 {
     struct agent *agent = reload->agent;

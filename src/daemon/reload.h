@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Replaces the settings of a running agent, completely or not at all. A reload validates, waits for
-// the services of the groups that it must leave, switches the settings, and joins groups.
+// Replaces the settings of a running agent, completely or not at all. A reload validates the new
+// settings, waits for the services of removed or changed groups to stop, switches the settings, and
+// joins the new and changed groups.
 #ifndef DAEMON_RELOAD_H
 #define DAEMON_RELOAD_H
 
@@ -8,11 +9,11 @@
 
 struct reload {
     struct agent *agent;
-    // The reload owns these three.
+    // The reload owns and frees these three sets of settings.
     struct settings *current;
     struct settings *next;     // validated, but not in force yet; NULL: none
     struct settings *previous; // kept for a rollback until all groups are joined; NULL: none
-    bool is_rollback;          // `next` or `current` are the settings from before the reload
+    bool is_rollback;          // the reload has failed, and the old settings are being restored
     struct reload_report report;
 };
 
@@ -23,11 +24,12 @@ bool reload_is_running(const struct reload *reload);
 // must give the cause. Call reload_advance() afterwards.
 void reload_begin(struct reload *reload, struct settings *next);
 
-// Advances as far as possible. True: the report is complete. False: call again after
-// agent->await_stop().
+// Runs the reload until it ends or has to wait. Returns true if it has ended and `report` holds the
+// result. Otherwise call again after agent->await_stop() has been called.
 bool reload_advance(struct reload *reload);
 
-// Records in `next` which groups are disabled. Call before a restart leaves the groups.
+// Copies each group's enabled, disabled or drained state into the new settings, `next`. Before a
+// restart, call this while the groups are still joined.
 void reload_carry_over(struct reload *reload);
 
 void reload_free(struct reload *reload);

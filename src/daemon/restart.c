@@ -13,11 +13,12 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-// Names a descriptor of a file in memory. The file has one digit for the participation in each
-// group, a newline, and the raw values. The same binary writes and reads it.
+// This environment variable holds the descriptor of the in-memory file. The file contains one digit
+// for each group (enum participation), a newline, and the setting values. The same binary writes
+// and reads the file.
 #define VARIABLE "ACTORD_RESTART_FD"
 
-// Returns the file, rewound, or NULL with errno.
+// Writes the settings to an in-memory file. Returns the file, rewound, or NULL with errno set.
 static FILE *save(const struct settings *settings)
 {
     int fd = memfd_create("actord-settings", 0);

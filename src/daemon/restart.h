@@ -12,7 +12,7 @@ void restart_exec(const struct settings *settings, char **argv);
 // Whether restart_exec() has started this program.
 bool restart_is_resuming(void);
 
-// Reads the settings of restart_exec(), once, at the start. Returns as
+// Reads the settings that restart_exec() saved. Call once, at startup. The result is as for
 // settings_read().
 bool restart_read_settings(struct settings *settings, struct diagnostics *diagnostics);
 

@@ -10,8 +10,8 @@
 
 enum { FILE_WAIT_POLL_MS = 5 };
 
-// Such a hook starts from a timer: the directory changes with `peer`, which may follow `join` or
-// `leave` in the same step.
+// Whether hooks for this event type wait for the files. Such hooks are started from a timer,
+// because the `peer` event that updates the files may come directly after `join` or `leave`.
 static inline bool file_wait_applies(enum actor_event_type type)
 {
     return type == ACTOR_EVENT_PEER || type == ACTOR_EVENT_JOIN || type == ACTOR_EVENT_LEAVE;

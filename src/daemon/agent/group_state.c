@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
-// Derives the leaders, the member count and the vacancy deadline from events.
+// Derives from events who leads, how many members there are, and when the group is leaderless.
 #include "group_state.h"
 
 #include <stdio.h>
 #include <string.h>
 
-// How long another node's turn lasts after its `ping` event: one cycle, minus the gap in which the
-// claim was pending, minus the allowance for late timers and clock drift (PROTOCOL.md D1).
+// Returns how long another node still leads after the `ping` event that announced its turn: one
+// cycle, minus the gap that the node waited before leading, minus an allowance for late timers and
+// clock drift (PROTOCOL.md D1).
 static int64_t turn_ns(const struct group_state *state)
 {
     return state->cycle_ns - state->gap_ns - state->gap_ns / 20 - state->cycle_ns / 1000;
@@ -154,8 +155,8 @@ bool group_state_is_alone(const struct group_state *state)
     return state->knows_members && state->others == 0;
 }
 
-// After this node's turn has expired, as in a stall, another node may hold the turn and own the
-// topic.
+// Returns false if this node's lease has expired, for example while the process was stalled:
+// another node may have become the leader and written the topic since.
 bool group_state_must_clear_leader(const struct group_state *state, int64_t now_ns)
 {
     return state->has_turn ? now_ns < state->lease_until_ns

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Tracks a group's turn holder, steady leader and member count from this node's events. groups.c
-// updates the state before the modules receive the event. Reads no clock.
+// Tracks a group's rotating leader (the node that holds the turn), its steady leader and its member
+// count, from this node's events. groups.c updates the state before the modules receive the event.
+// Reads no clock.
 #ifndef DAEMON_AGENT_GROUP_STATE_H
 #define DAEMON_AGENT_GROUP_STATE_H
 
@@ -19,32 +20,34 @@ struct steady_leader {
 struct group_state {
     int64_t cycle_ns, gap_ns;
     bool has_turn;           // this node holds the turn
-    int64_t lease_until_ns;  // when the lease of that turn expires
-    int64_t turn_ends_ns;    // the planned end of that turn
+    int64_t lease_until_ns;  // when this node's lease on the turn expires
+    int64_t turn_ends_ns;    // the planned end of this node's turn
     char leader[65];         // the last other node that held the turn
     int64_t leader_until_ns; // the end of that node's turn; 0: ended or unknown
     bool has_lost_leader;    // that node has left, and no turn has begun since
     int others;              // the number of other members
-    bool knows_members;      // the link has been up long enough to know the members
-    int64_t vacant_ns;       // without a new turn by then, the group is vacant
+    bool knows_members;      // connected for long enough to know the members
+    int64_t vacant_ns;       // when the group counts as leaderless, unless a new turn begins
     struct steady_leader steady;
 };
 
 // Records an event. Initially `vacant_ns` is GROUP_STATE_NEVER, and all other members are zero.
 void group_state_event(struct group_state *state, const struct actor_event *event);
 
-// Restarts the vacancy timeout from `now_ns`, for example after a stall of this process.
+// Restarts the timeout after which the group counts as leaderless, for example after this process
+// was stalled.
 void group_state_restart_timeout(struct group_state *state, int64_t now_ns);
 
-// Call when `vacant_ns` is reached. The timeout stays off until the next turn or reconnect.
+// Call when `vacant_ns` is reached. Turns that timeout off until the next turn or reconnect.
 void group_state_mark_vacant(struct group_state *state);
 
-// Whether the retained turn holder is this node or a departed node, and so must be cleared when
-// this node leaves.
+// Whether this node must clear the retained MQTT topic of the current leader when it leaves. That
+// is the case if the topic names this node, or a node that has left.
 bool group_state_must_clear_leader(const struct group_state *state, int64_t now_ns);
 
-// Returns the other node that holds the turn, or NULL if the holder is unknown or is this node. A
-// holder counts for about a cycle plus 1.5 gaps after its `ping`.
+// Returns the name of the other node that holds the turn, or NULL if the holder is unknown or is
+// this node. A node counts as the holder for about a cycle plus 1.5 gaps after the `ping` event
+// that announced its turn.
 const char *group_state_leader(const struct group_state *state, int64_t now_ns);
 
 // Whether this node is known to be the only member.

@@ -14,7 +14,8 @@
 
 static const char drained[] = "drained\n", disabled[] = "disabled\n";
 
-// Several agents may share the directory. A name cannot contain a plus sign.
+// Builds the path of the marker file, GROUP+NODE.disabled. The node name is included because
+// several agents may share the directory. Names cannot contain a plus sign.
 static bool find_path(const struct agent *agent, const char *group, char path[PATH_MAX])
 {
     const char *directories = getenv("STATE_DIRECTORY"); // systemd separates several by colons
@@ -23,7 +24,7 @@ static bool find_path(const struct agent *agent, const char *group, char path[PA
                     directories, group, actor_link_name(agent->link)) < PATH_MAX;
 }
 
-// The existence of the file disables the node, so a file that a crash has left empty counts too.
+// The node is disabled if the file exists, even if a crash has left the file empty.
 enum participation maintenance_load(const struct agent *agent, const char *group)
 {
     char path[PATH_MAX], text[sizeof drained] = "";

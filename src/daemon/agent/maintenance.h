@@ -9,7 +9,8 @@
 // Returns PARTICIPATION_UNSET unless the group was stored as disabled or drained.
 enum participation maintenance_load(const struct agent *agent, const char *group);
 
-// Any other state than disabled or drained removes the file. An error is logged.
+// Writes a marker file if `state` is disabled or drained, and otherwise removes the file. Errors
+// are logged.
 void maintenance_store(const struct agent *agent, const char *group, enum participation state);
 
 #endif

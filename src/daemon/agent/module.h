@@ -18,27 +18,28 @@ enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED
 // A group of this agent.
 struct agent_group {
     struct agent *agent;
-    int number; // 0 to GROUPS_MAX - 1
+    int number; // position in the agent's `groups` array
     const struct group_settings *settings;
     struct actor *actor;         // NULL: not joined yet, or no longer
-    struct actor_strict *strict; // NULL: the group elects by beacons
-    bool drained;                // drained by the operator: left, but this entry remains
+    struct actor_strict *strict; // the Raft member; NULL: not a strict group
+    bool drained;                // the operator has taken this node out of the group
     bool rejoins;                // a reload is leaving the group, and will join it again
     unsigned disable_reasons;    // a bit mask of enum disable_reason
     struct directory *directory; // members and their addresses; NULL while not joined
     struct group_state state;    // all zero while not joined
-    // Stop before start (PROTOCOL.md L7).
-    bool retains_lease; // the group has runners or `unsteady` hooks
-    bool is_steady;     // according to the last event
-    bool is_stopping;   // the role has ended, and the lease is retained
-    bool wants_drain;   // the group is drained as soon as the lease is released
+    // When this node stops being the steady leader, it keeps the lease until its service has
+    // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
+    bool retains_lease; // enabled by `actorctl run` or by hooks on the `unsteady` event
+    bool is_steady;     // this node is the steady leader, according to the last event
+    bool is_stopping;   // the leadership has ended, but the lease is not released yet
+    bool wants_drain;   // the operator's drain request waits until the lease is released
 };
 
 // The result of a reload.
 struct reload_report {
-    uint64_t serial;           // counts the readings of the file
+    uint64_t serial;           // number of this reload, counted from 1
     struct diagnostics errors; // if not empty, the old settings are in force
-    const char *restart_cause; // the changed setting; NULL: the agent does not restart
+    const char *restart_cause; // the setting whose change needs a restart; NULL: none
     int left_count;
     char left[GROUPS_MAX][65]; // groups that were left, for a rejoin or permanently
 };
@@ -50,60 +51,65 @@ struct agent {
     void (*end)(struct agent *agent, enum status status);
     // Notifies all modules that the directory of a group has changed.
     void (*directory_changed)(struct agent_group *group);
-    // Drains a group, which leaves the group and gives up the index, or rejoins the group. Returns
-    // false if the rejoin fails.
+    // With `drained`, leaves the group and gives up this node's index; otherwise rejoins the group.
+    // Returns false if the rejoin fails.
     bool (*set_drained)(struct agent_group *group, bool drained);
     // Resets a strict member, or restores the member from `backup` unless that is NULL. Returns
     // false if out of memory.
     bool (*reset_member)(struct agent_group *group, const char *backup, actor_answer_fn *on_done,
                          void *context);
-    // Resumes a waiting shutdown, drain or reload. Called when the role of a group that retains its
-    // lease has ended, or a strict member has closed.
+    // Makes the daemon check whether a waiting shutdown, drain or reload can continue. Called when
+    // this node stops leading a group with `retains_lease`, and when a Raft member has closed.
     void (*await_stop)(struct agent *agent);
-    // Requests a reload. Returns the serial of the reload's report.
+    // Requests a reload. Returns the `serial` that the reload's report will have.
     uint64_t (*request_reload)(struct agent *agent);
     const struct settings *settings;
     struct runners *runners;
-    int closing_members; // of strict groups that were left; each still locks its store
-    bool joins_later;    // a reload waits for those members
+    int closing_members; // Raft members that are still closing, and still lock their stores
+    bool joins_later;    // a reload is waiting until `closing_members` is 0
     struct actor_link *link;
-    struct events_link *events_link;       // of --events-to; NULL: none
+    struct events_link *events_link;       // the connection for --events-to; NULL: none
     struct agent_group groups[GROUPS_MAX]; // see agent.h
     void *modules[MODULES_MAX];            // the state of each module, in the order of modules.c
 };
 
-// A reload replaces the settings, so read them through the agent or the group at each use.
-//
-// `self` is the state that open() has created. While `self` is NULL, no other callback is called.
-// Every callback except open() may be NULL.
+// A reload replaces the settings, so a module must not keep pointers to them: read them through the
+// agent or the group at each use. `self` is the state that open() has created. While `self` is
+// NULL, no other callback is called. Every callback except open() may be NULL.
 struct module {
     // Called once the link exists. Leaves `self` NULL if the settings do not need the module. Logs
     // its errors.
     enum status (*open)(struct agent *agent, void **self);
-    // A group is about to be joined. Sets `has_memory` to false if an allocation fails.
+    // Called before a group is joined. Sets `*has_memory` to false if an allocation fails.
     void (*join)(void *self, struct agent_group *group, bool *has_memory);
     // Delivers an event of a group; `json` is the encoded event.
     void (*event)(void *self, struct agent_group *group, const struct actor_event *event,
                   const char *json);
-    // The steady role has ended, but no other node leads before `until_ns`.
+    // This node is no longer the steady leader, but keeps the lease while its service stops. No
+    // other node becomes the leader before `until_ns`.
     void (*retained)(void *self, struct agent_group *group, int64_t until_ns);
-    // Whether work of that role is still stopping. The module enforces its own timeout.
+    // Whether the module is still stopping the service that this node ran as the leader. The module
+    // enforces its own timeout.
     bool (*is_stopping)(const void *self, const struct agent_group *group);
-    // Opens the resources that `next` needs, and closes nothing. An error refuses the reload.
+    // Called before a reload: opens the resources that the settings `next` need, and closes
+    // nothing. Adding an error to `errors` cancels the reload.
     void (*prepare)(void *self, const struct settings *next, struct diagnostics *errors);
-    // New settings are in force, and the group stays joined. `old` is valid only during the call.
+    // Called for each group that stays joined after a reload has replaced the settings. `old`, the
+    // previous settings, is valid only during the call.
     void (*reload)(void *self, struct agent_group *group, const struct group_settings *old,
                    bool *has_memory);
-    // A reload has ended, with any result. Closes the resources that are no longer needed.
+    // Called when a reload has ended, successfully or not. Closes the resources that are no longer
+    // needed.
     void (*reloaded)(void *self, const struct reload_report *report);
     // Delivers a message from another node (actor_told_fn).
     void (*message)(void *self, struct agent_group *group, const char *sender, const void *payload,
                     size_t len);
-    // This node's announcement has changed (actor_announced_fn).
+    // The information that this node publishes about itself, such as its address and tags, has
+    // changed (actor_announced_fn).
     void (*announced)(void *self, const char *about);
     // The directory of a group has changed.
     void (*directory_changed)(void *self, struct agent_group *group);
-    // The agent is about to leave a group. The group's last events follow.
+    // Called before this node leaves a group. The module may still receive events of that group.
     void (*leave)(void *self, struct agent_group *group);
     // Whether the loop must keep running after the link has closed. The module enforces its own
     // timeout.
@@ -119,16 +125,16 @@ struct module {
 extern const struct module tracker_module;         // the directory of each group
 extern const struct module export_files_module;    // the directory in files
 extern const struct module export_redis_module;    // the directory in Redis
-extern const struct module export_http_module;     // URLs that receive this node's address
+extern const struct module export_http_module;     // sends this node's address to URLs
 extern const struct module legacy_sync_module;     // polling of nodes without actord
-extern const struct module legacy_listener_module; // the listener for those nodes
+extern const struct module legacy_listener_module; // accepts requests from nodes without actord
 extern const struct module stdout_module;          // standard output
 extern const struct module topics_module;          // MQTT
 extern const struct module homeassistant_module;   // Home Assistant's discovery topics
 extern const struct module systemd_module;         // the service manager
 extern const struct module hooks_module;           // hook programs and HTTP receivers
 extern const struct module health_module;          // health checks
-extern const struct module runners_module;         // commands that follow the steady role
+extern const struct module runners_module;         // commands that run on the steady leader
 extern const struct module api_module;             // the local API
 extern const struct module epoch_file_module;      // the highest epoch, on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log

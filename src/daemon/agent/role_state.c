@@ -92,7 +92,8 @@ void role_state_free(struct role_state *roles)
     }
 }
 
-// Fields that a renewal omits keep their values.
+// Stores the role's latest event. A renewal is merged into the stored event, so fields that it
+// omits keep their values.
 static void store_event(struct role_state *roles, enum event_subject role, bool is_renewal,
                         const char *json)
 {

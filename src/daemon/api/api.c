@@ -41,7 +41,7 @@ struct api {
     struct agent *agent;
     struct event_stream *events;
     char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
-    json_t *about;    // this node's presence; NULL: not announced yet
+    json_t *about;    // this node's published address and tags; NULL: none yet
     struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
     struct listener listeners[LISTENERS_MAX];
@@ -458,7 +458,8 @@ static void update_link_error(struct api *api, const struct actor_event *event)
     api->link_error = event->type == ACTOR_EVENT_LINK_DOWN ? strdup(event->reason) : NULL;
 }
 
-// Renewals are frequent, and would push all other events out of the history.
+// Whether the event only renews this node's leadership. Such events are not stored in the event
+// history, because they are frequent and would push all others out.
 static bool renews_lease(const struct api_state *state, const struct actor_event *event)
 {
     const char *steady = api_state_steady(state);
@@ -552,8 +553,9 @@ static int listen_at(struct api *api, const char *endpoint, char *cause, size_t 
                        &listener->site, cause, cause_size);
 }
 
-// Opens the default socket for actorctl. A second agent of the same name, such as another instance
-// of actord@.service, adds its first group to the socket's name. A failure is not fatal.
+// Opens the default socket for actorctl. If another agent with the same node name, such as another
+// instance of actord@.service, already has that socket, the name of the first group is appended. A
+// failure is not fatal.
 static void listen_at_default(struct api *api)
 {
     char endpoint[256], cause[256];
@@ -593,8 +595,8 @@ static enum status open_listeners(struct api *api)
     return STATUS_OK;
 }
 
-// Opens the new listeners of a reload. A port that this agent still holds under another address is
-// left to the restart.
+// Opens the listeners that a reload adds. If the port is still held by one of this agent's old
+// listeners, that is no error: the reload restarts the agent, which then opens the port.
 static void prepare(void *self, const struct settings *next, struct diagnostics *errors)
 {
     struct api *api = self;
@@ -633,7 +635,8 @@ static void close_listener(struct api *api, struct listener *listener)
     api->default_listener = listener != api->default_listener ? api->default_listener : NULL;
 }
 
-// Responds first, because the request's connection may belong to a listener that is about to close.
+// Answers the waiting reload requests, and then closes the listeners that are no longer configured.
+// The order matters, because a request may have come through such a listener.
 static void on_reloaded(void *self, const struct reload_report *report)
 {
     struct api *api = self;

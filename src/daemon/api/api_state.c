@@ -106,8 +106,9 @@ static void add_liveness(void *liveness, const struct actor_other *other)
                                   !other->is_unready));
 }
 
-// Members of a strict group send no beacons, so only some transports report them. Returns the join
-// times of the other nodes by name, with null for those that only the cluster knows of.
+// Returns the join time of each other node, by name. Members of a strict group send no beacons, so
+// some transports cause no `join` event for them; they are taken from the Raft status, with a join
+// time of null.
 static json_t *join_times(const struct api_state *state, const struct agent_group *group)
 {
     json_t *times = json_copy(state->members), *strict = api_state_strict_json(group), *member;
@@ -168,7 +169,7 @@ static json_t *value_of(const struct actor *actor)
     return value != NULL ? value : json_null();
 }
 
-// Returns the member names in index order, or JSON null while the group settles.
+// Returns the member names in index order, or JSON null while the member list is changing.
 static json_t *list_ranks(const struct api_state *state)
 {
     json_t *settled = state->settled != NULL ? json_loads(state->settled, 0, NULL) : NULL;

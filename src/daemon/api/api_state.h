@@ -14,9 +14,9 @@ struct api_state {
     uint64_t own_epoch;     // epoch of this node's last steady event
     char *slot;             // the last slot event as JSON, or NULL
     char *setup;            // the last setup event as JSON, or NULL
-    char *settled;          // the last settled event; NULL while the group settles
+    char *settled;          // the last settled event; NULL while the member list changes
     struct json_t *members; // maps each other member's name to its join time
-    bool is_silent;         // another node uses this node's name
+    bool is_silent;         // this node is silenced because another uses its name
 };
 
 // `state` must be zeroed. Returns false if out of memory.

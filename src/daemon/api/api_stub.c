@@ -6,7 +6,7 @@
 
 static enum status open_api(struct agent *agent, void **self)
 {
-    *self = agent; // any pointer, so that prepare() is called
+    *self = agent; // `self` must not be NULL, or prepare() would not be called
     if (agent->settings->listen_count == 0) {
         return STATUS_OK;
     }

@@ -15,10 +15,12 @@ struct auth {
 
 void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent);
 
-// The admit() callback of a site. `auth` points to a struct auth.
+// The admit() callback of struct site: returns whether the request is allowed, and otherwise sets
+// an error response. `auth` points to a struct auth.
 bool auth_admit(const void *auth, const struct request *request, struct response *response);
 
-// Whether an admitted GET request may also change state.
+// Whether the client may change state: it uses the Unix socket, or has sent the token. For GET
+// routes with side effects, which auth_admit() treats as read-only.
 bool auth_may_change(const struct agent *agent, const struct request *request);
 
 // Writes the default socket path, NODE.sock in the runtime directory. Creates the directory if

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Prefix of messages sent through the API. Other programs use the same channel (actor_tell()).
+// Prefix of the messages that API clients send to other nodes. It distinguishes them from messages
+// that other programs send through actor_tell().
 static const char message_prefix[] = "json:";
 
 enum { BAD_REQUEST = 400, CONFLICT = 409 };
@@ -34,7 +35,8 @@ void control_value(struct agent_group *group, const json_t *body, struct respons
     free(text);
 }
 
-// The indexes of bloc clients depend on the first group.
+// Whether this group serves the clients of --bloc, whose indexes depend on it. Only the first group
+// does.
 static bool serves_bloc(const struct agent_group *group)
 {
     const struct settings *settings = group->agent->settings;

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <uv.h>
 
-// Only a write detects a dead reader, so a keepalive is sent every KEEPALIVE_MS.
+// A dead client is detected only by writing to it, so a keepalive is sent every KEEPALIVE_MS.
 enum { KEEPALIVE_MS = 15000, EVENT_MAX_BYTES = 24 * 1024 };
 
 struct entry {

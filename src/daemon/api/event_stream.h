@@ -12,7 +12,7 @@ struct uv_loop_s;
 
 enum { EVENT_STREAM_EVENTS_MAX = 1000, EVENT_STREAM_READERS_MAX = 16 };
 
-// Called when the connection of a reader has ended.
+// Called when the connection of a client that reads the feed has ended.
 typedef void event_stream_left_fn(void *context, const struct stream *stream);
 
 // Returns NULL if out of memory.
@@ -30,8 +30,8 @@ void event_stream_publish_transient(struct event_stream *events, const char *gro
 
 // Adds a reader of one group, or of all groups if `group` is NULL, and replays the events after
 // `last_id`. If `last_id` is NULL, unknown or too old, `*has_missed` becomes true and the caller
-// must send the current state; `past` then replays the whole history. Returns NULL at the reader
-// limit or if out of memory.
+// must send the current state; the whole history is then replayed if `past` is set. Returns NULL if
+// there are too many readers, or if out of memory.
 struct stream *event_stream_subscribe(struct event_stream *events, const char *group,
                                       const char *last_id, bool past, bool *has_missed);
 

@@ -72,15 +72,16 @@ static bool has_use(const struct listeners *list, const struct use *use)
     return has;
 }
 
-// The part that two listeners compete for: the path, or the port at whatever address.
+// Returns the part of an endpoint that two listeners cannot share: the socket path, or the port
+// number without the host.
 static const char *resource_of(const char *endpoint)
 {
     const char *colon = strrchr(endpoint, ':');
     return colon != NULL ? colon + 1 : endpoint;
 }
 
-// Returns the listener of `old` that `next` closes and that has the resource of `endpoint`, or
-// NULL.
+// Returns the listener that is in `old` but not in `next`, and that uses the same port or socket
+// path as `endpoint`. Returns NULL if there is none.
 static const struct use *find_closed(const struct listeners *old, const struct listeners *next,
                                      const char *endpoint)
 {
@@ -103,8 +104,9 @@ bool listener_is_moved(const struct settings *old, const struct settings *next,
     return find_closed(&before, &after, endpoint) != NULL;
 }
 
-// A strict group closes its listener before it rejoins, so a change of that listener's own address
-// needs no restart of the agent.
+// Returns whether a new listener needs the port or path of an old one, which requires a restart. A
+// change from one strict-listen address to another does not count, because a strict group closes
+// its listener before it rejoins.
 bool listener_is_any_moved(const struct settings *old, const struct settings *next)
 {
     struct listeners before, after;
@@ -121,7 +123,8 @@ bool listener_is_any_moved(const struct settings *old, const struct settings *ne
     return false;
 }
 
-// Other errors than an address in use are found by listener_check() and preflight_group().
+// Tries to listen on the address, and adds an error if it is in use. listener_check() and
+// preflight_group() report all other errors.
 static void check_free(const struct settings *next, const struct use *use,
                        struct diagnostics *errors)
 {

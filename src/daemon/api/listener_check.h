@@ -5,13 +5,14 @@
 
 #include "daemon/config/settings.h"
 
-// An address that is in use passes: the running agent may hold it.
+// Adds an error for each address that cannot be listened on. An address that is in use is accepted,
+// because the running agent may hold it.
 void listener_check(const struct settings *settings, struct diagnostics *errors);
 
 // The functions below compare the settings of the running agent with those of a reload.
 
-// Whether the port or path of `endpoint`, a text of `next`, belongs to a listener that `next`
-// closes.
+// Whether `endpoint`, an address in the settings `next`, needs the port or socket path of an old
+// listener that the reload will close.
 bool listener_is_moved(const struct settings *old, const struct settings *next,
                        const char *endpoint);
 bool listener_is_any_moved(const struct settings *old, const struct settings *next);

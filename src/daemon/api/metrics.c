@@ -49,7 +49,7 @@ void metrics_event(struct metrics *metrics, const struct actor_event *event)
         metrics->lost_ns = event->mono_ns;
         metrics->leader[0] = '\0';
     } else if (event->type == ACTOR_EVENT_LINK_DOWN) {
-        metrics->lost_ns = 0; // a vacancy cannot be measured without the link
+        metrics->lost_ns = 0; // the leaderless time cannot be measured while disconnected
         metrics->leader[0] = '\0';
     } else if (event->type == ACTOR_EVENT_SETTLED || event->type == ACTOR_EVENT_SETTLING) {
         metrics->index = event->index;
@@ -64,7 +64,7 @@ static void print_header(FILE *out, const char *name, const char *type, const ch
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
-// Prints the metric's name and one escaped label. The brace stays open.
+// Prints the metric's name and one escaped label. The caller prints the closing brace.
 static void print_labelled(FILE *out, const char *name, const char *label, const char *text)
 {
     fprintf(out, "actord_%s{%s=\"", name, label);
@@ -233,8 +233,8 @@ struct member_counts {
     double voters, reachable_voters, lag;
 };
 
-// Only the leader's status has the members' progress. An unreachable member does not count as
-// lagging.
+// Counts the voters, and finds how far the slowest reachable member lags behind the log. The lag is
+// known only on the leader, whose status has each member's replication progress.
 static struct member_counts count_members(const json_t *status)
 {
     struct member_counts counts = {0};
@@ -255,7 +255,7 @@ static struct member_counts count_members(const json_t *status)
     return counts;
 }
 
-// Like sample_of(), from a member's status, which may be NULL.
+// Like sample_of(), but takes the values from a Raft member's JSON status, which may be NULL.
 static struct sample strict_sample_of(size_t i, const json_t *status)
 {
     const json_t *log = json_object_get(status, "log"),

@@ -13,9 +13,9 @@ enum { METRIC_EVENTS = ACTOR_EVENT_TRANSPORT_DOWN + 1, TAKEOVER_BUCKETS = 7 };
 struct metrics {
     uint64_t events[METRIC_EVENTS];
     uint32_t index, total;
-    char leader[65];                          // "": none, or this node
-    int64_t lost_ns;                          // when the leader left; 0: no vacancy
-    uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // histogram of vacancies; the last bucket is +Inf
+    char leader[65];                          // the node that has the turn; "": none, or this node
+    int64_t lost_ns;                          // when the leader left; 0: a leader exists
+    uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // times without a leader; last bucket: +Inf
     double takeover_sum_s;
 };
 

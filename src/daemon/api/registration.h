@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The requests by which a runner registers with the agent and reports on its command (doc/api.md).
+// The API requests by which a runner (`actorctl run`) registers with the agent and reports the
+// state of its command (doc/api.md).
 #ifndef DAEMON_REGISTRATION_H
 #define DAEMON_REGISTRATION_H
 
@@ -9,12 +10,12 @@
 struct json_t;
 struct stream;
 
-// Registers the reader of an event stream as a runner if the request asks for that and is
-// authorized. Returns true if the runner was registered. `group` may be NULL.
+// Registers the client of an event stream as a runner (`actorctl run`), if the request asks for
+// that and is authorized. Returns true if the runner was registered. `group` may be NULL.
 bool registration_open(struct agent_group *group, const struct request *request,
                        struct stream *stream);
 
-// A control_fn for {"id": ID, "state": WORD}.
+// Handles a runner's report on its command, {"id": ID, "state": WORD}. Has the type control_fn.
 void registration_report(struct agent_group *group, const struct json_t *body,
                          struct response *response);
 

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Freed when its connection has ended.
+// An HTTP request that waits for a reload. Freed when its connection has ended.
 struct reload_waiter {
     struct reload_waiter *next, **list;
     struct stream *stream;
-    uint64_t serial; // of the awaited reload
+    uint64_t serial; // serial number of the reload that the request waits for
     bool has_responded;
 };
 
@@ -43,7 +43,8 @@ void reload_route_post(struct reload_waiter **waiters, struct agent *agent,
     *waiters = waiter;
 }
 
-// Frees `body`.
+// Sends `body` to all requests that wait for reload number `serial` or an earlier one, and frees
+// `body`.
 static void respond(struct reload_waiter *first, uint64_t serial, json_t *body)
 {
     char *text = json_dumps(body, 0);
@@ -61,7 +62,8 @@ static void respond(struct reload_waiter *first, uint64_t serial, json_t *body)
     json_decref(body);
 }
 
-// A line may quote a path that is not UTF-8, or end in the middle of a character.
+// Converts an error message to a JSON string. Invalid UTF-8 is escaped: the message may quote such
+// a path, or be truncated in the middle of a character.
 static json_t *error_json(const char *line)
 {
     json_t *text = json_string(line != NULL ? line : "out of memory");

@@ -12,7 +12,8 @@ struct reload_waiter; // list node; NULL is the empty list
 void reload_route_post(struct reload_waiter **waiters, struct agent *agent,
                        struct response *response);
 
-// Responds to the requests that came before this reload read the file.
+// Sends the reload's result to the requests that arrived before the reload read the configuration
+// file. Later requests wait for the next reload.
 void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report);
 
 // Responds to all requests, because the agent stops or restarts.

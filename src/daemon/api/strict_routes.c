@@ -54,8 +54,8 @@ void strict_routes_status(struct agent_group *group, struct response *response)
 
 // --- Limits on clients ---------------------------------------------------------------------------
 
-// Clients that wait for each other (locks, and calls with "wait") have a quota apart from other
-// calls, so the call that ends their wait is always admitted.
+// Clients that may wait for a long time (locks, and calls with "wait") are counted against their
+// own limit. They therefore cannot crowd out the ordinary call that would end their wait.
 enum quota { QUOTA_WAITERS, QUOTA_CALLS, QUOTAS };
 
 // Each client uses two file descriptors. At QUOTA_MAX, all clients together still fit the usual
@@ -89,8 +89,8 @@ struct pending {
     struct stream *stream; // NULL: the connection has closed
     bool has_responded;
     enum quota quota;
-    char *export_path;        // of an export's copy, or NULL
-    char *object, *operation; // of a call, or NULL
+    char *export_path;        // the temporary copy of the store for an export, or NULL
+    char *object, *operation; // names from a call request; otherwise NULL
     bool is_read;
 };
 
@@ -111,12 +111,13 @@ static void on_disconnect(void *context, const struct stream *stream)
     if (pending->has_responded) {
         pending_free(pending);
     } else if (pending->group->strict != NULL) {
-        // Otherwise a waiting call would take an item that no client receives.
+        // Cancel the call: a waiting "take" would otherwise remove an item that nobody receives.
         actor_call_cancel(pending->group->strict, pending);
     }
 }
 
-// Returns NULL after setting a response.
+// Creates a request whose response is sent later, and counts it against `quota`. Returns NULL,
+// after setting a response, if the quota is used up or memory is short.
 static struct pending *defer_within(enum quota quota, const struct agent_group *group,
                                     struct response *response)
 {
@@ -148,8 +149,8 @@ static struct pending *defer_response(const struct agent_group *group, struct re
     return defer_within(QUOTA_CALLS, group, response);
 }
 
-// Returns the JSON text of an answer, or NULL. No value grows more than eightfold (a half float of
-// 3 bytes takes up to 24 characters), unless it has maps within the keys of maps.
+// Converts a CBOR value to JSON text. Returns NULL on failure. The text is at most eight times as
+// long (a 3-byte half float takes up to 24 characters), unless the value has maps within map keys.
 static char *answer_text(const void *value, size_t len)
 {
     size_t size = 8 * len + sizeof "null";
@@ -161,7 +162,8 @@ static char *answer_text(const void *value, size_t len)
     return text;
 }
 
-// The answer is copied as text: Jansson cannot hold every integer and key that a value can.
+// Writes the result of a call as JSON. The text is formatted without Jansson, which cannot
+// represent all integers and map keys of a CBOR value.
 static void write_result(struct stream *stream, int result, const void *value, size_t len,
                          uint64_t index)
 {
@@ -236,8 +238,8 @@ static int parse_arguments(const json_t *body, uint8_t *bytes, size_t size)
     return len;
 }
 
-// The body may contain U+0000 for the sake of the arguments. A name would be cut short there, so
-// this returns NULL for such a name, as for a missing one.
+// Returns the string under `key`, or NULL if it is missing or contains U+0000. The body may contain
+// that character in arguments, but it would truncate a name.
 static const char *name_of(const json_t *body, const char *key)
 {
     const json_t *value = json_object_get(body, key);
@@ -289,7 +291,8 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
     if (pending == NULL) {
         return;
     }
-    // Only a waiting client needs the headers early, as a sign that its request was admitted.
+    // An ordinary call gets its headers together with the result. A client that may wait for long
+    // gets them at once, as a sign that its request was accepted.
     if (pending->quota == QUOTA_CALLS) {
         stream_withhold(pending->stream);
     }
@@ -309,12 +312,14 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
 
 // --- Export --------------------------------------------------------------------------------------
 
-// A backup that the client writes, because a sandboxed agent does not see the client's files. The
-// client downloads the copy in parts, which bounds the agent's memory and the time of each request.
+// An export is a backup that the client downloads and saves, because a sandboxed agent cannot write
+// to the client's files. The download has parts of PART_BYTES, which bounds the agent's memory and
+// the duration of each request.
 
 enum { PART_BYTES = 256 * 1024 };
 
-// Each group's last copy, already unlinked. The last part or the next export closes it.
+// Each group's latest copy of the store, as an open but unlinked file. The file is closed after its
+// last part is sent, or by the next export.
 static struct exported {
     int64_t id; // 0: none
     int64_t bytes;
@@ -329,8 +334,8 @@ static void export_close(struct exported *copy)
     }
 }
 
-// Returns the response as a new reference. Identifiers follow the clock, so that a restarted agent
-// does not repeat them.
+// Opens the copy at `path` for download, and returns the response as a new reference. The export's
+// ID is derived from the clock, so that a restarted agent does not reuse an ID.
 static json_t *export_open(struct exported *copy, const char *path)
 {
     static int64_t last_id;
@@ -375,8 +380,8 @@ static void on_exported(void *context, int result, const void *value, size_t len
     pending_finish(pending);
 }
 
-// The copy is made beside the store, where the agent has write access, in a directory that is as
-// private as the store. Returns the copy's path, or NULL after setting an error response.
+// Creates a private directory for the copy next to the store, where the agent has write access.
+// Returns the copy's path, or NULL after setting an error response.
 static char *prepare_export(const struct agent_group *group, struct response *response)
 {
     json_t *status = api_state_strict_json(group);

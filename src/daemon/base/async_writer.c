@@ -13,7 +13,8 @@
 
 #define FLUSH_TIMEOUT_NS NS_PER_S
 
-// A full queue frees this much at once, so that a slow reader does not get a loss report per line.
+// A full queue drops this many bytes at once. Otherwise each new line would drop an old one, and
+// cause its own report of lost lines.
 enum { OVERFLOW_FREE_BYTES = LINE_QUEUE_BYTES / 8 };
 
 // Precedes each line in the buffer.
@@ -105,7 +106,8 @@ bool line_queue_pop_lost(struct line_queue *lines, struct lost_lines *lost)
 
 // --- Writing -------------------------------------------------------------------------------------
 
-// Another process that shares the descriptor may have made it non-blocking.
+// Waits until `fd` is writable. Needed because another process that shares the descriptor may have
+// made it non-blocking.
 static bool is_writable(int fd, int timeout_ms)
 {
     struct pollfd watched = {.fd = fd, .events = POLLOUT};
@@ -171,7 +173,8 @@ static void *write_queued(void *context)
 
 // --- The thread ----------------------------------------------------------------------------------
 
-// If no thread can be created, the caller writes for as long as the descriptor is writable.
+// Starts the writer thread. If that fails, writes the lines in the calling thread, for as long as
+// the descriptor is writable without waiting.
 static void start_writing(struct async_writer *writer)
 {
     if (!thread_start_detached(write_queued, writer)) {

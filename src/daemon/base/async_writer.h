@@ -11,7 +11,7 @@
 
 enum { LINE_QUEUE_BYTES = 256 * 1024, LINE_MAX_BYTES = 24 * 1024, LINE_SOURCES_MAX = 64 };
 
-// The source and time of a line.
+// Identifies the producer of a line, and the time when the line was produced.
 struct line_stamp {
     int source; // 0 to LINE_SOURCES_MAX - 1
     int64_t time_ms, mono_ns;
@@ -38,11 +38,11 @@ unsigned line_queue_push(struct line_queue *lines, const struct line_stamp *stam
 // queue is empty.
 size_t line_queue_pop(struct line_queue *lines, char *line);
 
-// Fetches and resets the loss count of one source. The lost lines precede all queued lines. Returns
-// false if no lines were lost.
+// Fetches and resets the number of dropped lines for one source that has any. The dropped lines
+// were older than all queued lines. Returns false if no lines were dropped.
 bool line_queue_pop_lost(struct line_queue *lines, struct lost_lines *lost);
 
-// Called from the writer thread.
+// Callbacks, which run in the writer thread.
 struct async_writer_ops {
     // Formats a report of lost lines into `line`. Returns the length, at most LINE_MAX_BYTES.
     size_t (*format_lost)(void *context, const struct lost_lines *lost, char *line);

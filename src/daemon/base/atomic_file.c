@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MODE = 0644 }; // of a new file, which other programs must be able to read
+enum { MODE = 0644 }; // permissions of a new file, which other programs must be able to read
 enum { SHARED_MAX_BYTES = 32 << 20 };
 
 #define STALL_NS (2 * NS_PER_S)
@@ -32,7 +32,7 @@ struct atomic_file {
     char path[];
 };
 
-// Protects the list, and all fields of each object except the last three.
+// Protects the list `files`, and all fields of struct atomic_file except the last three.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct atomic_file *files;
 
@@ -70,7 +70,8 @@ static bool copy_permissions(int fd, const char *path, bool must_keep_owner)
     return fchmod(fd, before.st_mode & 07777) == 0;
 }
 
-// The rename must not replace a device or a symbolic link with a regular file.
+// Whether the path is a regular file or does not exist. A device or a symbolic link must not be
+// replaced by the rename.
 static bool is_regular_or_absent(const char *path)
 {
     struct stat status;
@@ -99,7 +100,8 @@ static int replace(const struct atomic_file *file, const char *text, bool must_k
     return error;
 }
 
-// Space is reserved first, so that a full disk does not leave half a file. Returns 0 or an errno.
+// Overwrites the file in place. Disk space is reserved first, so that a full disk does not leave
+// half a file. Returns 0 or an errno.
 static int overwrite(const char *path, const char *text)
 {
     off_t len = (off_t)strlen(text);
@@ -237,8 +239,8 @@ static struct atomic_file *new_file(const char *path)
     return file;
 }
 
-// Reuses an abandoned object that is still writing the same path, as happens when a group is
-// rejoined. Two writers would overwrite each other.
+// If a freed object is still writing the same path, as happens when a group is rejoined, that
+// object is reused. Two writer threads would overwrite each other's output.
 struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
 {
     pthread_mutex_lock(&lock);

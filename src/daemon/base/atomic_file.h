@@ -29,10 +29,10 @@ void atomic_file_write(struct atomic_file *file, char *text);
 enum atomic_file_state { ATOMIC_FILE_WRITTEN, ATOMIC_FILE_WRITING, ATOMIC_FILE_FAILED };
 enum atomic_file_state atomic_file_state(const struct atomic_file *file);
 
-// Whether any file is about to change. A file that has been pending for 2 s no longer counts.
+// Whether any atomic file has a write in progress. A write that has taken over 2 s is ignored.
 bool atomic_file_any_is_writing(void);
 
-// A pending text is still written. Accepts NULL.
+// Frees the object; a pending write is still completed. Accepts NULL.
 void atomic_file_free(struct atomic_file *file);
 
 #endif

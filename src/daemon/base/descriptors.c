@@ -71,7 +71,8 @@ int descriptors_count_free(int enough)
 
 // --- Close-on-exec -------------------------------------------------------------------------------
 
-// Needs Linux 5.11. musl has no wrapper for the call.
+// Marks all descriptors with one close_range() call, which needs Linux 5.11 for this. Uses
+// syscall(), because musl has no wrapper.
 static bool mark_range(void)
 {
 #ifdef SYS_close_range
@@ -93,7 +94,8 @@ static void mark_named(const char *name)
     }
 }
 
-// Needs /proc. opendir() would allocate memory, which is not safe after a fork.
+// Marks the descriptors listed in /proc/self/fd. Uses getdents64 directly, because opendir()
+// allocates memory, which is not safe after a fork.
 static bool mark_listed(void)
 {
     enum { LENGTH_OFFSET = 16, NAME_OFFSET = 19 }; // in the kernel's struct linux_dirent64
@@ -114,8 +116,9 @@ static bool mark_listed(void)
     return size == 0;
 }
 
-// The limit may be 2^30 in a container. The kernel assigns the lowest free number, and the agent
-// never has as many descriptors as the cap.
+// Marks every descriptor number up to the process's limit, but at most CAP, because the limit may
+// be 2^30 in a container. The kernel assigns the lowest free number, so the agent never reaches
+// CAP.
 static void mark_all_possible(void)
 {
     enum { CAP = 1 << 20 };

@@ -83,7 +83,8 @@ void log_line(void *context, enum actor_log_level level, const char *line)
     async_writer_write(&writer, &(struct line_stamp){0}, text);
 }
 
-// The library limits its own warnings, which come through log_line().
+// Applies the rate limit to one of the daemon's own warnings. The library's warnings go directly to
+// log_line(), because the library limits them itself.
 static bool admit_warning(char *line, size_t size)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

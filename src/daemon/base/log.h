@@ -9,7 +9,7 @@
 // Call before logging anything.
 void log_open(void);
 
-// An actor_log_fn. `context` is unused.
+// Logs one line. Has the type actor_log_fn, so the library can call it; `context` is unused.
 void log_line(void *context, enum actor_log_level level, const char *line);
 
 // Waits up to a second for queued lines to be written.
@@ -19,8 +19,8 @@ void log_flush(void);
 __attribute__((format(printf, 2, 3))) void log_printf(enum actor_log_level level,
                                                       const char *format, ...);
 
-// A persistent external failure: a warning once a minute, and a notice on recovery.
-// Zero-initialize before use. Not thread-safe.
+// Logging state for a lasting failure, such as an unreachable server: a warning is logged once a
+// minute, and a notice on recovery. Zero-initialize before use. Not thread-safe.
 struct log_failure {
     bool is_failing;
     struct ratelimit limit;

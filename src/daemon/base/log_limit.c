@@ -9,7 +9,7 @@
 
 enum { BURST = 3 };
 
-// An unknown line replaces the least recently seen entry.
+// Returns the entry with this hash. If there is none, reuses the least recently seen entry.
 static struct log_repeat *find(struct log_limit *limit, uint64_t hash)
 {
     struct log_repeat *oldest = limit->lines;

@@ -18,8 +18,9 @@ struct log_limit {
     } lines[LOG_LIMIT_LINES];
 };
 
-// Whether to log a line: three times, and then once a minute until the line has been absent for a
-// minute. May append a remark to `line`, a buffer of `size` bytes.
+// Returns whether to log a line. The same line is logged three times, and then once a minute; the
+// count restarts when the line has not occurred for a minute. May append a remark to `line`, a
+// buffer of `size` bytes.
 bool log_limit_admit(struct log_limit *limit, char *line, size_t size, int64_t now_ns);
 
 #endif

@@ -7,7 +7,8 @@
 
 #include <stdbool.h>
 
-// Both may be called while other threads read the environment. False: out of memory.
+// Hide and restore the variables; other threads may read the environment meanwhile.
+// proxy_variables_hide() returns false if out of memory.
 bool proxy_variables_hide(void);
 void proxy_variables_restore(void);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Reads a password or token from a file as editors save it.
+// Reads a password or token from a text file, tolerating a byte order mark and CRLF line ends.
 #ifndef DAEMON_SECRET_FILE_H
 #define DAEMON_SECRET_FILE_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A bloc server, provided jointly by all agents of a group. Each client polls over HTTP for its
-// index among all clients.
+// A server for clients of bloc, a service that gives each client a unique index for sharding work.
+// All agents of a group provide the service together. Each client polls an agent over HTTP.
 #include "bloc_check.h"
 
 #include "daemon/agent/module.h"
@@ -31,12 +31,13 @@ struct bloc {
     struct actor *actor; // NULL: not joined yet, or stopped
     bool is_away;        // a reload has left the group, and will join it again
     uv_timer_t timer;
-    struct log_failure failure; // the reason why no indexes are assigned
+    struct log_failure failure; // rate-limits warnings about why no indexes are assigned
 };
 
 // --- Messages between agents ---------------------------------------------------------------------
 
-// Send errors are ignored: the packet is repeated, or the next table carries its content.
+// Sends a packet to the other agents. Errors are ignored, because the packet is repeated, or the
+// next session table contains the same information.
 static void send_packet(void *context, const uint8_t *bytes, size_t len)
 {
     const struct bloc *bloc = context;
@@ -165,7 +166,7 @@ static void serve_session(void *context, const struct request *request, struct r
     arm_timer(bloc);
 }
 
-// For load balancers. Creates no session.
+// The health check for load balancers. Unlike a poll, it creates no session.
 static void serve_health(void *context, const struct request *request, struct response *response)
 {
     const struct bloc *bloc = context;
@@ -218,13 +219,14 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     }
 }
 
-// The minimum (see sessions.h) plus a margin.
+// Returns the default for --bloc-settle: the minimum from sessions.h, plus a margin.
 static int64_t default_settle_ns(const struct bloc_settings *settings, int64_t gap_ns)
 {
     return sessions_settle_min_ns(settings->timeout_ns, gap_ns) + gap_ns + NS_PER_S / 2;
 }
 
-// Returns the largest gap, in steps of 10 ms, that these times allow, or 0 if no gap fits.
+// Returns the largest --gap, in steps of 10 ms, that is valid with this timeout and settle time, or
+// 0 if there is none.
 static int64_t largest_gap_ns(int64_t timeout_ns, int64_t settle_ns)
 {
     const int64_t step_ns = 10 * NS_PER_MS;
@@ -310,7 +312,8 @@ void bloc_check(const struct settings *settings, struct diagnostics *errors)
     sessions_free(sessions);
 }
 
-// A busy or missing address is not a usage error: systemd retries, and a later start may succeed.
+// Starts the server. If the address is in use or does not exist yet, that is a runtime error, not a
+// usage error, so that systemd tries again.
 static enum status open_bloc(struct agent *agent, void **self)
 {
     const struct bloc_settings *settings = &agent->settings->bloc;
@@ -348,7 +351,8 @@ static enum status open_bloc(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Stops responding to clients, because their indexes may be reassigned.
+// Closes the server. Clients must get no further responses, because other agents may reassign their
+// indexes.
 static void stop(void *self)
 {
     struct bloc *bloc = self;
@@ -360,7 +364,7 @@ static void stop(void *self)
     }
 }
 
-// Forgets all indexes, as a restart does. False: out of memory.
+// Discards all sessions and their indexes. Returns false if out of memory.
 static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
 {
     struct actor_times times;
@@ -375,7 +379,8 @@ static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
     return sessions != NULL;
 }
 
-// The port stays open during a rejoin, and clients get the status SETTLING.
+// Closes the server, unless a reload will rejoin the group. In that case the port stays open, and
+// clients get the status SETTLING meanwhile.
 static void leave(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;
@@ -398,7 +403,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     }
 }
 
-// A join that fails calls part() without leave().
+// Marks the group as left. leave() does so too, but is not called after a failed join.
 static void part(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the settings for bloc's clients without listening.
+// Checks the --bloc settings without opening the listener.
 #ifndef DAEMON_BLOC_CHECK_H
 #define DAEMON_BLOC_CHECK_H
 
@@ -7,8 +7,8 @@
 
 void bloc_check(const struct settings *settings, struct diagnostics *errors);
 
-// Translates bloc's own notation, tcp:PORT for all addresses. Returns `place` for any other
-// notation.
+// Converts the bloc server's notation tcp:PORT to 0.0.0.0:PORT, in `scratch`. Returns `place`
+// unchanged for any other notation.
 const char *bloc_endpoint(const char *place, char scratch[32]);
 
 #endif

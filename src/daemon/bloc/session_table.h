@@ -9,7 +9,7 @@
 // The hash of a session ID, as sent between agents. Never 0.
 typedef uint64_t session_key;
 
-// Identifies a set of sessions, whatever their order.
+// A checksum of a set of sessions that does not depend on their order.
 struct session_sum {
     uint32_t count;
     uint64_t sum;

@@ -44,7 +44,7 @@ uint32_t session_wire_keys_max(size_t capacity);
 // Returns the length, at most SESSION_WIRE_BYTES_MAX.
 size_t session_wire_encode(const struct session_packet *packet, uint8_t *bytes);
 
-// Returns false for a malformed or foreign packet.
+// Returns false if the packet is malformed or belongs to another protocol.
 bool session_wire_decode(struct session_packet *packet, const void *bytes, size_t len);
 
 #endif

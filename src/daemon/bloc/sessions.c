@@ -21,17 +21,17 @@ struct session {
     int64_t polled_ns;   // time of the last poll, at any agent
     uint32_t index;      // index in the table; 0: none
     uint32_t sends_left; // remaining transmissions of the update
-    bool has_left;       // retained only to announce the departure
-    bool is_from_table;  // known only from a table
+    bool has_left;       // the client has left; kept until the other agents have been told
+    bool is_from_table;  // learned from the leader's table; no poll has been seen yet
 };
 
-// Times that follow from timeout, settle and the group's gap.
+// The configured timeout, settle time and gap (maximum latency), and times derived from them.
 struct sessions_times {
     int64_t timeout_ns, settle_ns, gap_ns;
     int64_t late_ns;     // a longer pause between steps means that the process was suspended
     int64_t batch_ns;    // interval between batches of session updates
-    int64_t expiry_ns;   // a session expires after this much silence
-    int64_t validity_ns; // validity of a table after the leader's broadcast
+    int64_t expiry_ns;   // a session expires after this time without a poll
+    int64_t validity_ns; // how long a table may be used after the leader's broadcast
     int64_t period_ns;   // interval between table broadcasts
 };
 
@@ -46,16 +46,17 @@ struct sessions {
     struct session_table table, incoming;
     bool is_table_settled;
     int64_t broadcast_ns;
-    // The roster.
+    // The group's member list, and this agent's role.
     bool has_roster, is_leading;
-    bool can_reuse_table; // the table was valid when the roster was lost, and nothing has changed
-                          // since
+    // The table was valid when the member list began to change. Since then no session has changed,
+    // and no other table has been received.
+    bool can_reuse_table;
     int64_t view;
     char leader[NAME_BYTES + 1];
-    int64_t leader_seen_ns; // last broadcast, leader change or step without sessions
+    int64_t leader_seen_ns; // start of the wait for the leader's next broadcast
     size_t member_count;
     uint64_t members[MEMBERS_MAX];
-    int64_t settled_from_ns; // leader only: when the table becomes settled
+    int64_t settled_from_ns; // leader only: when the current table takes effect
     // When each packet type is due, and when it was last sent.
     int64_t batch_due_ns, batch_sent_ns, table_due_ns, pieces_due_ns, pieces_sent_ns,
         request_due_ns, request_sent_ns;
@@ -78,9 +79,10 @@ static bool times_fit(const struct sessions *s)
     return s->times.settle_ns >= sessions_settle_min_ns(s->times.timeout_ns, s->times.gap_ns);
 }
 
-// A table assigns indexes for `validity_ns` after its last broadcast. The broadcast takes up to a
-// gap to arrive and may be read late, and a client polls again within a timeout. The sum equals the
-// settle time, for which the leader waits before a new table counts.
+// Derives all times from the gap. An agent uses a table for `validity_ns` after the leader's last
+// broadcast. The broadcast may be delayed by `gap_ns` plus `late_ns`, and a client keeps its index
+// for up to `timeout_ns`. These four times add up to the settle time, so all old indexes have
+// expired when a new table takes effect.
 bool sessions_set_gap(struct sessions *s, int64_t gap_ns)
 {
     struct sessions_times *times = &s->times;
@@ -140,13 +142,14 @@ static struct session *get(struct sessions *s, session_key key)
     return at < s->count && s->all[at].key == key ? &s->all[at] : NULL;
 }
 
-// A change while the roster is settling prevents the reuse of the table.
+// Call when a session is added or removed. The next leader can then not continue with the old
+// table.
 static void invalidate_reuse(struct sessions *s)
 {
     s->can_reuse_table = false;
 }
 
-// Returns NULL at SESSIONS_MAX.
+// Adds a session. Returns NULL if there are already SESSIONS_MAX sessions.
 static struct session *add(struct sessions *s, session_key key)
 {
     uint32_t at = find(s, key);
@@ -232,8 +235,9 @@ static bool set_members(struct sessions *s, const struct sessions_roster *roster
     return all_known;
 }
 
-// A new leader continues with the shared table if the only changes were departures of members.
-// Otherwise the leader waits for the settle time, because another partition may have had a leader.
+// The leader keeps using the existing table if no member has joined and no session has changed.
+// Otherwise it waits for the settle time, because clients may hold indexes from another leader on
+// the other side of a partition.
 void sessions_settled(struct sessions *s, int64_t now_ns, const struct sessions_roster *roster)
 {
     bool reuses_table = set_members(s, roster) && s->can_reuse_table;
@@ -323,7 +327,8 @@ static void assign_indexes(struct sessions *s)
     }
 }
 
-// Existing sessions keep their order. New sessions are appended.
+// Rebuilds the table from the live sessions. Existing sessions keep their order, and new sessions
+// are appended.
 static void make_table(struct sessions *s)
 {
     struct session_table *table = &s->table;
@@ -376,7 +381,7 @@ static void receive_polled(struct sessions *s, int64_t now_ns, const struct sess
         if (session == NULL) {
             session = add(s, packet->keys[i]);
         }
-        // A local departure is newer than this packet.
+        // Ignore the poll if the client has ended its session at this agent, which happened later.
         if (session != NULL && !session->has_left) {
             session->polled_ns = now_ns;
             session->is_from_table = false;
@@ -416,7 +421,8 @@ static bool is_leader(const struct sessions *s, const char *sender)
     return s->has_roster && !s->is_leading && strcmp(s->leader, sender) == 0;
 }
 
-// Another node is or was a leader, and clients may still hold indexes from its table.
+// Handles a table from a node that is not the known leader. Clients may hold indexes from that
+// table, so a leader restarts its wait before assigning indexes.
 static void receive_rival_table(struct sessions *s, int64_t now_ns,
                                 const struct session_packet *packet)
 {
@@ -657,7 +663,8 @@ static int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-// Steps are frequent enough to distinguish a suspension from a late step.
+// A step is due at least every half `late_ns`, so that a pause longer than `late_ns` reliably means
+// that the process was suspended.
 int64_t sessions_due_ns(const struct sessions *s)
 {
     int64_t due_ns = earlier(s->batch_due_ns, s->table_due_ns);

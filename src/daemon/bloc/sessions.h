@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The sessions of bloc clients and their indexes, replicated among the agents of a group. Each
 // agent announces its own clients. The leader, the agent with index 1 (the "coordinator" in the
-// manual), builds the index table, and all agents respond from that table. Pure: the time is an
-// argument, and packets go to a callback. doc/directory.md explains why no two clients hold the
+// manual), builds the index table, and all agents respond from that table. Does no I/O: the time is
+// an argument, and packets go to a callback. doc/directory.md explains why no two clients hold the
 // same index.
 #ifndef DAEMON_SESSIONS_H
 #define DAEMON_SESSIONS_H
@@ -20,15 +20,16 @@ struct sessions;
 struct sessions *sessions_new(int64_t timeout_ns, int64_t settle_ns);
 void sessions_free(struct sessions *sessions);
 
-// Returns the minimum settle time for a latency of at most `gap_ns`. Within that time every holder
-// of an index polls again, before a new table takes effect.
+// Returns the minimum settle time, the wait before a new table takes effect, for a message latency
+// of at most `gap_ns`. The wait is long enough for every client to poll again and give up its old
+// index.
 int64_t sessions_settle_min_ns(int64_t timeout_ns, int64_t gap_ns);
 
-// Call first, and whenever the gap changes. Returns false if the settle time is too short for the
-// gap; no indexes are assigned then.
+// Sets the maximum message latency (the group's gap). Call first, and whenever the gap changes.
+// Returns false if the settle time is too short for the gap; no indexes are assigned then.
 bool sessions_set_gap(struct sessions *sessions, int64_t gap_ns);
 
-// A settled roster: the members in index order, and this node's index.
+// The member list that the group has agreed on: the names in index order, and this node's index.
 struct sessions_roster {
     int64_t view;
     uint32_t index;
@@ -37,7 +38,7 @@ struct sessions_roster {
 };
 void sessions_settled(struct sessions *sessions, int64_t now_ns,
                       const struct sessions_roster *roster);
-// Reports that the roster is no longer settled.
+// Reports that the group's member list is changing again.
 void sessions_settling(struct sessions *sessions, int64_t now_ns);
 
 enum sessions_state { SESSIONS_SETTLING, SESSIONS_SETTLED, SESSIONS_FULL };
@@ -52,8 +53,8 @@ struct sessions_response {
 struct sessions_response sessions_poll(struct sessions *sessions, int64_t now_ns, const char *id);
 void sessions_leave(struct sessions *sessions, int64_t now_ns, const char *id);
 
-// Handles a message from another agent, and ignores foreign payloads. Returns false if the leader
-// has a different timeout or settle time; no indexes are assigned then.
+// Handles a message from another agent; messages of other protocols are ignored. Returns false if
+// the leader has a different timeout or settle time; no indexes are assigned then.
 bool sessions_receive(struct sessions *sessions, int64_t now_ns, const char *sender,
                       const void *bytes, size_t len);
 

@@ -81,7 +81,7 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
     int option = 0;
     build_getopt_tables(longs, shorts);
     opterr = 0;
-    optind = 0; // glibc: reinitialize
+    optind = 0; // makes glibc restart parsing from the first argument
     while (option != -1) {
         int at = optind > 0 ? optind : 1;
         optarg = NULL;
@@ -90,7 +90,8 @@ void command_line_parse(struct raw_values *raw_values, int argc, char **argv,
             read_option(raw_values, option, argv[at], diagnostics);
         }
     }
-    // After an earlier error, the extra argument may be the value of an unknown option.
+    // Report a stray argument only if there was no other error: it may be the value of an unknown
+    // option.
     if (optind < argc && diagnostics->count == 0) {
         diagnostics_add(diagnostics, printable_text(argv[optind]).text,
                         "only options are allowed (see --help)");

@@ -19,11 +19,11 @@
 
 enum {
     FILE_MAX_BYTES = 1 << 20,
-    DEPTH_MAX = 8, // of nested includes
+    DEPTH_MAX = 8, // maximum depth of nested includes
     KEYS_MAX = 96, // per section
     SECTION_KEYS_MAX = 12,
     FILES_MAX = 4096,    // included files in total
-    SECTIONS_MAX = 1024, // groups in one file, of which --group may select some
+    SECTIONS_MAX = 1024, // group sections in one file; --group may select a subset
 };
 
 // The state of the file being parsed. A global, because libconfuse's callbacks have no user data.
@@ -108,7 +108,8 @@ static void add_value(const cfg_t *cfg, const struct option_def *setting, const 
     }
 }
 
-// Compares the text too, because a replacement value may be allocated at the same address.
+// Whether libconfuse is reporting the last element of a list a second time. The text is compared as
+// well as the pointer, because a new value may be allocated at the same address.
 static bool is_duplicate_callback(const cfg_opt_t *opt, const char *text)
 {
     const struct raw_values *raw_values = parser->raw_values;
@@ -202,7 +203,8 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 
 // --- File schema ---------------------------------------------------------------------------------
 
-// `exec` is a command with its arguments, and `event` may name several events.
+// Builds the libconfuse options for a hook or check section. `exec` (a command with its arguments)
+// and `event` are lists, and all other keys are strings.
 static void make_section(const struct option_def *setting, cfg_opt_t *opts)
 {
     int count = 0;
@@ -283,7 +285,7 @@ static int on_include(cfg_t *cfg, cfg_opt_t *opt, int argc, const char **argv)
     return 0;
 }
 
-// An empty section still declares a group.
+// Declares the group when its section ends, so that a group with an empty section is joined too.
 static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 {
     const char *name = cfg_title(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1));
@@ -321,7 +323,8 @@ static void parse(const char *text)
     cfg_free(cfg);
 }
 
-// Returns the includes of the text (see struct reading), or NULL. The caller frees them.
+// Parses the text of one file. Returns its include directives (see `includes` in struct parser),
+// which the caller frees, or NULL if there are none.
 static char *parse_text(struct raw_values *raw_values, const char *name, const char *text,
                         struct diagnostics *diagnostics)
 {
@@ -348,7 +351,7 @@ void config_file_parse(struct raw_values *raw_values, const char *name, const ch
 
 // --- Files ---------------------------------------------------------------------------------------
 
-// Reads a regular file; the caller frees the text. NULL: `*why` is the cause.
+// Reads a regular file; the caller frees the text. On failure, returns NULL and sets `*error`.
 static char *read_contents(int fd, const struct stat *status, const char **error)
 {
     if (!S_ISREG(status->st_mode) || status->st_size > FILE_MAX_BYTES) {
@@ -387,7 +390,8 @@ static int on_glob_error(const char *path, int error)
     return error != ENOENT && error != ENOTDIR;
 }
 
-// Reads the files of a pattern, which is relative to the including file.
+// Reads the files that match the glob pattern of an include directive. A relative pattern starts at
+// the directory of the including file, `from`.
 static void include(struct files *files, const char *from, const char *entry)
 {
     char path[PATH_MAX], where[PRINTABLE_MAX_BYTES], *pattern;
@@ -423,7 +427,8 @@ static const char *nesting_error(const struct files *files, const struct stat *s
                                       : NULL;
 }
 
-// `where` is the location that names the file, for error messages.
+// Reads a file and its includes. `where` is the location of the include directive, for error
+// messages.
 static void read_file(struct files *files, const char *path, const char *where)
 {
     struct stat status;

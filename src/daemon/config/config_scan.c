@@ -14,7 +14,7 @@ enum { DEPTH_MAX = 16, WORD_MAX = 64 };
 
 #define QUOTE_ADVICE "put a value with blanks, commas, brackets or # in quotes"
 
-// The role of the next word.
+// What the scanner expects the next word to be.
 enum position { KEY, TITLE, VALUE, ELEMENT };
 
 // The token that include( ) expects next.
@@ -29,16 +29,16 @@ struct scan {
     bool has_failed;
     enum position position;
     int line;
-    int token_line;     // of the previous token
+    int token_line;     // line number of the previous token
     char key[WORD_MAX]; // the most recent key
     bool is_in_action;  // in a section "on" or "check"
     char action_keys[128];
-    int opened[DEPTH_MAX]; // the lines of the open braces
+    int opened[DEPTH_MAX]; // line number of each { that is not closed yet
     int depth;
     enum call call;
 };
 
-// Of several syntax errors only the first is reliable.
+// Reports only the first syntax error, because later errors may be caused by the first.
 __attribute__((format(printf, 3, 4))) static void report_error(struct scan *scan, int line,
                                                                const char *format, ...)
 {
@@ -72,7 +72,8 @@ static void advance(struct scan *scan, bool copy)
     scan->at += c != '\0';
 }
 
-// Editors and web pages add byte order marks, no-break spaces and zero-width spaces.
+// Returns the byte length of the whitespace character at `at`, or 0. Byte order marks, no-break
+// spaces and zero-width spaces count too, because editors and web pages insert them.
 static size_t blank_len(const char *at)
 {
     if (starts_with(at, "\xef\xbb\xbf") || starts_with(at, "\xe2\x80\x8b") ||
@@ -82,7 +83,7 @@ static size_t blank_len(const char *at)
     return starts_with(at, "\xc2\xa0") ? 2 : *at != '\0' && strchr(" \t\r\f\v\x1a", *at) != NULL;
 }
 
-// U+2018 to U+201F, and the guillemets.
+// Whether `at` starts with a curly quote (U+2018 to U+201F) or a guillemet, in UTF-8.
 static bool is_typographic_quote(const char *at)
 {
     return (starts_with(at, "\xe2\x80") && ((unsigned char)at[2] & 0xf8) == 0x98) ||
@@ -106,7 +107,8 @@ static char *with_unix_line_ends(const char *text)
 
 // --- Comments ------------------------------------------------------------------------------------
 
-// A semicolon starts a comment as in INI files.
+// Whether a line comment starts here: # or //, or a semicolon at the start of a line, as in INI
+// files.
 static bool is_line_comment(const struct scan *scan)
 {
     const char *at = scan->at;
@@ -153,7 +155,8 @@ static void copy_variable(struct scan *scan)
     }
 }
 
-// Digits after a backslash must be an octal number of one byte.
+// Whether the digits after a backslash are invalid. They must form an octal number that fits in a
+// byte.
 static bool is_bad_escape(const char *at)
 {
     size_t digits = strspn(at, "0123456789");
@@ -189,7 +192,8 @@ static bool ends_word(const char *at)
     return *at == '\0' || strchr("\n#\"'{}(),", *at) != NULL || blank_len(at) > 0;
 }
 
-// Copies the unit of "500 ms". `number` is the value that ends at the current position.
+// If a unit of time follows the number after a space, as in "500 ms", copies the unit into the same
+// value. `number` points to the start of the number just copied.
 static void copy_detached_unit(struct scan *scan, const char *number)
 {
     char joined[WORD_MAX];
@@ -206,8 +210,8 @@ static void copy_detached_unit(struct scan *scan, const char *number)
     }
 }
 
-// An = is part of a value unless the word looks like the next setting: after a semicolon, or on the
-// line after a key without a value.
+// Copies an unquoted word and puts it in quotes. An = belongs to the value, except where the word
+// is probably the next setting: after a semicolon, or on the line after a key without a value.
 static void copy_unquoted(struct scan *scan)
 {
     bool is_value = scan->position == VALUE;
@@ -241,7 +245,8 @@ static void copy_unquoted(struct scan *scan)
     fputc('"', scan->out);
 }
 
-// libconfuse would keep only the last of two equal keys in a hook or check.
+// Records a key of a hook or check section, and reports an error if it is a duplicate. libconfuse
+// would silently keep only the last value.
 static void record_action_key(struct scan *scan)
 {
     char entry[WORD_MAX + 2];
@@ -340,7 +345,8 @@ static void copy_punctuation(struct scan *scan)
     advance(scan, true);
 }
 
-// libconfuse leaks the arguments of a call that has a syntax error.
+// Checks the syntax of include(...) here, because libconfuse leaks the arguments' memory if it
+// finds a syntax error in them.
 static void check_call_syntax(struct scan *scan, bool is_word)
 {
     char c = *scan->at;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Rewrites a configuration file as people type it into the subset that libconfuse reads correctly.
+// Rewrites a configuration file into the subset of the syntax that libconfuse reads correctly.
 // libconfuse 3.3 counts a comment as several lines, refuses comments in lists, ends an unquoted
 // value at = + *, and silently accepts an unclosed section or an unset variable.
 #ifndef DAEMON_CONFIG_CONFIG_SCAN_H

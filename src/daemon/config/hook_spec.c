@@ -41,7 +41,7 @@ static const char *event_name(int type)
     return strcmp(name, "?") != 0 ? name : NULL;
 }
 
-// Only runners receive `stopping`.
+// Returns the next event type. Skips `stopping`, which is not available to hooks.
 static int next_event(int type)
 {
     return type + 1 == ACTOR_EVENT_STOPPING ? type + 2 : type + 1;

@@ -22,7 +22,7 @@ struct hook {
 
 struct health_check {
     struct hook_action task;
-    int64_t interval_ns; // from start to start
+    int64_t interval_ns; // time between the starts of two checks
     int rise, fall;      // consecutive results needed to become healthy and unhealthy
 };
 
@@ -30,16 +30,18 @@ struct health_check {
 // every URL.
 const char *hook_url_error(const char *url);
 
-// Parse a setting: EVENT[,EVENT]...=COMMAND for a hook, COMMAND for a check, or a JSON object.
-// Return NULL, or an error message that is valid until the next call. A failure leaves nothing to
-// free.
+// Parse the value of --on (EVENT[,EVENT]...=COMMAND) and of --health (COMMAND). Both also accept a
+// JSON object. They return NULL, or an error message that is valid until the next call. After a
+// failure nothing needs to be freed.
 const char *hook_spec_parse(const char *text, struct hook *hook);
 const char *hook_spec_parse_check(const char *text, struct health_check *check);
 
-// The keys of the JSON form and of a section in a file, NULL-terminated.
+// The valid keys of a hook and of a health check, in a JSON object or a file section. Both lists
+// are NULL-terminated.
 extern const char *const hook_spec_keys[], *const hook_spec_check_keys[];
 
-// Checks one key of the JSON form. Returns an error message, or NULL.
+// Validates the value of one key in the JSON object of a hook or check. Returns an error message,
+// or NULL.
 struct json_t;
 const char *hook_action_key_error(const struct json_t *object, const char *key);
 

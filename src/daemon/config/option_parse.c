@@ -102,7 +102,8 @@ static const char *parse_switch(const char *text, bool *is_on)
                                               : "must be true or false (or yes, no, on, off)";
 }
 
-// "strict = false" must not create a file of that name.
+// Rejects words such as "false" or "none" where a file name is expected. Otherwise "strict = false"
+// would create a file named "false".
 static const char *check_text(const struct option_def *setting, const char *text)
 {
     bool is_on;

@@ -32,17 +32,17 @@ struct option_def {
     bool may_repeat;  // each occurrence adds a value
     bool is_secret;   // the value must not be logged
     bool is_mqtt_url; // tcp:// and ssl:// mean mqtt:// and mqtts://
-    bool is_live;     // a reload applies it in place: no rejoin, no restart
+    bool is_live;     // a reload can change it without a rejoin or a restart
     bool is_command_line_only;
     const char *within;         // enclosing section in files; NULL: none
     const char *key;            // key in files, if different from `name`
-    const char *path_option;    // the setting that gets non-numeric values; NULL: none
+    const char *path_option;    // the option meant instead if the value is not a number, or NULL
     const char *const *section; // NULL-terminated keys, if files give the value as a section
     const char *argument;       // placeholder in the help; NULL: no argument
     double minimum, maximum;    // both 0: no bounds
     const char *const *words;   // NULL-terminated; WORD: the allowed values; TEXT: keywords
     const char *help;
-    const char *more;          // bounds that depend on other settings; NULL: none
+    const char *more;          // help text on limits that depend on other settings, or NULL
     const char *default_value; // the default, as the help describes it; NULL: none
     // Offset of the member that stores the value, in struct group_settings if `is_per_group`, else
     // in struct settings; 0: none. The member is a bool (SWITCH), int64_t (SECONDS) or const char *

@@ -38,7 +38,8 @@ static bool grow(struct raw_values *raw_values)
     return true;
 }
 
-// Two settings may share a name: one takes a number, and the other the path of a file.
+// Returns the option that the value is meant for. With a value that is not a number, an option may
+// stand for another: --hosts FILE means --hosts-file FILE.
 static const struct option_def *resolve_option(const struct option_def *setting, const char *text)
 {
     bool is_number = strchr("+-0123456789", text[0]) != NULL;
@@ -84,7 +85,7 @@ void raw_values_free(struct raw_values *raw_values)
 
 // --- Saving -------------------------------------------------------------------------------------
 
-// A record has these fields, each NUL-terminated. A record without a name declares a section.
+// The fields of a saved record, each NUL-terminated. A record with an empty name declares a group.
 enum { FIELD_NAME, FIELD_RANK, FIELD_GROUP, FIELD_WHERE, FIELD_TEXT, FIELDS };
 
 static void save_record(FILE *file, const char *name, const struct raw_value *raw)
@@ -151,7 +152,7 @@ static void report_error(struct raw_value *raw, const char *error, struct diagno
     raw->is_invalid = true;
 }
 
-// Validates overridden values too.
+// Checks the syntax of all values, including those that another value overrides.
 static void check_all(struct raw_values *raw_values, struct diagnostics *diagnostics)
 {
     struct option_value value;
@@ -174,7 +175,7 @@ static void set_value(struct raw_value *raw, struct settings *settings,
     }
 }
 
-// `group` may be NULL.
+// Whether `raw` is a value of `setting` that applies to `group` (NULL: to the agent).
 static bool applies_to(const struct raw_value *raw, const struct option_def *setting,
                        const char *group)
 {
@@ -187,7 +188,8 @@ static bool is_same(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-// Returns the effective value of a single-valued setting, the last of the highest rank, or NULL.
+// Returns the value in force for a single-valued setting, or NULL. The highest precedence wins, and
+// among equals the last value.
 static struct raw_value *find_effective(const struct raw_values *raw_values,
                                         const struct option_def *setting, const char *group)
 {
@@ -264,7 +266,8 @@ static void create_groups(const struct raw_values *raw_values, struct settings *
     }
 }
 
-// Two groups with the same output file would overwrite each other.
+// Whether an earlier group has the same --peers or --hosts-file path. The groups would overwrite
+// each other's file.
 static bool shares_output_file(const struct settings *settings, const struct group_settings *group)
 {
     bool is_shared = false;

@@ -23,7 +23,7 @@ struct raw_values {
     struct raw_value *all;
     int count;
     int groups;                  // declared by sections, in file order
-    char *group[GROUPS_MAX + 1]; // one too many, so that the excess is reported
+    char *group[GROUPS_MAX + 1]; // has one spare entry, to detect too many groups
 };
 
 // Copies the strings, and stores the value in its canonical spelling. Returns false if out of
@@ -34,15 +34,16 @@ bool raw_values_add(struct raw_values *raw_values, const struct option_def *sett
 bool raw_values_add_group(struct raw_values *raw_values, const char *group);
 void raw_values_free(struct raw_values *raw_values);
 
-// The effective value of a setting of the agent, by its name; NULL if it was not given.
+// Returns the value in force for an agent-wide setting, or NULL if the setting was not given.
 const char *raw_values_text(const struct raw_values *raw_values, const char *name);
 
-// Where a text of the settings was given, as "FILE:LINE: NAME". `name` for any other pointer.
+// Returns where the value `text` was given, as "FILE:LINE: NAME". `text` is compared by pointer; if
+// it is not one of the raw values, returns `name`.
 const char *raw_values_origin(const struct raw_values *raw_values, const char *name,
                               const char *text);
 
-// Serialize all values, and add serialized values. raw_values_load() returns false for a corrupt
-// file or if out of memory.
+// raw_values_save() writes all values to a file, and raw_values_load() adds the values from such a
+// file. raw_values_load() returns false for a corrupt file or if out of memory.
 void raw_values_save(const struct raw_values *raw_values, FILE *file);
 bool raw_values_load(struct raw_values *raw_values, FILE *file);
 

@@ -144,7 +144,9 @@ static const char *link_error(const struct settings *settings, int error)
     return error == ACTOR_OK ? NULL : actor_link_config_why(settings->link);
 }
 
-// `error` is the result of passing the URL to the library.
+// Records whether the URL's transport detects crashed peers, and checks that this build has the
+// transport. `error` is the result of passing the URL to the library. Returns an error message, or
+// NULL.
 static const char *note_url(struct settings *settings, const char *url, int error)
 {
     static char message[80];
@@ -245,7 +247,7 @@ const char *option_set_notify(const struct option_value *value)
     return hook_url_error(value->text);
 }
 
-// Fails in a build without libcurl.
+// Returns an error message in a build without libcurl, by validating a dummy URL.
 const char *option_require_http(const struct option_value *value)
 {
     (void)value;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The setters of the options that need more than a plain store or one call of the library. Only the
-// table in options.c refers to them.
+// Setter functions for the options that need more than storing a field or making one library call.
+// Only the table in options.c refers to them.
 #ifndef DAEMON_CONFIG_SETTERS_H
 #define DAEMON_CONFIG_SETTERS_H
 

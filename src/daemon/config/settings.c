@@ -28,7 +28,8 @@ static bool is_tcp_url(const char *url)
     return url != NULL && strncmp(url, "udp:", 4) != 0 && strncmp(url, "local:", 6) != 0;
 }
 
-// Any link may be the only one that works.
+// Whether the main transport or any redundant link uses TCP. One such link is enough to need the
+// longer TCP timing, because all other links may fail.
 static bool uses_tcp(const struct raw_values *raw_values)
 {
     bool uses = is_tcp_url(raw_values_text(raw_values, "transport"));
@@ -39,7 +40,8 @@ static bool uses_tcp(const struct raw_values *raw_values)
     return uses;
 }
 
-// Adds the values of the chosen profile, if any, at the lowest rank. False: out of memory.
+// Adds the values of the chosen profile, if any, with the lowest precedence. Returns false if out
+// of memory.
 static bool expand_profile(struct raw_values *raw_values)
 {
     const char *profile = raw_values_text(raw_values, "profile");

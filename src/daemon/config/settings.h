@@ -18,7 +18,7 @@ enum {
     ADDED_LINKS_MAX = 3
 };
 
-// Which events are published where the transport has topics.
+// Which events are published as MQTT topics.
 enum topics {
     TOPICS_ALL,
     TOPICS_GROUP, // only group-wide events, not those of each node
@@ -28,7 +28,7 @@ enum topics {
 struct bloc_settings {
     const char *place;  // listening endpoint; NULL: disabled
     int64_t timeout_ns; // a session expires after this time without a poll
-    int64_t settle_ns;  // required time without changes; 0: derived from timeout and gap
+    int64_t settle_ns;  // wait before indexes are assigned; 0: derived from timeout and gap
 };
 
 struct redis_settings {
@@ -54,9 +54,9 @@ struct group_settings {
     const char *value;                  // JSON
     int64_t election_ns;
     enum actor_takeover takeover;
-    bool is_disabled;                 // at startup
-    enum participation participation; // carried over from the settings before a reload
-    int64_t away_ns;                  // absence announced at shutdown; 0: none
+    bool is_disabled;                 // the node starts disabled (--disabled)
+    enum participation participation; // the state set by actorctl, kept across reloads
+    int64_t away_ns;                  // how long the index is reserved after a shutdown
     struct hook *hooks;
     int hook_count;
     struct health_check *checks; // all must pass
@@ -78,12 +78,12 @@ struct settings {
     const char *allowed_hosts[ALLOWED_HOSTS_MAX];
     const char *token_file; // NULL: none
     struct bloc_settings bloc;
-    int64_t forget_ns; // absence after which the directory drops a member
+    int64_t forget_ns; // the directory drops a member that is absent for this long
     struct redis_settings redis;
     int notify_count;
     const char *notify[NOTIFY_MAX]; // URLs that receive this node's address
-    int64_t sync_ns;                // interval for calling nodes without an agent; 0: never
-    const char *sync_listen;        // endpoint for calls from such nodes; NULL: none
+    int64_t sync_ns;                // interval for polling nodes without actord; 0: never
+    const char *sync_listen;        // listening address for those nodes; NULL: none
     bool events;
     bool is_encrypted;          // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died
@@ -102,7 +102,8 @@ bool settings_read(struct settings *settings, int argc, char **argv,
                    struct diagnostics *diagnostics);
 void settings_free(struct settings *settings);
 
-// Sets the defaults, for a caller that adds and applies the raw values itself. Returns as above.
+// Initializes the settings to their defaults, for a caller that adds and applies the raw values
+// itself. The result is as for settings_read().
 bool settings_init(struct settings *settings, struct diagnostics *diagnostics);
 
 // The group of that name, or NULL.

@@ -24,7 +24,7 @@ static bool is_one_of(const char *text, size_t len, const char *words)
     return false;
 }
 
-// 0: not a unit.
+// Returns the length of a time unit in seconds, or 0 if the word is not a unit.
 static double seconds_of_unit(const char *unit, size_t len)
 {
     static const struct {
@@ -86,7 +86,8 @@ static char *lower_prefix(const char *text, size_t len)
     return copy;
 }
 
-// tcp, ssl and tls are the names of MQTT's schemes in the Paho clients.
+// Returns a copy of the URL with a lower-case scheme. With `may_be_mqtt`, the schemes that Paho
+// clients use are translated: tcp to mqtt, and ssl and tls to mqtts.
 static char *canonical_url(const char *text, bool may_be_mqtt)
 {
     size_t len = strcspn(text, ":");

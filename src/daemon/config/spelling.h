@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The usual spellings of a value: units of time, yes and no, letter case, aliases of URL schemes.
+// Parses alternative spellings of setting values: units of time, yes and no, letter case, and
+// aliases of URL schemes.
 #ifndef DAEMON_CONFIG_SPELLING_H
 #define DAEMON_CONFIG_SPELLING_H
 

@@ -70,7 +70,8 @@ static void drop(struct directory *directory, size_t position)
     memmove(at, at + 1, (directory->count - position) * sizeof *at);
 }
 
-// In a full list, evicts the node that has been absent longest. False: all nodes are available.
+// If the list is full, removes the node that has been absent longest. Returns false if the list is
+// full and no node is absent.
 static bool evict_one(struct directory *directory)
 {
     size_t oldest = DIRECTORY_MAX;
@@ -180,7 +181,8 @@ static json_t *parse_json(const char *text)
     return text != NULL ? json_loads(text, 0, NULL) : NULL;
 }
 
-// The UUID identifies a renamed node. Drops its other entries, except those of present members.
+// Removes other entries with the same UUID as `node`, which remain after a node is renamed. Entries
+// of present members are kept. Returns whether any entry was removed.
 static bool drop_renamed(struct directory *directory, const struct directory_node *node)
 {
     bool has_dropped = false;
@@ -197,7 +199,8 @@ static bool drop_renamed(struct directory *directory, const struct directory_nod
 
 // --- Updates -------------------------------------------------------------------------------------
 
-// A previous run may have stored this node under another name or UUID.
+// Removes this node from the list of other nodes, where a previous run may have stored it under
+// another name or UUID. Returns whether any entry was removed.
 static bool drop_self(struct directory *directory)
 {
     size_t before = directory->count;
@@ -273,8 +276,9 @@ bool directory_update_peer(struct directory *directory, const struct actor_event
     return rewrite_node(node);
 }
 
-// Any client can name legacy nodes, so they never evict a member. At their limit, only an absent
-// legacy node is evicted.
+// Adds a legacy node, or returns NULL if there is no room. At the limit for legacy nodes, the one
+// that has been absent longest is removed. A member is never removed, because any unauthenticated
+// client can add legacy nodes.
 static struct directory_node *add_legacy_node(struct directory *directory, const char *uuid)
 {
     size_t count = 0, oldest = DIRECTORY_MAX;
@@ -293,8 +297,8 @@ static struct directory_node *add_legacy_node(struct directory *directory, const
     return has_capacity ? add(directory, uuid) : NULL;
 }
 
-// Finds or adds a legacy node. NULL: the UUID belongs to a member, whose own agent is
-// authoritative, or the list is full.
+// Finds or adds a legacy node. Returns NULL if the list is full, or if the UUID belongs to a group
+// member, whose entry only its own agent may change.
 static struct directory_node *find_legacy_node(struct directory *directory, const char *uuid)
 {
     struct directory_node *node = (struct directory_node *)directory_find(directory, uuid);
@@ -355,7 +359,8 @@ bool directory_is_vouched(const struct directory *directory, const struct direct
     return node->is_member || is_listed_at(directory, node->uuid, node->ip);
 }
 
-// Release 0.2.0 did not mark its legacy entries, which have no addresses and are named by UUID.
+// Whether the entry is a legacy node at `ip` that release 0.2.0 stored without the "legacy" flag.
+// Such an entry has its UUID as its name, and no address list or tags.
 static bool is_unmarked_legacy(const struct directory_node *node, const char *ip)
 {
     return strcmp(node->name, node->uuid) == 0 && strcmp(node->ip, ip) == 0 && node->json != NULL &&

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The directory of a group: present and former nodes with their addresses. A legacy node
-// runs the P2P consumer scheduler instead of actord. Pure: times are arguments.
+// The directory of a group: its present and former nodes with their addresses. A "legacy node" runs
+// an older program, the P2P consumer scheduler, instead of actord. Does no I/O, and takes times as
+// arguments.
 #ifndef DAEMON_DIRECTORY_H
 #define DAEMON_DIRECTORY_H
 
@@ -18,13 +19,14 @@ enum { DIRECTORY_MAX = 4096, DIRECTORY_LEGACY_MAX = 1024 };
 struct directory_node {
     char name[65];
     char uuid[65];
-    char ip[46];         // "": not known
-    bool available;      // the node is believed to be present
-    bool is_member;      // the node runs actord; false: a legacy node
-    bool is_unconfirmed; // restored as available from a previous run, and not yet confirmed
+    char ip[46];    // "": not known
+    bool available; // the node is believed to be present
+    bool is_member; // the node runs actord; false: a legacy node
+    // Restored from a previous run as available, but not seen in this run yet.
+    bool is_unconfirmed;
     int64_t since_ms;
     int64_t contact_ms; // the last contact with a legacy node, on a monotonic clock
-    char *json;         // the whole entry, as readers get it
+    char *json;         // the entry as JSON, for the API and the exports
 };
 
 struct directory {
@@ -32,7 +34,7 @@ struct directory {
     struct directory_node **nodes; // sorted by name
     size_t count, capacity;
     bool link_is_up;
-    // Written by programs to Redis and read by this node; NULL: none.
+    // Lists that other programs have written to Redis; NULL: none.
     struct json_t *receivers;    // the keys are URLs that receive this node's address
     struct json_t *legacy_nodes; // legacy nodes: "IP[:PORT]" by UUID
 };
@@ -43,7 +45,7 @@ void directory_free(struct directory *directory);
 
 // Each of the following updates returns whether the content visible to readers has changed.
 
-// Records this node's announcement, a JSON object.
+// Updates this node's own entry from `about`, the JSON object with its addresses and tags.
 bool directory_set_self(struct directory *directory, const char *name, const char *about,
                         int64_t now_ms);
 bool directory_set_link(struct directory *directory, bool is_up);
@@ -58,28 +60,32 @@ bool directory_add_legacy(struct directory *directory, const char *uuid, const c
                           int64_t now_ms);
 bool directory_touch_legacy(struct directory *directory, const char *uuid, const char *ip,
                             int64_t now_ms, int64_t clock_ms);
-// Like directory_touch_legacy(), for an unauthenticated caller. The caller cannot take the name or
-// UUID of a member of this or a previous run, nor move a listed legacy node to another address.
+// Like directory_touch_legacy(), for data from an unauthenticated HTTP request. The request is
+// ignored if it uses the name or UUID of a present or former member, or gives another address than
+// the one that Redis lists for the node.
 bool directory_touch_caller(struct directory *directory, const char *uuid, const char *ip,
                             int64_t now_ms, int64_t clock_ms);
-// Whether the group or Redis vouches for the node's name and address. Other entries come from
-// unauthenticated requests.
+// Whether the node's name and address are trusted: the node is a group member, or is listed in
+// Redis. Other entries come from unauthenticated requests.
 bool directory_is_vouched(const struct directory *directory, const struct directory_node *node);
 // Marks the legacy nodes that have been silent for `after_ms` as absent.
 bool directory_expire_legacy(struct directory *directory, int64_t now_ms, int64_t clock_ms,
                              int64_t after_ms);
-// Returns the next such timeout, on the clock of `clock_ms`. INT64_MAX: no timeout is pending.
+// Returns when directory_expire_legacy() will next mark a node as absent, on the same clock as its
+// `clock_ms`. INT64_MAX: never.
 int64_t directory_legacy_due_ms(const struct directory *directory, int64_t after_ms);
 
 // Restores another node's JSON entry from a previous run, unless the node is already known. An
 // entry that was available stays available until directory_expire_unconfirmed().
 bool directory_restore(struct directory *directory, const struct json_t *node);
 
-// Takes ownership of the two JSON objects that programs have written. NULL keeps the old value.
+// Replaces `receivers` and `legacy_nodes` with JSON objects read from Redis, and takes ownership of
+// them. NULL keeps the old value.
 bool directory_set_external(struct directory *directory, struct json_t *receivers,
                             struct json_t *legacy_nodes);
 
-// Marks unconfirmed restored entries as absent. Call when all present nodes have been reported.
+// Marks nodes as absent that were restored from a previous run and have not been seen since. Call
+// once the transport has reported all present nodes.
 bool directory_expire_unconfirmed(struct directory *directory, int64_t now_ms);
 
 // Removes the nodes that have been absent for `after_ms`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Writes the directory of a group to files: JSON for programs, and a hosts file for a name server.
-// A file is written only when its content changes, and at most twice a second unless a hook waits.
+// A file is written only when its content changes, and at most twice a second, unless a hook is
+// waiting to read it.
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/module.h"
 
@@ -18,8 +19,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-// WRITE_INTERVAL_MS: between two writes. RETRY_MS: after a failed write. SHUTDOWN_MS: the time for
-// the final writes, which are polled every POLL_MS.
+// WRITE_INTERVAL_MS is the minimum time between two writes, and RETRY_MS the delay after a failed
+// write. At shutdown the last writes get SHUTDOWN_MS to finish, and are checked every POLL_MS.
 enum {
     WRITE_INTERVAL_MS = 500,
     RETRY_MS = 5000,
@@ -38,7 +39,7 @@ struct group_files {
     struct export_file peers, hosts;
     uv_timer_t timer;
     bool is_stale;
-    uint64_t ends_ms; // the deadline of the final writes, in loop time; 0: the group is not left
+    uint64_t ends_ms; // loop time by which the last writes must end; 0: still in the group
 };
 
 struct exporter {
@@ -48,7 +49,8 @@ struct exporter {
 
 // --- Writing -------------------------------------------------------------------------------------
 
-// Takes ownership of `text`. NULL, after a failed allocation, skips the write.
+// Writes `text` to the file unless it is unchanged, and takes ownership of `text`. If `text` is
+// NULL because an allocation failed, nothing is written.
 static void write_file(struct export_file *file, char *text)
 {
     char *copy = text != NULL ? strdup(text) : NULL;
@@ -153,7 +155,8 @@ static json_t *read_old(const char *path)
     return old;
 }
 
-// A malformed file, or the file of another group, is ignored.
+// Restores the directory from the --peers file of a previous run. A malformed file, or the file of
+// another group, is ignored.
 static void restore_entries(const struct agent_group *group)
 {
     json_t *old = read_old(group->settings->peers_file);
@@ -262,7 +265,7 @@ static bool is_same_path(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-// A file that the settings no longer name is left unchanged.
+// Switches to the new files if their paths have changed. The old files stay on disk unchanged.
 static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {

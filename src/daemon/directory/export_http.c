@@ -64,7 +64,8 @@ static void mark_delivered(struct receiver *receiver)
     backoff_reset(&receiver->backoff);
 }
 
-// A refused request is not retried, because the receiver would refuse it again.
+// Retries after a temporary failure. A request that the server has rejected is not retried, because
+// it would be rejected again.
 static void on_response(void *context, int status, const char *cause)
 {
     struct receiver *receiver = context;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Exports the directory of each group to Redis. A single transaction writes the whole directory, so
-// readers never see a partial update. The keys that programs write are polled. doc/directory.md
-// lists the keys.
+// readers never see a partial update. Also polls the keys that other programs write.
+// doc/directory.md lists the keys.
 #include "daemon/agent/module.h"
 
 #include "daemon/base/log.h"
@@ -18,8 +18,8 @@
 
 enum {
     KEY_MAX = 256,
-    RETRY_MS = 1000,     // the delay before a refused write is retried, ...
-    RETRY_PER_KB_MS = 1, // ... plus this delay for each KB
+    RETRY_MS = 1000,     // delay before a write that Redis rejected is retried
+    RETRY_PER_KB_MS = 1, // additional delay for each KB of that write
     SHUTDOWN_MS = 1000,  // the time for the final write at shutdown
     FRESH_INTERVALS = 3,
     RECEIVERS_MAX = 64,
@@ -33,7 +33,7 @@ struct group_export {          // the state of one group
     struct agent_group *group; // NULL: none
     bool is_restored;          // the entries of a previous run have been restored
     bool is_stale;
-    bool is_due; // the keys that programs write must be polled
+    bool is_due; // the keys that other programs write are due to be read
     bool has_left;
 };
 
@@ -47,7 +47,7 @@ struct exporter {
     // The current job and its results.
     enum job job;
     int at;
-    char cursor[24]; // of HSCAN or SSCAN
+    char cursor[24]; // position in the running HSCAN or SSCAN
     json_t *gathered;
     char failure[256];
     size_t written; // bytes
@@ -75,8 +75,8 @@ static size_t add_nodes(const struct directory *directory, bool available, const
     return count;
 }
 
-// Later fields overwrite earlier fields: for a duplicate UUID an available node wins over an absent
-// node, and this node wins over both.
+// Appends an HSET command with one field per node. If several nodes have the same UUID, the last
+// field wins, so absent nodes come first, then available nodes, and this node last.
 static void add_peers(struct resp_commands *commands, const struct directory *directory,
                       const char *key)
 {
@@ -142,7 +142,8 @@ static void start_writing(struct exporter *exporter, struct group_export *state)
 
 // --- Reading -------------------------------------------------------------------------------------
 
-// A collection may exceed the size limit of a reply, so it is scanned in parts.
+// Requests the next part of a Redis set or hash. Reading it whole could exceed the size limit of a
+// reply.
 static void request_scan(struct exporter *exporter)
 {
     static const char *const names[] = {"peers", "notify", "known"};
@@ -319,7 +320,8 @@ static void start_next(struct exporter *exporter)
 
 // --- The connection ------------------------------------------------------------------------------
 
-// After a reconnect the server may have lost its data or be another server.
+// After each connect, rewrites and rereads all keys: the server may have lost its data, or be a
+// different server.
 static void on_up(void *context)
 {
     struct exporter *exporter = context;
@@ -403,7 +405,8 @@ static void leave(void *self, struct agent_group *group)
     uv_timer_start(&exporter->end, on_end, SHUTDOWN_MS, 0);
 }
 
-// The shutdown does not wait for a server that is unreachable or has refused the write.
+// Delays the shutdown only while a request is in flight, so not for a server that is unreachable or
+// has rejected the write.
 static bool is_busy(const void *self)
 {
     const struct exporter *exporter = self;

@@ -34,7 +34,7 @@ static const char *next_line(const char *line)
     return line + (*line == '\n');
 }
 
-// An editor may have changed the line ends.
+// Compares two lines without their line ends, which an editor may have changed to CRLF.
 static bool is_same_line(const char *a, const char *b)
 {
     size_t len = strcspn(a, "\r\n");
@@ -49,7 +49,7 @@ static const char *find_line(const char *text, const char *line)
     return *text != '\0' ? text : NULL;
 }
 
-// Returns the name in a line that actord could have written, else NULL.
+// Returns the host name if the line has the form "IP NAME" that actord writes, and otherwise NULL.
 static const char *entry_name(const char *line)
 {
     char entry[ENTRY_MAX];
@@ -69,7 +69,8 @@ char *hosts_block_apply(const char *old, const char *update)
     char *text = NULL;
     size_t len;
     const char *end_marker = strstr(update, "\n" END) + 1, *names = next_line(end_marker);
-    // Without its end marker a block has no known extent, so only the marker is replaced.
+    // Find the old block. If its end marker is missing, only the begin marker is replaced, because
+    // the extent of the block is unknown.
     const char *begin = find_line(old, update);
     const char *end = begin != NULL ? find_line(begin, end_marker) : NULL;
     bool is_in_other_block = false, needs_line_end = false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A group's block in a hosts file that may have other lines too. Pure.
+// Maintains a group's block of entries in a hosts file that may have other lines too. Does no I/O.
 #ifndef DAEMON_HOSTS_BLOCK_H
 #define DAEMON_HOSTS_BLOCK_H
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The listener for legacy nodes, which still run the P2P consumer scheduler and report their UUID
-// and address through its API. A remote client may report only its own address.
+// The HTTP listener at which legacy nodes report their UUID and address. These nodes still run an
+// older program, the P2P consumer scheduler, instead of actord. A remote client may report only its
+// own address.
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
@@ -38,7 +39,8 @@ static bool is_loopback(const char *ip)
     return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
 }
 
-// A client on loopback, such as a proxy, may report any address.
+// Returns the IP address to record for the client, or NULL after setting an error response. Only a
+// client on loopback, such as a proxy, may report another address than its own.
 static const char *find_ip(const char *reported, const char *client_ip, struct response *response)
 {
     if (reported != NULL && !endpoint_is_ip(reported)) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Polls legacy nodes, which still run the P2P consumer scheduler, with that scheduler's protocol. A
-// legacy node is available while it responds or sends its own requests. Programs list the legacy
-// nodes in Redis.
+// Polls legacy nodes, which still run an older program (the P2P consumer scheduler), over that
+// program's HTTP API. A legacy node counts as available while it responds or sends its own
+// requests. The list of legacy nodes is read from Redis.
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
@@ -167,7 +167,8 @@ static void add_call(struct syncer *syncer, struct agent_group *group, const cha
     }
 }
 
-// No new round starts while requests of the previous round are queued.
+// Queues a request to every legacy node, unless requests from the previous interval are still
+// queued.
 static void on_interval(uv_timer_t *timer)
 {
     struct syncer *syncer = timer->data;
@@ -219,7 +220,7 @@ static enum status open_syncer(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// The change may have added a legacy node whose timeout must be scheduled.
+// Starts the expiry timer, because the change may have added a legacy node that can time out.
 static void directory_changed(void *self, struct agent_group *group)
 {
     struct syncer *syncer = self;

@@ -63,7 +63,8 @@ char *render_peers(const struct directory *directory, const char *group, int64_t
     return render_finish(out, &text);
 }
 
-// The strings before the "written" key cannot contain WRITTEN, because their quotes are escaped.
+// Finds the timestamp by searching for the text of WRITTEN. Earlier string values cannot match,
+// because quotes inside them are escaped.
 bool render_is_equal(const char *a, const char *b)
 {
     const char *written_a = strstr(a, WRITTEN), *written_b = strstr(b, WRITTEN);
@@ -78,7 +79,8 @@ bool render_is_equal(const char *a, const char *b)
 
 // --- For name servers ----------------------------------------------------------------------------
 
-// RFC 1123. Also rejects "localhost" and names that a name server could take for an address.
+// Accepts host names as in RFC 1123, except "localhost" and names without a letter, which a name
+// server could mistake for an address.
 bool render_is_host_name(const char *name)
 {
     size_t label = 0;

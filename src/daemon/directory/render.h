@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The directory of a group as text, for files and the API. Pure.
+// Formats the directory of a group as text, for files and the API. Does no I/O.
 #ifndef DAEMON_DIRECTORY_RENDER_H
 #define DAEMON_DIRECTORY_RENDER_H
 

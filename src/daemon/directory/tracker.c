@@ -18,9 +18,9 @@ enum { PRESENCE_TIMEOUT_MS = 5000, WAIT_MAX_MS = 86400000 };
 struct tracker {
     struct agent *agent;
     uv_timer_t timer;
-    char *about; // this node's announcement; NULL: none yet
+    char *about; // this node's addresses and tags as JSON; NULL: not known yet
     bool is_about_new;
-    int64_t confirm_by_ms[GROUPS_MAX]; // when unconfirmed restored entries expire; 0: done
+    int64_t confirm_by_ms[GROUPS_MAX]; // deadline for restored nodes to reappear; 0: passed
     bool has_left[GROUPS_MAX];
 };
 
@@ -84,7 +84,8 @@ static void schedule_update(struct tracker *tracker)
 
 // --- Events --------------------------------------------------------------------------------------
 
-// This callback must not call the library.
+// Stores this node's new addresses and tags. A timer updates the directories, because this callback
+// must not call the library.
 static void on_announced(void *self, const char *about)
 {
     struct tracker *tracker = self;
@@ -140,7 +141,8 @@ static enum status open_tracker(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Restored entries cannot expire before the link is up, because absence is unknown until then.
+// Creates the group's directory. Entries restored from a previous run get no deadline yet: until
+// the link is up, this node cannot tell which nodes are absent.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct tracker *tracker = self;
@@ -154,14 +156,15 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     set_self(tracker, group);
 }
 
-// --forget may have changed.
+// Recomputes the expiry times, because the reload may have changed --forget.
 static void on_reloaded(void *self, const struct reload_report *report)
 {
     (void)report;
     schedule_update(self);
 }
 
-// Later events are ignored: the entries keep their last state, and the link is shown as down.
+// Marks the link as down in the directory and ignores later events, so the entries keep their last
+// state.
 static void leave(void *self, struct agent_group *group)
 {
     struct tracker *tracker = self;

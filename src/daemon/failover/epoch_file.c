@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Stores the highest epoch of each group in $STATE_DIRECTORY, so that epochs keep growing when all
-// nodes restart with a wrong clock.
+// Stores the highest leader epoch (fencing token) of each group in $STATE_DIRECTORY, so that epochs
+// keep growing even if all nodes restart with a wrong clock.
 #include "daemon/agent/module.h"
 
 #include "daemon/base/atomic_file.h"
@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 struct epoch_file {
-    struct atomic_file *writer; // NULL: a strict group, which stores its term itself
+    struct atomic_file *writer; // NULL for a strict group, whose Raft store has the term
     uint64_t stored;
-    bool is_restored; // the actor has been given the stored epoch
+    bool is_restored; // the stored epoch has been passed to the library
 };
 
 struct epoch_files {
@@ -67,7 +67,8 @@ static enum status open_files(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Several agents may share the directory. A name cannot contain a plus sign.
+// Reads the group's epoch file, GROUP+NODE.epoch. The node name is included because several agents
+// may share the directory. Names cannot contain a plus sign.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct epoch_files *files = self;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The table of standbys, this node's failure backoff, and the choice of a successor.
+// Tracks the members that could take over the service and this node's failed commands, and chooses
+// the next leader.
 #include "placement.h"
 #include "util/time_units.h"
 
@@ -7,15 +8,17 @@
 #include <string.h>
 #include <sys/param.h>
 
-// The first backoff. It doubles with each further failure, up to 160 s.
+// After a command fails on a node, other members are preferred for this long. The time doubles with
+// each further failure, up to 160 s.
 #define BACKOFF_NS (10 * NS_PER_S)
-// A command that has run for so long has succeeded.
+// A command that has run for this long counts as working, which resets the backoff.
 #define SUCCESS_NS (10 * NS_PER_S)
-// A member in backoff gets the role only after this pause, which limits the rate of hand-overs
-// when the command fails everywhere.
+// The leader waits this long before it hands over to a member whose own command has recently
+// failed. This limits the rate of hand-overs when the command fails everywhere.
 #define LAST_RESORT_NS NS_PER_S
-// Runners are often started on all hosts at once. A leader that has had no runner waits this long
-// for its own, from another member's first announcement.
+// A leader that has had no runner yet waits this long, from another member's first announcement,
+// before it hands over. Runners are often started on all hosts at once, so its own may be about to
+// register.
 #define START_NS (2 * NS_PER_S)
 
 enum { DOUBLINGS_MAX = 4 };
@@ -63,7 +66,7 @@ void placement_forget(struct placement *placement, const char *node)
     }
 }
 
-// A full table keeps the best members.
+// If the table is full, the member that is least suitable as a successor is dropped.
 void placement_update_standby(struct placement *placement, const struct standby *standby,
                               int64_t now_ns)
 {
@@ -195,8 +198,9 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
 
 // --- Verdicts ------------------------------------------------------------------------------------
 
-// Without a new failure, the role moves only to a member with more runners, or from a member in
-// backoff to a member that is not. The role therefore cannot be passed around forever.
+// Whether `standby` would be a better leader than this node. Unless a command has just failed here,
+// `standby` qualifies only if it has more runners, or if this node is in backoff and `standby` is
+// not. The leadership therefore cannot be passed around forever.
 static bool is_improvement(const struct placement *placement, const struct standby *standby,
                            int64_t now_ns)
 {
@@ -227,7 +231,8 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
     return best;
 }
 
-// A full table may have dropped the node's announcement.
+// Returns false if the table of standbys is full, because the node's announcement may have been
+// dropped.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns)
 {
     int others = 0;

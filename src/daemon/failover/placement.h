@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Decides when the steady leader hands over because another member can run the service
-// (PROTOCOL.md L10). Reads no clock; times are CLOCK_BOOTTIME.
+// Decides when the steady leader should hand its role to another member that is better able to run
+// the service (PROTOCOL.md L10). A "runner" is an `actorctl run` process, which runs a command
+// while its node leads. Reads no clock; times are CLOCK_BOOTTIME.
 #ifndef DAEMON_FAILOVER_PLACEMENT_H
 #define DAEMON_FAILOVER_PLACEMENT_H
 
@@ -9,57 +10,60 @@
 
 enum { STANDBYS_MAX = 32 };
 
-// Another member that has announced runners.
+// Another member that has announced runners (`actorctl run`), and so could take over the service.
 struct standby {
     char node[65];
     int runners;
     int prefer;
-    int64_t backoff_end_ns; // after a failed command, other members come first until then
+    int64_t backoff_end_ns; // its command has failed: other members are preferred until then
     int64_t expires_ns;     // when the announcement expires
-    int64_t known_ns; // since when the member has had runners; set by placement_update_standby()
-    int64_t retry_ns; // the earliest time for another hand-over to the member
+    int64_t known_ns;       // when the member first announced runners
+    int64_t retry_ns;       // the earliest time for another hand-over to the member
 };
 
-// All zero at first.
+// This node's runners and the other members' announcements. Zero-initialize before use.
 struct placement {
     struct standby standbys[STANDBYS_MAX];
     int runners;  // local runners that are able to run their command
-    int expected; // the peak number of local runners, less those that have finished
+    int expected; // the most local runners seen at once, minus those that have finished
     int finished; // commands that have exited with status 0 in this leadership term
     int failures; // consecutive leadership terms in which a command has failed
     bool is_leader;
     bool has_failed;        // a command has failed, and no runner has registered since
-    bool has_counted;       // `failures` includes this term
-    int64_t backoff_end_ns; // of this node
+    bool has_counted;       // `failures` already counts the current leadership term
+    int64_t backoff_end_ns; // this node's command has failed: others are preferred until then
     int64_t serving_ns;     // since when this node has led with all its runners, or 0
     int64_t degraded_ns;    // since when runners have been missing, ignoring short recoveries
 };
 
-// Records an announcement. An announcement without runners removes the member.
+// Records how many runners another member has announced. A count of 0 removes the member.
 void placement_update_standby(struct placement *placement, const struct standby *standby,
                               int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);
 
-// Whether that member has announced runners and no backoff.
+// Whether `node` has announced runners, and is not in the backoff period after a failed command.
 bool placement_is_able(const struct placement *placement, const char *node, int64_t now_ns);
 
 void placement_set_leader(struct placement *placement, bool is_leader, int64_t now_ns);
 void placement_set_runners(struct placement *placement, int runners, int64_t now_ns);
 
-// A runner exits because its command has ended by itself. Call placement_set_runners() next.
+// Records that a runner is exiting because its command has ended by itself. Call
+// placement_set_runners() next.
 void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns);
 
-// The member that should get the role now, or NULL.
+// Returns the member to which this node should hand the leadership now, or NULL.
 struct standby *placement_successor(struct placement *placement, int64_t now_ns);
 
-// Whether this node leads with a working runner, and `node` is known to have none.
+// Whether a hand-over to `node` would stop the service: this node leads with a working runner, and
+// `node` is known to have no runner.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns);
 
 // Whether this node, as the leader, should look for a successor again soon.
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns);
 
-// False where taking the role by preemption would stop a service that this node cannot run.
+// Whether this node may take the leadership from a lower-priority leader. False if that could stop
+// the service: a command has failed here, or this node lacks runners that another member has.
 bool placement_may_preempt(const struct placement *placement, int64_t now_ns);
 
 #endif

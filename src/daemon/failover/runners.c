@@ -19,14 +19,15 @@
 
 enum {
     RUNNERS_MAX = 32,
-    CONFIRM_MIN_MS = 2000,  // the minimum time for a runner to confirm the role
+    CONFIRM_MIN_MS = 2000,  // a runner gets at least this long to report that its command started
     POLL_MS = 100,          // how often a leader without its runners looks for a successor
-    MEMBERS_PER_CYCLE = 16, // larger groups announce less often
+    MEMBERS_PER_CYCLE = 16, // each 16 members add one cycle to the announcement interval
     IDLE_PERIODS = 30,      // the interval grows by this factor while the leader runs the service
-    NUMBER_MAX = 2000000000 // in an announcement
+    NUMBER_MAX = 2000000000 // limit for the numbers in an announcement
 };
 
-// Programs share the channel of actor_tell(), so announcements begin with this.
+// Prefix of the messages that announce runners. Other programs send messages through actor_tell()
+// too.
 static const char message_prefix[] = "runners:";
 
 // A runner refers to its group by name, because a reload may leave and rejoin the group.
@@ -35,26 +36,26 @@ struct runner {
     char group[65];
     int64_t grace_ns;
     bool is_once;
-    void *connection; // NULL: lost, but the command may live until `expires_ns`
+    void *connection; // NULL: disconnected, but the command may run until `expires_ns`
     void (*send)(void *connection, const char *json);
     int64_t expires_ns;
-    bool is_engaged;       // was sent the role, and has not reported its command dead since
-    bool has_started;      // has confirmed the role
-    bool is_unresponsive;  // has missed the confirmation deadline
-    int64_t confirm_by_ns; // 0: no confirmation is due
-    int64_t stop_by_ns;    // the end of the grace period after the role has ended
+    bool is_engaged;       // was told that this node leads, so its command may be running
+    bool has_started;      // has reported that it started its command
+    bool is_unresponsive;  // did not report the start of its command in time
+    int64_t confirm_by_ns; // deadline for reporting the start; 0: no report is expected
+    int64_t stop_by_ns;    // deadline for the command to stop after the leadership ends
 };
 
 struct group_runners {
     struct placement placement;
-    int64_t until_ns;    // of the last `steady`
-    uint64_t epoch;      // of the last leader that was seen
-    int64_t move_ns;     // a hand-over is under way until then
+    int64_t until_ns;    // end of this node's lease, from the last `steady` event
+    uint64_t epoch;      // epoch of the last leader that was seen
+    int64_t move_ns;     // a hand-over is in progress until then
     int announced;       // the number of runners in the last announcement
     int64_t announce_ns; // when the next announcement is due
     int64_t sent_ns;     // when the last announcement was sent
     bool repeats;        // a changed announcement is sent twice, in case of loss
-    bool is_suspended;   // preemption is suspended
+    bool is_suspended;   // this node does not take over from a lower-priority leader
 };
 
 struct runners {
@@ -88,7 +89,7 @@ static struct runner *next_runner(const struct agent_group *group, struct runner
     return NULL;
 }
 
-// A disconnected runner counts until it expires or a new runner replaces it.
+// Also counts a disconnected runner, until its entry expires or a new runner replaces it.
 int runners_count(const struct agent_group *group)
 {
     const struct group_runners *state = group->agent->runners->groups[group->number];
@@ -124,7 +125,8 @@ static bool leader_has_runners(const struct group_runners *state, const struct a
                                 placement_is_able(&state->placement, leader, now));
 }
 
-// A node that cannot lead offers no runners. A group without runners sends nothing.
+// Sends the number of local runners to the group, if that is due. A disabled node announces 0.
+// Nothing is sent in a group where no node has runners.
 static void announce(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
     int count = agent_group_is_enabled(group) ? state->placement.runners : 0;
@@ -191,7 +193,9 @@ static int64_t review_runner(struct runner *runner, const struct agent_group *gr
     return runner->confirm_by_ns;
 }
 
-// A hand-over is abandoned if the successor does not answer within 2 gap + gap/8 (PROTOCOL.md L5).
+// Hands the leadership to a better member, if there is one. The next attempt waits until the
+// library has given up on this one, which it does if the successor does not answer within 2 gap +
+// gap/8 (PROTOCOL.md L5).
 static void hand_over(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
     int64_t gap_ns = params_of(group).gap_ns;
@@ -250,7 +254,7 @@ static void review(uv_timer_t *timer)
     }
 }
 
-// Decisions are taken outside the library's callbacks.
+// Schedules review() on a timer, so that it does not run inside a callback of the library.
 static void review_soon(struct runners *runners)
 {
     if (!uv_is_closing((uv_handle_t *)&runners->timer)) {
@@ -301,7 +305,8 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
     return true;
 }
 
-// A command outlives its runner, or the runner's connection, by half a gap at most.
+// A runner whose command may be running stays in the table for one more gap. The command can
+// outlive the runner, or the runner's connection, by at most half a gap.
 void runners_disconnect(struct agent *agent, const void *connection)
 {
     struct runners *runners = agent->runners;
@@ -342,7 +347,7 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
     runner->confirm_by_ns = 0;
     runner->has_started = report == RUNNER_STARTED;
     if (report == RUNNER_STOPPED) {
-        runner->is_engaged = group->is_steady; // the role may have come back meanwhile
+        runner->is_engaged = group->is_steady; // this node may be the leader again by now
     } else if (report != RUNNER_STARTED) {
         *runner = (struct runner){0};
     }
@@ -355,7 +360,9 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
-// A runner that is frozen reads no renewals, so its command may live until the last `until`.
+// Updates the runners' stop deadlines when this node gains, renews or loses the leadership. A
+// deadline is never before the end of the last lease, because the command of a frozen runner may
+// run until then.
 static void follow_role(struct group_runners *state, const struct agent_group *group,
                         const struct actor_event *event)
 {
@@ -374,7 +381,8 @@ static void follow_role(struct group_runners *state, const struct agent_group *g
     placement_set_leader(&state->placement, group->is_steady, event->mono_ns);
 }
 
-// A new leader must learn of all runners, and the other members must learn if the leader has none.
+// Tracks the leader, and repeats this node's announcement when others may have missed it. A new
+// leader must learn of all runners, and the other members must learn if the leader has none.
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
@@ -428,8 +436,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     review_soon(runners);
 }
 
-// The deadline sent to each runner is limited to that runner's grace period, because the agent
-// waits no longer for its command.
+// Sends each runner a `stopping` event with the deadline for stopping its command. The deadline is
+// no later than the end of the runner's grace period, because the agent does not wait beyond that.
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The runners (`actorctl run`) that have registered with this agent. The steady role waits for
-// their commands to stop, and moves to a member that can run them (PROTOCOL.md L7, L10).
+// The runners (`actorctl run`) that have registered with this agent. A leader that steps down waits
+// for their commands to stop, and a leader that cannot run the commands hands over to a member that
+// can (PROTOCOL.md L7, L10).
 #ifndef DAEMON_FAILOVER_RUNNERS_H
 #define DAEMON_FAILOVER_RUNNERS_H
 
@@ -10,8 +11,8 @@ enum { RUNNER_ID_MAX = 32 };
 
 struct runner_options {
     const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
-    int64_t grace_ns; // negative: one gap
-    bool is_once;     // the runner does not wait for the role, and never moves it
+    int64_t grace_ns; // time that the command gets to stop; negative: the group's --gap
+    bool is_once;     // the runner does not wait to lead, and never causes a hand-over
     void *connection;
     void (*send)(void *connection, const char *json);
 };
@@ -23,15 +24,15 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
 void runners_disconnect(struct agent *agent, const void *connection);
 
 enum runner_report {
-    RUNNER_STARTED, // the runner has seen the role, and starts its command
-    RUNNER_STOPPED, // the runner has seen the end of the role, and its command is dead
-    // The runner exits, and its command is dead:
-    RUNNER_LEFT,     // on request
+    RUNNER_STARTED, // the runner has learned that this node leads, and starts its command
+    RUNNER_STOPPED, // the runner has learned that the leadership ended, and its command is dead
+    // With the following reports the runner itself exits, and its command is dead.
+    RUNNER_LEFT,     // the runner was asked to stop
     RUNNER_FINISHED, // the command has ended by itself with status 0
-    RUNNER_FAILED    // the command has ended by itself in another way
+    RUNNER_FAILED    // the command has ended by itself with an error or a signal
 };
 
-// False: the group has no such runner.
+// Records a runner's report. Returns false if the group has no runner with this ID.
 bool runners_report(struct agent_group *group, const char *id, enum runner_report report);
 
 // How many runners of the group are able to run their command.

@@ -122,7 +122,8 @@ static void on_signal(uv_signal_t *handle, int number)
     finish_if_done(child);
 }
 
-// A program of child_start() gets its own SIGCHLD callback, which finds the status stored here.
+// Stores the exit status of programs from child_start() in their struct child. on_signal() then
+// finds the status there and reports it.
 void child_reap_all(void)
 {
     int status;
@@ -177,6 +178,7 @@ void child_kill(struct child *child)
 
 // --- Start ---------------------------------------------------------------------------------------
 
+// Returns a descriptor for the child's standard input: /dev/null, or a memfd that contains `line`.
 // Unlike a pipe, a memfd takes a line of any length without blocking. The child can also open the
 // memfd as /dev/stdin.
 static int make_input(const char *line)

@@ -31,7 +31,7 @@ struct child_result {
     int number;
 };
 
-// Called once, from the loop. The child handle is already invalid.
+// Called once, from the loop, when the program has ended. The struct child must no longer be used.
 typedef void child_ended_fn(void *context, const struct child_result *result);
 
 // Starts a program. Unless `is_silent` is set, both its output streams go to the agent's standard

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Health checks of a local service. While any check of a group fails, this node does not lead
-// there.
+// Runs health checks of a local service. While any check of a group fails, this node cannot lead
+// that group.
 #include "health.h"
 #include "hook_event.h"
 
@@ -27,7 +27,7 @@ struct checker {
     struct agent_group *group;
     const struct health_check *check;
     struct health_state state;
-    uv_timer_t timer; // the next check
+    uv_timer_t timer; // starts the next check
     uint64_t started_ms;
     char **environment;
     struct child *child;
@@ -173,7 +173,7 @@ static bool add_checker(struct health *health, struct agent_group *group,
     return checker->environment != NULL;
 }
 
-// The node is disabled until each check has passed.
+// Starts the group's health checks. The node stays disabled until each check has passed.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct health *health = self;
@@ -199,7 +199,8 @@ static void part(void *self, struct agent_group *group)
     free_checkers(&health->per_group[group->number]);
 }
 
-// Moves the checker of the same task, with its verdict, from `old` to the group. False: none.
+// Finds the checker in the list `old` that runs the same command or URL as `check`, and moves it to
+// the group's list with its state. Returns false if there is none.
 static bool reuse_checker(struct checker **old, const struct health_check *check)
 {
     while (*old != NULL && !hook_action_equal(&(*old)->check->task, &check->task)) {
@@ -222,7 +223,8 @@ static bool reuse_checker(struct checker **old, const struct health_check *check
     return true;
 }
 
-// On a healthy node a new check counts as passing until it has failed `fall` times.
+// Keeps unchanged checks running, and starts the new ones. On a healthy node a new check counts as
+// passing until it has failed `fall` times.
 static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {

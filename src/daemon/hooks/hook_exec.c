@@ -25,14 +25,14 @@
 enum { GRACE_MS = HOOK_EXEC_GRACE_MS, RETRY_MS = 1000, SHUTDOWN_MS = 500, SHUTDOWN_GRACE_MS = 200 };
 
 struct hook_exec {
-    const struct group_settings *settings; // for the current event
-    const struct group_settings *latest;   // for all later events
+    const struct group_settings *settings; // the settings used for the current event
+    const struct group_settings *latest;   // the settings to use for all later events
     struct hook_queue queue;
     struct queued_event *event; // the current event
     int next;                   // the index of the current hook
     struct child *child;
     uv_timer_t retry;
-    uint64_t ends_ms; // the deadline after leaving the group, in loop time; 0: not left
+    uint64_t ends_ms; // loop time by which the last hooks must end; 0: still in the group
     bool is_dropping; // events are being dropped, and a warning has been logged
 };
 
@@ -81,7 +81,8 @@ static struct child_options child_options_of(const struct hook_exec *exec)
     return options;
 }
 
-// A start that fails for lack of resources is retried, so the event is not lost.
+// Starts the current hook's program. If that fails for lack of resources, it is retried later, so
+// the event is not lost.
 static void start(struct hook_exec *exec)
 {
     const struct queued_event *event = exec->event;

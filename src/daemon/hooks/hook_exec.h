@@ -9,15 +9,16 @@
 struct uv_loop_s;
 struct hook_exec;
 
-enum { HOOK_EXEC_GRACE_MS = 2000 }; // from SIGTERM at its timeout to SIGKILL
+enum { HOOK_EXEC_GRACE_MS = 2000 }; // time from SIGTERM to SIGKILL for a hook that timed out
 
 // `settings` must outlive the result. No program starts before `wait_ms` has passed. NULL: out of
 // memory.
 struct hook_exec *hook_exec_new(struct uv_loop_s *loop, const struct group_settings *settings,
                                 int64_t wait_ms);
 
-// Replaces the hooks, from the next event on: the present one finishes with its own hooks. Returns
-// the settings that are still in use for that event, or NULL; all other earlier ones may be freed.
+// Replaces the hooks, from the next event on. If an event is being handled, it keeps its old
+// settings, and these are returned; otherwise returns NULL. The caller may free all other earlier
+// settings.
 const struct group_settings *hook_exec_update(struct hook_exec *exec,
                                               const struct group_settings *settings);
 
@@ -25,15 +26,16 @@ const struct group_settings *hook_exec_update(struct hook_exec *exec,
 void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const char *json,
                        bool is_reassert);
 
-// Call when the group is left. Within `left_ms`, at least 1 s, programs run only for the final
-// state of each role. A program that is already running gets half a second.
+// Call when this node leaves the group. From then on, programs run only for the last event of each
+// role, and must end within `left_ms`, which is at least 1 s. A program that is already running
+// gets half a second.
 void hook_exec_begin_shutdown(struct hook_exec *exec, int64_t left_ms);
 bool hook_exec_is_busy(const struct hook_exec *exec);
 
-// Call when the group will be left after the `unsteady` programs. Like hook_exec_begin_shutdown(),
-// but those programs keep their full timeout.
+// Call when this node will leave the group once the hooks for the `unsteady` event (loss of
+// leadership) have run. Like hook_exec_begin_shutdown(), but those hooks keep their full timeout.
 void hook_exec_prepare_leave(struct hook_exec *exec);
-// Whether a program for `unsteady` runs or waits.
+// Whether a hook program for the `unsteady` event (loss of leadership) is running or queued.
 bool hook_exec_is_stopping(const struct hook_exec *exec);
 
 // Kills the running program and closes the loop handles. NULL is allowed.

@@ -49,9 +49,9 @@ static void drop_counted(struct hook_queue *queue, struct queued_event *event)
     queue->dropped++;
 }
 
-// Drops `event`, its successor on the same subject, or both, if possible. Returns whether an event
-// was dropped. The end of a role whose start was delivered is never dropped, nor is the last state
-// of a subject.
+// Tries to make room by dropping `event`, the next event on the same subject, or both. Returns
+// whether any was dropped. Never drops the end of a role whose start has been delivered, nor the
+// latest state of a subject.
 static bool try_evict(struct hook_queue *queue, struct queued_event *event)
 {
     struct queued_event *next = find(TAILQ_NEXT(event, entry), event->type);

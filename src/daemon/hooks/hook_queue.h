@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// An ordered queue of events for a hook program or an HTTP receiver. Reads no clock.
+// An ordered queue of events for hook programs or for one webhook. Reads no clock.
 #ifndef DAEMON_HOOKS_HOOK_QUEUE_H
 #define DAEMON_HOOKS_HOOK_QUEUE_H
 
@@ -13,7 +13,7 @@ enum { HOOK_QUEUE_MAX = 1000 };
 struct queued_event {
     TAILQ_ENTRY(queued_event) entry;
     enum actor_event_type type;
-    bool is_reassert; // the event repeats a known state
+    bool is_reassert; // the event repeats a state that was already reported
     char json[];
 };
 
@@ -25,14 +25,15 @@ struct hook_queue {
     uint64_t dropped;      // events dropped on overflow; the owner resets the count
 };
 
-// With `coalesces`, a new event replaces a queued event on the same subject.
+// With `coalesces`, a new event replaces a queued event on the same subject (enum event_subject),
+// such as the same role.
 void hook_queue_init(struct hook_queue *queue, bool coalesces);
 void hook_queue_clear(struct hook_queue *queue);
 
-// Appends an event. A queue with HOOK_QUEUE_MAX events first drops a superseded event, an event
-// without a subject, or both the start and the end of a role. Delivery thus stays in order, and the
-// final state is correct. A reassertion is skipped while an event about its role is queued. Returns
-// false if out of memory.
+// Appends an event. Returns false if out of memory. A full queue first drops an event that a later
+// one supersedes, an event such as `join` that carries no state, or both the start and the end of a
+// role. The hooks therefore still get events in order and end in the correct state. An event with
+// `is_reassert` is skipped if an event about the same role is already queued.
 bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const char *json,
                      bool is_reassert);
 
@@ -42,7 +43,7 @@ bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued
 // Removes and returns the oldest event, which the caller frees. NULL: the queue is empty.
 struct queued_event *hook_queue_pop(struct hook_queue *queue);
 
-// Puts the event that was taken last back at the head, or frees the event if it is superseded.
+// Puts a popped event back at the head of the queue, or frees it if a queued event supersedes it.
 void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event);
 
 // For shutdown: from now on the queue holds only the newest event of each role.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Event hooks: programs and HTTP receivers.
+// The module for event hooks, which passes events to programs and webhooks.
 #include "daemon/agent/module.h"
 #include "daemon/agent/role_state.h"
 #include "hook_event.h"
@@ -27,8 +27,8 @@ struct group_hooks {
     struct role_state roles;
     struct hook_exec *exec;
     struct webhooks *webhooks;
-    uv_timer_t end;     // the deadline of the last hooks
-    int64_t stop_by_ns; // the deadline of the `unsteady` hooks
+    uv_timer_t end;     // expires when the hooks of a group that was left must end
+    int64_t stop_by_ns; // deadline of the hooks for the `unsteady` event
 };
 
 struct hooks {
@@ -61,8 +61,9 @@ static void reassert(struct group_hooks *group_hooks, const struct actor_event *
     }
 }
 
-// Returns the longest total time of the `unsteady` hooks, including one hook that is already
-// running. 0: the group has no such hooks.
+// Returns the longest time that the hooks for the `unsteady` event (loss of leadership) can take,
+// including the wait for one other hook that is already running. Returns 0 if there are no such
+// hooks.
 static int64_t stop_time_ns(const struct group_settings *settings)
 {
     int64_t sum_ns = 0, longest_ns = 0;
@@ -165,7 +166,8 @@ static bool needs_client(const struct group_settings *settings)
     return needs;
 }
 
-// After a rejoin, returns how long the last programs of the previous membership may still run.
+// Returns how long hooks may still be running from the last time that this node left the group
+// `name`. After a rejoin, new hooks wait that long.
 static int64_t wait_ms(const struct hooks *hooks, const char *name)
 {
     int64_t max_ms = 0;
@@ -190,7 +192,8 @@ static struct webhooks *open_webhooks(struct hooks *hooks, const struct group_se
     return webhooks_new(hooks->loop, hooks->client, settings);
 }
 
-// The roles are tracked in a group without hooks too, because a reload may add some.
+// Creates the group's hook state. This is done even if the group has no hooks, because a reload may
+// add hooks that then need the current roles.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct hooks *hooks = self;
@@ -217,7 +220,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     }
 }
 
-// False: out of memory, and the old hooks stay.
+// Switches to the hooks in `settings`. Returns false, and keeps the old hooks, if out of memory.
 static bool replace_hooks(struct group_hooks *group_hooks, const struct group_settings *settings)
 {
     struct group_settings *copy = copy_settings(settings);
@@ -238,7 +241,8 @@ static bool replace_hooks(struct group_hooks *group_hooks, const struct group_se
     return true;
 }
 
-// The reassertion gives new hooks the current roles, and lets old hooks repair external changes.
+// Installs the new hooks, and sends the current state of each role to all hooks. New hooks learn
+// the state this way, and existing hooks can undo changes made by other programs.
 static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {
@@ -263,8 +267,8 @@ static void free_group(struct group_hooks *group_hooks)
     uv_close((uv_handle_t *)&group_hooks->end, free_handle_data);
 }
 
-// Frees a group that was left. At shutdown the group is not in the list of departed groups: the
-// timer only wakes the loop, and part() frees the group.
+// Frees a group that was left, once the time for its last hooks is over. At shutdown the group is
+// not in the list `left`: the timer then only wakes the loop, and part() frees the group.
 static void on_end(uv_timer_t *timer)
 {
     struct group_hooks *group_hooks = timer->data, **at = &group_hooks->owner->left;
@@ -308,7 +312,7 @@ static bool is_busy(const void *self)
     return is_busy;
 }
 
-// A group whose last hooks still run is freed later, by on_end() or stop().
+// Frees the group's hook state. If hooks are still running, on_end() or stop() frees it later.
 static void part(void *self, struct agent_group *group)
 {
     struct hooks *hooks = self;

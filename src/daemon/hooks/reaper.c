@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Reaps killed hooks and checks and, as process 1 of a container, their orphaned children.
+// Reaps the processes of killed hooks and health checks. If actord is process 1 of a container,
+// also reaps their orphaned children.
 #include "daemon/agent/module.h"
 
 #include "child.h"

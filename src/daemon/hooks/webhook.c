@@ -24,12 +24,12 @@ struct receiver {
     struct receiver *next;
     const struct group_settings *settings;
     const struct hook_action *task;
-    uint64_t events; // the union over all hooks with this URL
+    uint64_t events; // mask of the event types of all hooks with this URL
     struct hook_queue queue;
     struct queued_event *event; // the event in flight
     struct http_target *target;
     uv_timer_t retry;
-    struct backoff backoff; // inactive: the last request got a final response
+    struct backoff backoff; // active only while a failed request is being retried
     bool is_shutting_down;
 };
 
@@ -63,7 +63,8 @@ static void back_off(struct receiver *receiver, const char *cause)
     uv_timer_start(&receiver->retry, on_retry, backoff_take_ms(&receiver->backoff), 0);
 }
 
-// Transient errors are retried. A refused event is dropped, because a retry would be refused too.
+// Retries after a temporary failure. An event that the server has rejected is dropped, because a
+// retry would be rejected too.
 static void on_response(void *context, int status, const char *cause)
 {
     struct receiver *receiver = context;

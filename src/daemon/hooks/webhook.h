@@ -14,7 +14,8 @@ struct webhooks;
 struct webhooks *webhooks_new(struct uv_loop_s *loop, struct http_client *client,
                               const struct group_settings *settings);
 
-// Frees `old`. A receiver with the same URL and timeout in both keeps its queue and its request.
+// After a reload, moves the queue and the running request of each unchanged webhook (same URL and
+// timeout) from `old` to `webhooks`, and frees `old`.
 void webhooks_inherit(struct webhooks *webhooks, struct webhooks *old);
 
 // Queues an event, in order, for the receivers that subscribe to its type. The event replaces an
@@ -26,7 +27,8 @@ void webhooks_enqueue(struct webhooks *webhooks, enum actor_event_type type, con
 void webhooks_begin_shutdown(struct webhooks *webhooks);
 bool webhooks_are_busy(const struct webhooks *webhooks);
 
-// Whether a receiver has yet to acknowledge an `unsteady` event. Receivers in backoff are ignored.
+// Whether a webhook has yet to acknowledge an `unsteady` event (loss of leadership). Webhooks that
+// are waiting to retry a failed request are ignored.
 bool webhooks_are_stopping(const struct webhooks *webhooks);
 
 // Cancels the requests in flight and closes the loop handles. NULL is allowed.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Stub of the HTTP client for builds without libcurl, whose settings reject HTTP URLs.
+// Stub of the HTTP client for builds without libcurl. Such builds reject HTTP URLs in the settings.
 #include "client.h"
 
 #include <stddef.h>

@@ -27,8 +27,9 @@ enum {
     SLOW_CHECK_MS = 5000
 };
 
-// An oversized body is read up to BODY_MAX_BYTES, so that the client receives the error response.
-// SPARE_CONNECTIONS may exceed the limit while evicted connections are closing.
+// An oversized body is read and discarded up to BODY_MAX_BYTES, so that the client receives the
+// error response. Up to SPARE_CONNECTIONS connections beyond the limit are accepted while evicted
+// connections are closing.
 enum { BODY_MAX_BYTES = 4 << 20, SPARE_CONNECTIONS = 64 };
 enum { ALLOW_BYTES = 64 };    // holds all methods of one path
 enum { FLUSH_RUNS_MAX = 10 }; // maximum calls of MHD_run() to flush streams on close
@@ -37,10 +38,10 @@ struct connection {
     struct connection *next;
     int fd;
     struct stream *stream; // NULL: the response is not streamed
-    bool is_withheld;      // see stream_withhold(); the connection owns such a stream
+    bool is_withheld;      // see stream_withhold(); `stream` is then freed with the request
     bool is_evicted;
-    uint64_t responded_ms; // time of the last response, or of the accept
-    size_t body_len;       // of the current request
+    uint64_t responded_ms; // time of the last response, or when the connection was accepted
+    size_t body_len;       // body bytes received for the current request
     char *body;
 };
 
@@ -52,7 +53,7 @@ struct server {
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
-    bool has_closed_connection; // during the current MHD_run()
+    bool has_closed_connection; // a connection was closed during the current MHD_run()
     const struct site *site;
     char endpoint[108];
 };
@@ -227,7 +228,7 @@ static void clear_body(struct connection *state)
     state->body_len = 0;
 }
 
-// Stores up to REQUEST_MAX_BYTES, and only counts the rest.
+// Appends to the request body. Bytes beyond REQUEST_MAX_BYTES are counted but not stored.
 static enum MHD_Result append_body(struct connection *state, const char *bytes, size_t len)
 {
     size_t all = state->body_len + len;
@@ -241,7 +242,8 @@ static enum MHD_Result append_body(struct connection *state, const char *bytes, 
     return all <= BODY_MAX_BYTES ? MHD_YES : MHD_NO;
 }
 
-// libmicrohttpd calls on_request() again when the connection resumes.
+// Sends a buffered response if it is complete, and otherwise suspends the connection. libmicrohttpd
+// calls on_request() again when the connection resumes.
 static enum MHD_Result respond_when_complete(struct MHD_Connection *connection)
 {
     struct response response = {.status = MHD_HTTP_OK, .stream = connection_of(connection)->stream};
@@ -446,7 +448,7 @@ static void run(struct server *server)
     }
 }
 
-// Schedules a run, because libmicrohttpd does not notice new data in a stream.
+// Schedules a call of MHD_run(), because libmicrohttpd does not notice new data in a stream.
 static void wake(void *context)
 {
     struct server *server = context;
@@ -463,7 +465,7 @@ static void ignore_line(void *context, const char *format, va_list args)
     (void)args;
 }
 
-// MHD_stop_daemon() closes `fd`.
+// Starts libmicrohttpd on the listening socket `fd`, which MHD_stop_daemon() later closes.
 static struct MHD_Daemon *start_daemon(struct server *server, int fd)
 {
     return MHD_start_daemon(
@@ -532,8 +534,8 @@ static bool end_streams(const struct server *server)
     return has_stream;
 }
 
-// libmicrohttpd cannot stop while a stream is suspended, and needs several runs to send the
-// remaining data.
+// Ends all streams and sends their remaining data, which may take several calls of MHD_run().
+// libmicrohttpd cannot be stopped while a connection is suspended.
 static void finish_streams(const struct server *server)
 {
     for (int runs = 0; runs < FLUSH_RUNS_MAX && end_streams(server); runs++) {

@@ -30,7 +30,7 @@ struct stream {
     void *ended_context;
     bool is_suspended, is_ended, is_dropped, is_withheld;
     struct buffer pending;
-    size_t limit; // of `pending`
+    size_t limit; // maximum length of `pending`
 };
 
 struct stream *stream_new(stream_ended_fn *ended, void *context)
@@ -61,7 +61,8 @@ void stream_free(struct stream *stream)
     free(stream);
 }
 
-// libmicrohttpd notices a resumed connection only in its next run.
+// Resumes a suspended connection, and wakes the server: libmicrohttpd notices the change only in
+// the next MHD_run().
 static void resume(struct stream *stream)
 {
     if (stream->is_suspended) {
@@ -71,7 +72,8 @@ static void resume(struct stream *stream)
     }
 }
 
-// Shuts the socket down, because libmicrohttpd would wait for a stalled reader.
+// Disconnects the client by shutting the socket down. libmicrohttpd itself would keep waiting for a
+// client that has stopped reading.
 static void drop(struct stream *stream)
 {
     stream->is_dropped = true;
@@ -155,7 +157,8 @@ static void on_reader_gone(uv_poll_t *poll, int status, int events)
     resume(stream);
 }
 
-// Polls a duplicate, because libmicrohttpd may close its descriptor at any time.
+// Starts watching for a disconnect of the client. Polls a duplicate of the socket descriptor,
+// because libmicrohttpd may close the original at any time.
 static void watch_reader(struct stream *stream, uv_loop_t *loop)
 {
     struct watch *watch = calloc(1, sizeof *watch);

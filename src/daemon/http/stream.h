@@ -12,7 +12,7 @@ struct MHD_Connection;
 struct MHD_Response;
 struct stream;
 
-// Requests a server run soon. Any function below may call this callback.
+// Asks the server to call MHD_run() soon. Any function below may call this callback.
 typedef void stream_wake_fn(void *context);
 
 // A stream is freed after its connection has ended, right after the call of stream_ended_fn.
@@ -25,8 +25,8 @@ void stream_write(struct stream *stream, const char *text, size_t len);
 // Limits the buffer to its current length plus `bytes`. An overflow disconnects the reader.
 void stream_limit(struct stream *stream, size_t bytes);
 
-// Withholds the whole response, headers included, until stream_end(). The response then leaves in
-// one write instead of three, as JSON with status 200. Call it before the route's handler returns.
+// Buffers the whole response, headers included, until stream_end(). It is then sent in one write
+// instead of three, as JSON with status 200. Call before the route's handler returns.
 void stream_withhold(struct stream *stream);
 
 // Ends the response once the buffered data is sent.
@@ -36,10 +36,11 @@ void stream_end(struct stream *stream);
 
 void stream_attach(struct stream *stream, struct MHD_Connection *connection, struct uv_loop_s *loop,
                    stream_wake_fn *wake, void *context);
-// Suspends the connection and returns true if a withheld response is not complete yet.
+// If the response is buffered by stream_withhold() and not complete yet, suspends the connection
+// and returns true.
 bool stream_await_end(struct stream *stream);
-// Returns NULL if the reader is gone or memory is short. Otherwise the response owns the stream,
-// unless the stream is withheld.
+// Creates the libmicrohttpd response for a stream. Returns NULL if the client is gone or memory is
+// short. The response takes ownership of the stream, unless stream_withhold() was called.
 struct MHD_Response *stream_response(struct stream *stream);
 bool stream_is_withheld(const struct stream *stream);
 void stream_free(struct stream *stream); // only for a stream that no response owns

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Logs one line for each change of the steady leader or of a member. The library logs the link.
+// Logs one line when the steady leader changes, or a member joins or leaves. Changes of the
+// connection are logged by the library.
 #include "daemon/agent/module.h"
 
 #include "daemon/base/log.h"

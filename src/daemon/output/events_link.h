@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A second link that only publishes events (--events-to), for groups whose transport has no topics.
+// A separate MQTT connection that only publishes events (--events-to), for groups whose own
+// transport is not MQTT.
 #ifndef DAEMON_OUTPUT_EVENTS_LINK_H
 #define DAEMON_OUTPUT_EVENTS_LINK_H
 

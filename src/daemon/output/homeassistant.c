@@ -23,12 +23,14 @@ struct discovery {
     json_int_t expiry_s[GROUPS_MAX]; // 0: the group's timing is not known yet
 };
 
-// Letters, digits, _ and -.
+// An ID for Home Assistant, which allows only letters, digits, _ and -.
 struct identifier {
     char text[200];
 };
 
-// PREFIX_NAME where that is unambiguous. Otherwise a hash (FNV-1a), which has no underscore.
+// Returns PREFIX_NAME if both contain only allowed characters and the prefix has no underscore.
+// Otherwise returns an FNV-1a hash of both, which has no underscore and so cannot clash with the
+// first form.
 static struct identifier identifier_of(const char *prefix, const char *name)
 {
     struct identifier id;
@@ -36,7 +38,7 @@ static struct identifier identifier_of(const char *prefix, const char *name)
         snprintf(id.text, sizeof id.text, "%s_%s", prefix, name);
         return id;
     }
-    // Unambiguous: neither the prefix nor the name can contain a +.
+    // Join the two with a + for hashing, because neither can contain that character.
     snprintf(id.text, sizeof id.text, "%s+%s", prefix, name);
     snprintf(id.text, sizeof id.text, "actord-%016" PRIx64, fnv1a_text(id.text));
     return id;
@@ -48,7 +50,8 @@ static json_t *device(const char *type, const char *id, const char *name)
                      "actord ", type);
 }
 
-// Publishes a discovery message and frees `config`. The next connect repeats a failed publication.
+// Publishes a discovery message and frees `config`. Errors are ignored, because the message is
+// published again after the next connect.
 static void describe(struct actor_link *link, const char *type, const char *id, const char *suffix,
                      json_t *config)
 {
@@ -81,7 +84,8 @@ static void describe_group(struct actor_link *link, const char *group, json_int_
     }
 }
 
-// The broker clears the state topic when the node's connection ends, so no expiry is needed.
+// Publishes the connectivity sensor of this node. It needs no expiry, because the broker clears its
+// state topic when the node's connection ends.
 static void describe_node(struct actor_link *link)
 {
     const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
@@ -123,7 +127,8 @@ static enum status open_discovery(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Both state topics of a group are published at least once a cycle.
+// Publishes the sensors after a connect or a change of the group's timing. The group's sensors
+// expire after about two cycles, since their state topics are published at least once a cycle.
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {

@@ -33,8 +33,9 @@ void retained_forget_roster(struct retained_topics *topics)
 
 // --- Expiry --------------------------------------------------------------------------------------
 
-// Brokers expire messages at whole seconds of their clock. Returns the expiry interval that ends at
-// the last such second within `ttl_ms`, but at least 1.
+// Returns the MQTT expiry interval, in seconds, for a message that is published at `time_ms` and
+// must expire within `ttl_ms`. Brokers expire messages at whole seconds of their clock, so the end
+// is rounded down to one. The result is at least 1.
 static int64_t seconds_within(int64_t time_ms, int64_t ttl_ms)
 {
     int64_t seconds = (time_ms + ttl_ms) / 1000 - time_ms / 1000;
@@ -68,8 +69,9 @@ static void clear(struct retained_topics *topics, const char *topic)
 
 // --- Leaders -------------------------------------------------------------------------------------
 
-// The message expires within a cycle and a gap. If the broker's whole seconds make the message
-// expire before the turn ends, another renewal is scheduled.
+// Publishes the message with a lifetime of at most a cycle plus a gap. The broker rounds the expiry
+// to whole seconds; if the message would then expire before the turn ends, another renewal is
+// scheduled.
 void retained_renew(struct retained_topics *topics, struct retained_now now)
 {
     int64_t ttl_ms = (topics->cycle_ns + topics->gap_ns) / NS_PER_MS;
@@ -98,8 +100,9 @@ static void on_turn(struct retained_topics *topics, const struct actor_event *ev
     retained_renew(topics, time_of(event));
 }
 
-// The topic is republished with every heartbeat, because its `until` must stay in the future while
-// the leader lives, but must not lie beyond the end of the lease.
+// Publishes this node as the steady leader. This is repeated with every heartbeat, because the
+// message's `until` must stay in the future while the leader lives, but must not lie beyond the end
+// of the lease.
 static void publish_steady(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->steady_since_ms == 0) {
@@ -133,7 +136,8 @@ static json_t *roster_of(const struct actor_event *event, bool settled)
                      "members", members);
 }
 
-// Each turn renews the roster. The lifetime allows for a missed turn followed by a late turn.
+// Publishes the member list, which is normally republished once per turn. It expires after three
+// cycles plus `more_ns`, which tolerates one missed turn followed by a late turn.
 static void publish_roster(struct retained_topics *topics, const struct actor_event *event,
                            json_t *roster, int64_t more_ns)
 {
@@ -142,7 +146,8 @@ static void publish_roster(struct retained_topics *topics, const struct actor_ev
             seconds_within(event->time_ms, ttl_ns / NS_PER_MS));
 }
 
-// The last turn holder republishes the roster, because its view is the most recent.
+// Republishes the member list. The node that held the turn last does this, because it has the most
+// recent list.
 static void renew_roster(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->roster != NULL) {
@@ -169,7 +174,8 @@ static void on_own_end(struct retained_topics *topics, const struct actor_event 
     }
 }
 
-// A restarted broker may have lost the retained messages.
+// After a reconnect, the turn holder republishes its topics, because a restarted broker may have
+// lost the retained messages.
 static void on_link_up(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->leads_since_ms != 0 && event->mono_ns < topics->leads_until_ns) {

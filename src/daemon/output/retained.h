@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The retained topics of a group, for late subscribers: the turn holder, the steady leader and the
-// roster. Each message states its expiry, because the publisher may die.
+// The retained MQTT topics of a group, which give new subscribers the current state: the turn
+// holder (rotating leader), the steady leader and the roster (member list). Each message includes
+// its expiry time, because the publisher may die.
 #ifndef DAEMON_OUTPUT_RETAINED_H
 #define DAEMON_OUTPUT_RETAINED_H
 
@@ -17,14 +18,14 @@ struct retained_now {
 
 struct retained_topics {
     struct actor_link *link;
-    int64_t cycle_ns, gap_ns; // of the group
-    int64_t drain_ns;         // extra lifetime of an unsettled roster
+    int64_t cycle_ns, gap_ns; // the group's --cycle and --gap
+    int64_t drain_ns;         // extra lifetime of a member list that is not in force yet
     int64_t leads_since_ms;   // when this node got the turn; 0: not the holder
     int64_t leads_until_ns;
     int64_t renew_ns; // when retained_renew() is due; INT64_MAX: never
     uint64_t slot;
     int64_t steady_since_ms; // when this node became the steady leader; 0: not the leader
-    struct json_t *roster;   // the settled roster; NULL: not settled
+    struct json_t *roster;   // the member list in force; NULL while it is changing
     char leader_topic[TOPIC_MAX];
     char roster_topic[TOPIC_MAX];
     char steady_topic[TOPIC_MAX];
@@ -32,7 +33,7 @@ struct retained_topics {
 
 void retained_init(struct retained_topics *topics, struct actor_link *link, const char *group,
                    int64_t drain_ns);
-// Frees the settled roster, which is the only allocation.
+// Frees the stored member list, which is the only allocation in `topics`.
 void retained_forget_roster(struct retained_topics *topics);
 
 // Publishes the state that an event changes, and renews state that would expire.

@@ -82,7 +82,8 @@ static void print(void *self, struct agent_group *group, const struct actor_even
     }
 }
 
-// The printer is not freed while the writer thread may still use it.
+// Flushes the output and frees the printer. If the writer thread is still blocked, the printer is
+// left allocated for it.
 static void finish(void *self)
 {
     struct printer *printer = self;

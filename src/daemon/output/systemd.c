@@ -24,7 +24,7 @@ struct service {
     char status[STATUS_MAX];
 };
 
-// A leading @ denotes an abstract socket.
+// A leading @ in $NOTIFY_SOCKET denotes an abstract socket.
 void systemd_notify(const char *format, ...)
 {
     const char *path = getenv("NOTIFY_SOCKET");
@@ -114,7 +114,8 @@ static const char *health_summary(struct service *service)
     return summary;
 }
 
-// Describes the first group; the health summary covers all groups.
+// Sends systemd a status line with the first group's leader and members, and a health summary of
+// all groups.
 static void notify_status(struct service *service)
 {
     char status[STATUS_MAX];

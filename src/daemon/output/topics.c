@@ -22,11 +22,11 @@ struct publisher {
     bool has_left;      // the retained state is no longer updated
     struct group_state *state;
     struct retained_topics retained;
-    uv_timer_t timer;           // for `state` and `retained`
-    char *pending[PENDING_MAX]; // membership events from a time without a turn holder
+    uv_timer_t timer;           // for the deadlines in `state` and `retained`
+    char *pending[PENDING_MAX]; // membership events that occurred while no node held the turn
     int pending_count;
     int64_t steady_due_ns;       // a repeated `steady` is not published before then
-    uint64_t steady_epoch;       // of the last published `steady`
+    uint64_t steady_epoch;       // epoch of the last `steady` event that was published
     char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
     char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
 };
@@ -62,8 +62,9 @@ static void set_timer(struct publisher *publisher)
     }
 }
 
-// Without a turn holder the retained state names departed nodes, and is cleared. A timer that is
-// late by more than a gap indicates a stall with possibly unread messages, so the wait restarts.
+// Clears the retained topics when no node has held the turn for too long, since they then name
+// nodes that have left. If the timer is more than a gap late, this process was stalled and may have
+// unread messages, so the timeout restarts instead.
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->state->gap_ns) {
@@ -97,7 +98,8 @@ static void forget_pending(struct publisher *publisher)
     }
 }
 
-// The next turn holder publishes the events that had no publisher.
+// Stores a membership event that occurred while no node held the turn. The node that gets the next
+// turn publishes its stored events.
 static void add_pending(struct publisher *publisher, const char *json)
 {
     char *copy = publisher->pending_count < PENDING_MAX ? strdup(json) : NULL;
@@ -179,7 +181,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_TAG) {
         publish_pending(publisher);
     } else if (event->type == ACTOR_EVENT_PING) {
-        forget_pending(publisher); // the new turn holder publishes them
+        forget_pending(publisher); // another node has the turn, and publishes its own copies
     }
     set_timer(publisher);
 }

@@ -14,21 +14,22 @@
 #include <unistd.h>
 #include <uv.h>
 
-// After a timeout the backoff doubles from BACKOFF_MS to BACKOFF_MAX_MS. After a refused connection
-// or an invalid reply the backoff is always BACKOFF_MS.
+// After a timeout the reconnect delay doubles from BACKOFF_MS to BACKOFF_MAX_MS. After a refused
+// connection or an invalid reply the delay is always BACKOFF_MS.
 enum { REPLY_TIMEOUT_MS = 2000, BACKOFF_MS = 1000, BACKOFF_MAX_MS = 30000, READ_BYTES = 16384 };
 enum { ADDRESSES_MAX = 4 };
 
 enum state {
-    WAITING,   // for the next attempt
+    WAITING,   // waiting for the next connection attempt
     RESOLVING, // resolving the host name
     CONNECTING,
-    HANDSHAKE, // AUTH and SELECT
+    HANDSHAKE, // waiting for the replies to AUTH and SELECT
     IDLE,
     PENDING,
 };
 
-// A socket, which may outlive its owner until the loop has closed the handle.
+// A socket. It is allocated separately from struct redis, because it must stay valid until libuv
+// has closed the handle.
 struct channel {
     union {
         uv_handle_t handle;
@@ -93,7 +94,8 @@ static void back_off(struct redis *redis, uint64_t delay_ms, const char *message
     redis->ops->failed(redis->context, message);
 }
 
-// A failure other than a timeout is cheap to detect again, so the backoff does not grow.
+// Disconnects, and reconnects after BACKOFF_MS. Unlike after a timeout, the delay does not grow,
+// because such a failed attempt costs little.
 static void fail(struct redis *redis, const char *message)
 {
     disconnect(redis);
@@ -101,8 +103,8 @@ static void fail(struct redis *redis, const char *message)
     back_off(redis, BACKOFF_MS, message);
 }
 
-// An established connection stays open during the backoff: a late reply from a stalled server
-// triggers an immediate reconnect.
+// Handles a timeout. An established connection stays open until the next attempt, so that a late
+// reply from a stalled server can trigger an immediate reconnect.
 static void on_timeout(uv_timer_t *timer)
 {
     struct redis *redis = timer->data;
@@ -214,7 +216,7 @@ static void handle_reply(struct redis *redis, const struct resp_reply *reply)
     }
 }
 
-// A callback may close the connection.
+// Handles all complete replies. Stops early if a callback closes the connection.
 static void handle_replies(struct redis *redis)
 {
     const struct channel *channel = redis->channel;
@@ -225,7 +227,7 @@ static void handle_replies(struct redis *redis)
             return;
         }
         if (reply == NULL) {
-            char copy[256]; // fail() frees the reader, which may own `message`
+            char copy[256]; // fail() frees the parser, which may own `message`
             snprintf(copy, sizeof copy, "%s", message);
             fail(redis, copy);
             return;
@@ -245,7 +247,7 @@ static void on_read(uv_stream_t *stream, ssize_t len, const uv_buf_t *buffer)
     if (redis == NULL || len == 0) {
         return;
     }
-    if (redis->state == WAITING) { // activity after a timeout
+    if (redis->state == WAITING) { // the server has reacted after a timeout
         reconnect(redis);
     } else if (len < 0) {
         fail(redis, len == UV_EOF ? "the server closed the connection" : uv_strerror((int)len));

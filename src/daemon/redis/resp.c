@@ -13,7 +13,7 @@ typedef size_t item_count;
 typedef int item_count;
 #endif
 
-enum { DEPTH_MAX = 7 }; // of nested lists: the limit of hiredis 0.14, which 1.x does not have
+enum { DEPTH_MAX = 7 }; // maximum nesting of arrays, as in hiredis 0.14; 1.x has no limit
 
 struct resp_parser {
     redisReader *reader;

@@ -14,9 +14,9 @@ enum resp_type { RESP_STRING, RESP_INTEGER, RESP_ARRAY, RESP_NIL, RESP_ERROR };
 struct resp_reply {
     enum resp_type type;
     long long number;
-    char *text; // of a text or an error; NUL-terminated, and may contain NUL
+    char *text; // for RESP_STRING and RESP_ERROR; NUL-terminated, and may contain NUL
     size_t len;
-    size_t count; // of items
+    size_t count; // length of `items`
     struct resp_reply **items;
 };
 
@@ -28,8 +28,8 @@ void resp_parser_free(struct resp_parser *parser); // NULL is allowed
 
 void resp_parser_feed(struct resp_parser *parser, const char *bytes, size_t len);
 
-// Returns the next complete reply, to be freed with resp_reply_free(). NULL: more bytes are needed
-// or, if `*why` is set, the stream is invalid.
+// Returns the next complete reply, to be freed with resp_reply_free(). Returns NULL if more bytes
+// are needed, or with `*error` set if the input is invalid.
 struct resp_reply *resp_parser_next(struct resp_parser *parser, const char **error);
 void resp_reply_free(struct resp_reply *reply);
 
