@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The only mapping from URL schemes to transports.
+// Finds the built-in transport for a URL scheme. No other file maps schemes to transports.
 #include "transports.h"
 
 #include <string.h>

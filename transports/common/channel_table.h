@@ -30,11 +30,11 @@ struct channel_table {
     unsigned count, capacity;
 };
 
-// Returns false, with the index unchanged, when out of memory.
+// Adds a group. Returns false, with the table unchanged, when out of memory.
 bool channel_table_add(struct channel_table *table, struct channel_entry *group);
 void channel_table_remove(struct channel_table *table, const struct channel_entry *group);
 struct channel_entry *channel_table_find(const struct channel_table *table,
-                                         const char *name); // or NULL
+                                         const char *name); // returns NULL if the group is absent
 void channel_table_free(struct channel_table *table);
 
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Host callbacks that all transports use in the same way. Call these helpers in the loop thread.
-// Except for host_log(), never call back from inside a transport operation that the host invoked.
+// Helpers for calling the host, which is the library code that opened the transport. Call them in
+// the event loop's thread. Only host_log() may be called from inside a transport operation such as
+// send() or join(); the others must wait until that operation has returned.
 #ifndef TRANSPORTS_COMMON_HOST_H
 #define TRANSPORTS_COMMON_HOST_H
 
@@ -12,7 +13,7 @@ enum { HOST_REASON_MAX = 512 }; // size of an error message, including the NUL
 // The link state last reported to the host.
 struct host_status {
     bool is_up;
-    char reason[HOST_REASON_MAX]; // reason of the last down()
+    char reason[HOST_REASON_MAX]; // error message last passed to the host's down() callback
     int64_t acked_ns;             // send time of the last acknowledged packet
 };
 
@@ -27,12 +28,14 @@ void host_report_up(const struct actor_transport_config *config, struct host_sta
 // the transport.
 void host_report_down(const struct actor_transport_config *config, struct host_status *status,
                       const char *reason);
-// Reports the acknowledgement of a packet sent at `sent_ns`, unless an equal or later time was
-// already reported. Returns whether the host was called. The callback may close the transport.
+// Tells the host that a packet sent at `sent_ns` was acknowledged, unless an equal or later send
+// time was already reported. Returns whether the host was called. The host's callback may close the
+// transport.
 bool host_report_ack(const struct actor_transport_config *config, struct host_status *status,
                      int64_t sent_ns);
-// Reports a peer's announcement for all of its groups. A NULL `about` means that the peer is gone.
-// The callback may close the transport.
+// Tells the host that a peer is present, for all groups. `about` is the JSON in which the peer
+// describes itself; NULL reports that the peer is gone. The host's callback may close the
+// transport.
 void host_report_peer(const struct actor_transport_config *config, const char *name,
                       const char *about);
 
@@ -43,7 +46,8 @@ int host_store_about(char **stored, const char *about, size_t max);
 // Returns the value of a URL option, or NULL.
 const char *host_option(const struct actor_transport_config *config, const char *key);
 
-// Formats an error message for the host. Returns false, for a failing function to return.
+// Formats an error message into `error`. Always returns false, so that a failing function can write
+// `return host_error(...)`.
 __attribute__((format(printf, 2, 3))) bool host_error(char error[HOST_REASON_MAX],
                                                       const char *format, ...);
 

@@ -18,7 +18,7 @@ int secret_read(const char *path, char secret[SECRET_MAX])
     close(fd);
     secret[len > 0 ? len : 0] = '\0';
     bool is_cut = strcspn(secret, "\r\n") == SECRET_MAX - 1;
-    if (strncmp(secret, "\xef\xbb\xbf", 3) == 0) { // a byte order mark
+    if (strncmp(secret, "\xef\xbb\xbf", 3) == 0) { // skip a UTF-8 byte order mark
         memmove(secret, secret + 3, strlen(secret + 3) + 1);
     }
     size_t line = strcspn(secret, "\r\n");

@@ -12,7 +12,8 @@
 
 enum {
     PRIVATE_MODE = 0700,
-    SHARED_MODE = 0002770, // mode mask for group directories when DIR is group-writable
+    // Bits that group directories inherit from a group-writable bus directory.
+    SHARED_MODE = 0002770,
 };
 
 // --- Names -------------------------------------------------------------------------------------
@@ -29,8 +30,9 @@ static bool is_plain(unsigned char byte)
     return byte >= 0x20 && byte != 0x7f && byte != '/' && byte != '%';
 }
 
-// Appends `text` with percent-encoding. A dot separates prefix and group, so dots in a prefix are
-// escaped (`dots` is false). A leading dot in a group name is escaped too, which rules out "..".
+// Appends `text` with percent-encoding. Pass `dots` = false for the prefix: its dots are then
+// encoded, because a dot separates the prefix from the group name. A leading dot is always encoded,
+// so the result is never "..".
 static size_t append_escaped(char *out, size_t size, size_t length, const char *text, bool dots)
 {
     for (const char *byte = text; *byte != '\0'; byte++) {
@@ -53,7 +55,8 @@ size_t bus_group_path(const struct bus_directory *bus, const char *group, char *
     return append_escaped(out, size, length, group, true);
 }
 
-// A socket's path has the directory, '/', the '.' of the temporary name, the digits and a NUL.
+// The longest socket path consists of the group's directory, '/', the leading '.' of a temporary
+// name, the member ID and a NUL.
 bool bus_group_fits(const struct bus_directory *bus, const char *group, char error[HOST_REASON_MAX])
 {
     char dir[BUS_PATH_BYTES];
@@ -77,7 +80,7 @@ void bus_init(struct bus_directory *bus, const char *address, const char *prefix
         length = append(out, size, 0, runtime != NULL && runtime[0] != '\0' ? runtime : "/run");
         length = append(out, size, length, "/actord");
     }
-    // A trailing slash would make lstat() follow a symbolic link.
+    // Strip trailing slashes, which would make lstat() follow a symbolic link.
     while (length > 1 && length < size && out[length - 1] == '/') {
         out[--length] = '\0';
     }
@@ -85,8 +88,9 @@ void bus_init(struct bus_directory *bus, const char *address, const char *prefix
 
 // --- Directories -------------------------------------------------------------------------------
 
-// systemd's RestrictSUIDSGID= forbids the set-group-ID bit. The bit is dispensable, because every
-// member sets the group of its own files.
+// Sets a directory's mode, and retries without the set-group-ID bit if that fails: systemd's
+// RestrictSUIDSGID= forbids the bit. The bus works without the bit, because every member sets the
+// group ID of its own files.
 static bool share_directory(const char *path, mode_t mode)
 {
     return chmod(path, mode) == 0 || chmod(path, mode & ~(mode_t)S_ISGID) == 0;
@@ -122,7 +126,7 @@ static bool check_directory(const char *path, struct stat *found, char error[HOS
     return true;
 }
 
-// DIR must belong to this user or to root, because its owner controls who can join.
+// The bus directory must belong to this user or to root, because its owner controls who can join.
 bool bus_prepare(struct bus_directory *bus, char error[HOST_REASON_MAX])
 {
     struct stat found;
@@ -140,7 +144,8 @@ bool bus_prepare(struct bus_directory *bus, char error[HOST_REASON_MAX])
     return true;
 }
 
-// A group's directory may belong to any user with write access to DIR.
+// The owner is not checked: any user who may write to the bus directory may create a group's
+// directory.
 bool bus_prepare_group(const struct bus_directory *bus, const char *path,
                        char error[HOST_REASON_MAX])
 {

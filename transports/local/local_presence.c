@@ -19,7 +19,7 @@ enum { SEEN_MAX = 1024, NAME_BYTES = 128 };
 
 struct known_peer {
     struct known_peer *next;
-    bool probed; // during the current local_presence_reap_dead()
+    bool probed; // already checked in the current call of local_presence_reap_dead()
     char member[MEMBER_DIGITS + 1];
     char name[];
 };
@@ -54,7 +54,7 @@ bool local_presence_is_about_file(const struct local_presence *m, const char *fi
            strcmp(member, m->self) != 0;
 }
 
-// The probe only connects, so the member receives nothing.
+// Tests whether a member is alive by connecting to its socket. No data is sent.
 int local_member_probe(const char *dir, const char *member)
 {
     const struct sockaddr_un to = local_member_address(dir, "", member);
@@ -68,8 +68,9 @@ int local_member_probe(const char *dir, const char *member)
 
 // --- This node ---------------------------------------------------------------------------------
 
-// A system call filter may forbid lchown(), so the call is made only where it is needed. EPERM is
-// ignored: the owner of the bus directory may use the bus without being in the directory's group.
+// lchown() is called only if the file has the wrong group, because a seccomp filter may forbid the
+// call. EPERM is ignored: the owner of the bus directory may use the bus without being in the
+// directory's group.
 bool local_member_set_gid(const char *path, gid_t gid)
 {
     struct stat found;
@@ -145,7 +146,7 @@ static struct known_peer *add_seen(struct local_presence *m, const char *member,
     if (seen != NULL) {
         memcpy(seen->member, member, sizeof seen->member);
         memcpy(seen->name, name, size);
-        seen->probed = true; // a new member needs no probe in this pass
+        seen->probed = true; // a member that was just found need not be checked for liveness
         seen->next = m->seen;
         m->seen = seen;
         m->seen_count++;
@@ -203,7 +204,7 @@ void local_presence_poll_all(struct local_presence *m)
     }
 }
 
-// Two processes may share a node name. The node is reported as gone only when neither remains.
+// Reports a dead member's node as gone, unless another live process uses the same node name.
 static void report_gone(struct local_presence *m, const struct known_peer *gone)
 {
     const struct known_peer *left = m->seen;

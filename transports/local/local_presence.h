@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Presence on the local bus (PROTOCOL.md H1). Each socket DIR/MEMBER has a companion file,
-// DIR/MEMBER.about, with the node's name and announcement. The node keeps the file open for
-// writing, so that inotify notifies every watcher of DIR when the process exits.
+// Detects which members of the local bus are alive (PROTOCOL.md H1). Each socket DIR/MEMBER has a
+// companion file, DIR/MEMBER.about, with the node's name and announcement. The node keeps the file
+// open for writing, so that inotify notifies every watcher of DIR when the process exits.
 #ifndef TRANSPORTS_LOCAL_LOCAL_PRESENCE_H
 #define TRANSPORTS_LOCAL_LOCAL_PRESENCE_H
 
@@ -11,7 +11,7 @@
 #include <sys/un.h>
 
 enum {
-    MEMBER_DIGITS = 16,       // an incarnation in hexadecimal
+    MEMBER_DIGITS = 16,       // length of a member ID: the node's incarnation in hexadecimal
     MEMBER_ABOUT_BYTES = 4096 // maximum size of an announcement
 };
 
@@ -27,11 +27,13 @@ struct local_presence {
     int seen_count;
 };
 
-// Returns the address DIR/[DOT]MEMBER. `dir` must be short enough for the result to fit.
+// Returns the socket address made of `dir`, '/', `dot` and `member`. `dot` is "." for a temporary
+// name, otherwise "". `dir` must be short enough for the result to fit.
 struct sockaddr_un local_member_address(const char *dir, const char *dot, const char *member);
 bool local_is_member_file(const char *file);
 int local_member_probe(const char *dir, const char *member); // 0 if alive, else an errno
-bool local_member_set_gid(const char *path, gid_t gid); // of this node's file; -1 changes nothing
+// Changes the group ID of a file that this node created. Does nothing if `gid` is -1.
+bool local_member_set_gid(const char *path, gid_t gid);
 
 // local_presence_publish() publishes this node's announcement in a file with the given mode and
 // group. local_presence_withdraw() removes the file.
@@ -46,12 +48,14 @@ bool local_presence_is_about_file(const struct local_presence *members, const ch
 // Removes the files of a dead member without notifying the host.
 void local_presence_remove_files(const struct local_presence *members, const char *member);
 
-// The next three functions call the host, so call them only from the loop. The host may leave,
-// close or send in the callback.
+// The next three functions report to the host: one member, all members in the directory, and the
+// members that have died. Call them only from an event loop callback. The host's callback may leave
+// the group, close the transport or send.
 void local_presence_poll(struct local_presence *members, const char *member);
 void local_presence_poll_all(struct local_presence *members);
 void local_presence_reap_dead(struct local_presence *members);
 
-void local_presence_reset(struct local_presence *members); // does not notify the host
+// Forgets all known peers without notifying the host.
+void local_presence_reset(struct local_presence *members);
 
 #endif

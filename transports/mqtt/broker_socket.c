@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-// Returns 0 for anything but a bound IP socket.
+// Returns the local port of `fd`, or 0 if `fd` is not a bound IP socket.
 static unsigned local_port(int fd)
 {
     union {

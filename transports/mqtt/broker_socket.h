@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Options on the TCP socket that Paho opens. Paho neither sets them nor reveals its descriptor, so
-// the socket is identified as the one that is new since the connect began and has the broker as
-// its peer. Without /proc no socket is found, and the connection works with the default options.
+// Sets options on the TCP socket that the Paho MQTT library opens. Paho does not expose the
+// descriptor, so this file searches /proc/self/fd for a socket that is connected to the broker and
+// did not exist before the connect. Without /proc, the connection keeps the default options.
 #ifndef TRANSPORTS_MQTT_BROKER_SOCKET_H
 #define TRANSPORTS_MQTT_BROKER_SOCKET_H
 
@@ -14,15 +14,17 @@ struct mqtt_socket {
     uint8_t old_ports[65536 / 8]; // bit set of the local ports in use before the connect
 };
 
-// Records the process's existing sockets, which are never touched. Call before the connect.
+// Records the process's existing sockets, so that mqtt_socket_configure() skips them. Call before
+// connecting.
 void mqtt_socket_prepare(struct mqtt_socket *socket);
 
 // Sets close-on-exec and TCP_NODELAY once the connection is established. If other connections to
 // the broker were opened at the same moment, all get both options and `fd` stays -1.
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_addresses *broker);
 
-// Acknowledges received data now. Most brokers hold a small packet back until the previous one is
-// acknowledged, and Linux delays that by 40 ms. Call only while the connection is open.
+// Makes the kernel send a TCP ACK for received data now, instead of up to 40 ms later. Most brokers
+// hold a small packet back until the previous packet is acknowledged (Nagle's algorithm). Call only
+// while the connection is open.
 void mqtt_socket_acknowledge(const struct mqtt_socket *socket);
 
 #endif

@@ -52,7 +52,7 @@ int mqtt_connect_choose_address(struct mqtt_addresses *addresses, bool any)
     size_t count = addresses->count, first = any ? addresses->chosen % count : 0;
     addresses->chosen = first;
     if (count == 1 || !any || addresses->works) {
-        return 0; // no probe: Paho's connect reports any failure
+        return 0; // skip the test connection: Paho's own connect reports any failure
     }
     for (size_t i = 0; i < count; i++) {
         size_t next = (first + i) % count;

@@ -15,9 +15,9 @@ struct mqtt_address {
     socklen_t len;
 };
 
-// Modified only by the functions below.
+// A broker's addresses and the one in use. Only the functions below modify this struct.
 struct mqtt_addresses {
-    struct mqtt_address list[MQTT_ADDRESSES_MAX]; // IPv4 first, as in Paho
+    struct mqtt_address list[MQTT_ADDRESSES_MAX]; // IPv4 addresses first, as Paho prefers them
     size_t count;
     size_t chosen;
     bool works; // the last connect to the chosen address succeeded

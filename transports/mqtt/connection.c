@@ -65,7 +65,7 @@ static void forget_echoes(struct actor_transport *transport)
 static void disconnect(struct actor_transport *transport)
 {
     mqtt_worker_disconnect(transport->worker);
-    transport->generation = 0; // ignore further events of that connection
+    transport->generation = 0; // events still queued for the old connection will be ignored
     mqtt_presence_down(transport->presence);
     forget_echoes(transport);
 }
@@ -78,12 +78,13 @@ void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t del
     host_report_down(&transport->config, &transport->reported, reason);
 }
 
-// The connection stays open: the node can still withdraw its presence, and resubscribing is cheaper
-// than reconnecting for each retry.
+// Reports the link as down but keeps the broker connection open, so that the node can still clear
+// its presence message. Each retry then only subscribes again, which is cheaper than reconnecting.
 void mqtt_connection_report_send_only(struct actor_transport *transport, const struct topic *topic)
 {
     char reason[HOST_REASON_MAX];
-    // MQTT 3.1.1 acknowledges a publish even if the ACL denies it.
+    // With MQTT 3.1.1, write access may be missing too: the broker acknowledges a publish even if
+    // its ACL denies it.
     const char *rights = transport->negotiation.connect_params.version == MQTT_5
                              ? "publish to that topic, but not subscribe"
                              : "lack read or write access to that topic";
@@ -117,13 +118,14 @@ bool mqtt_is_connected(const struct actor_transport *transport)
 static void subscribe_all(struct actor_transport *transport)
 {
     mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
-    mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE); // tests whether the broker answers it
+    // Test whether this broker answers a dummy UNSUBSCRIBE, the cheapest substitute for a ping.
+    mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE);
     // The broker may refuse the presence subscription; the link comes up regardless.
     mqtt_worker_subscribe(transport->worker, mqtt_presence_filter(transport->presence), false);
     const struct topic *topic;
     CHANNEL_LIST_EACH(topic, transport->groups)
     {
-        // On error, the state times out.
+        // The result is ignored: if subscribing fails, the SUBSCRIBING state times out.
         mqtt_worker_subscribe(transport->worker, topic->text, false);
     }
     mqtt_publish_schedule_flush(transport);
@@ -135,12 +137,13 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     char found[HOST_REASON_MAX];
     transport->limits = item->limits;
     mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
-    transport->noop_type = NOOP_SUBSCRIBE; // every usable broker answers SUBSCRIBE
+    transport->noop_type = NOOP_SUBSCRIBE; // every usable broker answers this kind of ping
     transport->noop_sent_ns = 0;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
     if (mqtt_negotiation_shorten_keepalive(&transport->negotiation, item->limits.keepalive_s)) {
-        // Paho keeps the keepalive that it was given, so the broker would drop the connection.
+        // Reconnect with the broker's shorter keepalive. Paho cannot change the keepalive of an
+        // open connection, so the broker would drop this one.
         host_log(&transport->config, ACTOR_LOG_INFO,
                  "the broker requires a keepalive of %d s; reconnecting", item->limits.keepalive_s);
         mqtt_worker_disconnect(transport->worker);
@@ -161,9 +164,9 @@ static void forget_flapping(struct actor_transport *transport)
     transport->flap_count = 0;
 }
 
-// Returns the retry delay while the broker is unreachable. The earlier disconnects then came from
-// the outage, so they do not count as short-lived connections. An attempt that has timed out needs
-// no further delay.
+// Returns the retry delay while the broker is down. Also resets the count of short-lived
+// connections, because the outage explains the earlier disconnects. The delay is minimal if the
+// broker may be restarting, or if the failed attempt itself took long.
 static uint64_t delay_while_away(struct actor_transport *transport, bool was_reached,
                                  bool took_long)
 {
@@ -173,15 +176,17 @@ static uint64_t delay_while_away(struct actor_transport *transport, bool was_rea
                                                             : backoff_take_ms(&transport->retry);
 }
 
-// Some brokers listen before they are ready. MQTT 3.1.1 has the code 3 for that.
+// Returns the retry delay after the broker refused a connect. "Server unavailable" (code 3 in MQTT
+// 3.1.1) is retried soon, because some brokers listen before they are ready.
 static uint64_t delay_after_refusal(struct actor_transport *transport, int code)
 {
     bool is_starting = code == 3 || code == MQTTREASONCODE_SERVER_UNAVAILABLE;
     return is_starting ? delay_while_away(transport, true, false) : RETRY_REFUSED_MS;
 }
 
-// A silent endpoint may not be a broker at all, so after a slow attempt the link is reported down
-// while negotiation continues.
+// Schedules the next attempt after a failed connect. The failure is not reported to the host if it
+// came quickly and other connect options remain to be tried. A slow failure is always reported,
+// because the server may not be an MQTT broker at all.
 void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char reason[HOST_REASON_MAX];
@@ -219,9 +224,9 @@ static void warn_of_flapping(struct actor_transport *transport, int code)
              transport->flap_count, cause);
 }
 
-// Two clients with the same ID would disconnect each other forever, so short-lived connections get
-// a growing backoff. The lifetime that resets the backoff grows with the delay; otherwise the two
-// clients would just alternate.
+// Counts consecutive short-lived connections, which cause a growing reconnect delay: two clients
+// with the same ID would otherwise disconnect each other forever. To reset the count, a connection
+// must also last twice the current delay, or the two clients would just alternate.
 static void count_loss(struct actor_transport *transport, int code)
 {
     uint64_t lasted_ms = uv_now(transport->config.loop) - transport->connected_ms;
@@ -243,9 +248,9 @@ static void back_off(struct actor_transport *transport, int code)
                               jitter_around_ms(backoff_take_ms(&transport->flap_backoff)));
 }
 
-// A crash and a deliberate disconnect look alike. A new MQTT connection would tell them apart, but
-// would also evict a client with the same ID, so the probe sends nothing. Returns -1 if the
-// connection fails at once.
+// Opens a plain TCP connection to test whether the broker still runs, because a broker crash and a
+// deliberate disconnect look alike. No MQTT CONNECT is sent, since it would evict another client
+// with the same ID. Returns the socket, or -1 if the connection fails at once.
 static int open_probe(const struct actor_transport *transport)
 {
     struct endpoint broker;
@@ -259,7 +264,9 @@ static int open_probe(const struct actor_transport *transport)
     return fd;
 }
 
-// If the broker behind a proxy is down, the proxy accepts the probe connection and then closes it.
+// Backs off if the test connection is still open, which shows that the broker runs. Otherwise
+// reconnects at once. recv() detects a proxy that accepted the connection and then closed it
+// because its broker is down.
 static void end_probe(struct actor_transport *transport)
 {
     char byte;

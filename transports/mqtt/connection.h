@@ -12,7 +12,8 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 // Starts a connect attempt. There must be no current connection.
 void mqtt_connection_start(struct actor_transport *transport);
 
-// Records whether reception on a topic is verified, and updates the count of unverified topics.
+// Records whether this node is known to receive messages on a topic, and updates the count of
+// unverified topics.
 void mqtt_connection_set_verified(struct actor_transport *transport, struct topic *topic,
                                   bool is_verified);
 
@@ -20,16 +21,17 @@ void mqtt_connection_set_verified(struct actor_transport *transport, struct topi
 void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t delay_ms,
                                  const char *reason);
 
-// Reports the link as down because it is send-only: packets on `topic` are not echoed.
+// Reports the link as down because the broker accepts this node's packets on `topic` but does not
+// deliver them back.
 void mqtt_connection_report_send_only(struct actor_transport *transport, const struct topic *topic);
 
-// Reports the link as up once reception is verified on every topic.
+// Reports the link as up once this node is known to receive messages on every subscribed topic.
 void mqtt_connection_report_up_if_verified(struct actor_transport *transport);
 
 // Returns whether the state is SUBSCRIBING or UP.
 bool mqtt_is_connected(const struct actor_transport *transport);
 
-// Handle the outcome of a connect attempt, and the loss of a connection.
+// Event handlers for a successful connect, a failed connect and a lost connection.
 void mqtt_connection_accepted(struct actor_transport *transport, const struct mqtt_item *item);
 void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt_item *item);
 void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_item *item);

@@ -17,7 +17,8 @@ void mqtt_echo_check_schedule(struct actor_transport *transport)
 {
     if (!uv_is_active((uv_handle_t *)&transport->echo_timer)) {
         uv_update_time(transport->config.loop);
-        uv_timer_start(&transport->echo_timer, on_echo_due, ECHO_MS + 1, 0); // libuv rounds down
+        // Add 1 ms because libuv rounds its clock down, so the timer could fire early.
+        uv_timer_start(&transport->echo_timer, on_echo_due, ECHO_MS + 1, 0);
     }
 }
 
@@ -36,8 +37,9 @@ int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *top
     return mqtt_publish(transport, topic->text, bytes, len, publish_options);
 }
 
-// Sends a probe. A listen-only node sends nothing, so its topic counts as verified. Returns false
-// if the probe is too large for the broker.
+// Publishes a test packet that the broker should echo back. A listen-only node may not send, so its
+// topic is marked as verified without a test. Returns false if the packet is too large for the
+// broker.
 static bool send_probe(struct actor_transport *transport, struct topic *topic)
 {
     unsigned char packet[PACKET_MAX];
@@ -97,7 +99,8 @@ static void send_deferred_probes(struct actor_transport *transport)
     while (mqtt_is_connected(transport) && (topic = find_deferred(transport)) != NULL) {
         topic->is_probe_deferred = false;
         if (!topic->is_verified) {
-            mqtt_echo_check_probe(transport, topic); // the host may leave the group or close
+            // A host callback may leave the group or close the transport during this call.
+            mqtt_echo_check_probe(transport, topic);
         }
     }
 }
@@ -110,13 +113,16 @@ static void reprobe_all(struct actor_transport *transport)
     {
         send_probe(transport, topic);
     }
-    if (transport->limits.qos == 0) { // with QoS 1 the probes are acknowledged
+    // A broker without QoS 1 does not acknowledge the test packets, so also send a dummy request
+    // that it does acknowledge.
+    if (transport->limits.qos == 0) {
         mqtt_publish_noop(transport, transport->noop_type);
     }
 }
 
-// A QoS 0 packet without an echo may be lost, withheld or delayed. An acknowledged probe sent after
-// it distinguishes these cases.
+// Sends a QoS 1 test packet on each topic where the echo of a QoS 0 packet is overdue. The broker's
+// acknowledgement and echo of the test packet show whether the first packet was lost, blocked by an
+// ACL or just delayed.
 static void probe_after_missing_qos0(struct actor_transport *transport, int64_t due_ns)
 {
     struct topic *topic;
@@ -128,8 +134,8 @@ static void probe_after_missing_qos0(struct actor_transport *transport, int64_t 
     }
 }
 
-// Returns whether a group joined while the link was up is still unverified. With `for_long`, only
-// groups that have exceeded SUBSCRIBE_MS count.
+// Returns whether the link is up but a newly joined group is not yet known to receive messages.
+// With `for_long`, counts only groups that were joined at least SUBSCRIBE_MS ago.
 static bool is_subscribing(const struct actor_transport *transport, bool for_long)
 {
     bool any = transport->state == UP && transport->unverified_count > 0;
@@ -147,9 +153,9 @@ static bool is_subscribing(const struct actor_transport *transport, bool for_lon
     return false;
 }
 
-// Finds a topic with an overdue echo. Picks the earliest joined, so that the reported reason is
-// stable. Unacknowledged packets get a much longer timeout, because the broker may just be slow and
-// a probe would add to its load.
+// Finds a topic on which the broker has not echoed a packet in time. Picks the topic that was
+// joined first, so that the error message stays the same. Unacknowledged packets get a much longer
+// timeout, because the broker may just be slow and a test packet would add to its load.
 static const struct topic *find_send_only(const struct actor_transport *transport, int64_t due_ns)
 {
     int64_t long_due_ns = due_ns - SUBSCRIBE_MS * NS_PER_MS;
@@ -164,8 +170,9 @@ static const struct topic *find_send_only(const struct actor_transport *transpor
     return NULL;
 }
 
-// Sends another probe when an echo is missing, because subscriptions use QoS 0 and may lose a
-// packet. The link is send-only if an acknowledged probe is not echoed either.
+// Checks for overdue echoes. A missing echo first triggers another test packet, because
+// subscriptions use QoS 0 and may lose a packet. If the broker acknowledges that packet but does
+// not echo it either, the link is reported as down.
 static void on_echo_due(uv_timer_t *timer)
 {
     struct actor_transport *transport = timer->data;
@@ -213,7 +220,9 @@ void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *to
         uv_timer_stop(&transport->echo_timer);
     }
     mqtt_connection_report_up_if_verified(transport);
-    if (sent_ns < oldest_ns) { // otherwise an older echo on another topic is still missing
+    // Report the packet as acknowledged only if no older packet, on any topic, still awaits its
+    // echo.
+    if (sent_ns < oldest_ns) {
         mqtt_echo_check_report_ack(transport, sent_ns);
     }
 }

@@ -2,18 +2,20 @@
 // Echo check: verifies that this node receives as well as sends (PROTOCOL.md J1, J3).
 //
 // A broker acknowledges subscriptions and publishes even if its ACL lets the user write but not
-// read. Every packet that this node sends to a group must therefore be echoed: a probe packet (the
-// "greeting") before the link is up, and all packets afterwards. Echoes are not passed to the host.
+// read. The transport therefore requires the broker to send every group packet back to this node
+// (an "echo"): first a test packet (a "probe") before the link is up, then all later packets.
+// Echoes are not passed to the host.
 #ifndef TRANSPORTS_MQTT_ECHO_CHECK_H
 #define TRANSPORTS_MQTT_ECHO_CHECK_H
 
 #include "mqtt_state.h"
 
-// Schedules a check for missing echoes and unconfirmed subscriptions within a second.
+// Starts a one-second timer, unless it is running, that checks for missing echoes and unconfirmed
+// subscriptions.
 void mqtt_echo_check_schedule(struct actor_transport *transport);
 
-// Publishes a packet and expects its echo. The check timer does not fire if the echo arrives in
-// time.
+// Publishes a packet and records that the broker must echo it back. If the echo arrives in time,
+// the timer that checks for missing echoes is stopped.
 int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *topic,
                             const void *bytes, size_t len,
                             struct mqtt_publish_options publish_options);
@@ -21,19 +23,20 @@ int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *top
 // Returns the send time of the oldest packet without an echo, over all topics, or INT64_MAX.
 int64_t mqtt_echo_check_missing_ns(const struct actor_transport *transport);
 
-// Sends a probe on a newly subscribed topic. A host callback may leave the group or close the
-// transport.
+// Publishes a test packet on a newly subscribed topic; its echo shows that the subscription works.
+// A host callback may leave the group or close the transport during this call.
 void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topic);
 
-// Defers the probe by a random delay. When many nodes start at once, another node's packet verifies
-// reception just as well.
+// Sends the topic's test packet after a random delay. When many nodes start at once, a packet from
+// another node may arrive first and make the test unnecessary.
 void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic);
 
-// Reports an acknowledgement to the host if the link is up.
+// Tells the host that the packet sent at `sent_ns` was acknowledged. Does nothing unless the link
+// is up.
 void mqtt_echo_check_report_ack(struct actor_transport *transport, int64_t sent_ns);
 
-// Handles an echo, which verifies both directions of the link (PROTOCOL.md J3). A host callback may
-// leave the group or close the transport.
+// Handles one of this node's own packets coming back from the broker, which shows that both sending
+// and receiving work (PROTOCOL.md J3). A host callback may leave the group or close the transport.
 void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *topic,
                              int64_t sent_ns);
 

@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-// Paho errors are ignored here, because a connection loss event follows them.
+// Handles the result of a subscribe request. Paho's own errors (negative codes) are ignored,
+// because a "connection lost" event follows them.
 static void on_subscribed(struct actor_transport *transport, const struct mqtt_item *item)
 {
     struct topic *topic = mqtt_find_topic(transport, item->text);
@@ -35,7 +36,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
 {
     char reason[HOST_REASON_MAX];
     if (item->is_qos0) {
-        return; // written to the socket, but not acknowledged
+        return; // a QoS 0 publish completes when written; the broker has confirmed nothing
     }
     struct topic *topic = mqtt_find_topic(transport, item->text);
     if (item->code == 0 && topic != NULL) {
@@ -59,7 +60,8 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     }
 }
 
-// A host callback may leave the group or close the transport.
+// Handles a message on a group's topic: an echo of this node's packet, or a peer's packet. A host
+// callback may leave the group or close the transport.
 static void on_packet(struct actor_transport *transport, struct topic *topic,
                       const struct mqtt_item *item)
 {
@@ -70,7 +72,9 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
         mqtt_connection_set_verified(transport, topic, true);
         mqtt_connection_report_up_if_verified(transport);
     } else if (transport->state == UP) {
-        const char *name = item->text + (topic->link.name - topic->text); // outlives a leave()
+        // Take the group name from `item`, because the callback may leave the group and free
+        // `topic`.
+        const char *name = item->text + (topic->link.name - topic->text);
         transport->config.host_ops->message(transport->config.host, name, item->bytes, item->len);
     }
 }
@@ -81,7 +85,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
                               item->retain)) {
         if (transport->state == SUBSCRIBING) {
             mqtt_connection_set_state(transport, SUBSCRIBING,
-                                      SUBSCRIBE_MS); // progress: extend timeout
+                                      SUBSCRIBE_MS); // still receiving: restart the timeout
         } else if (transport->state == UP && mqtt_presence_is_withheld(transport->presence) &&
                    mqtt_negotiation_downgrade(&transport->negotiation)) {
             mqtt_connection_retry_later(
@@ -92,7 +96,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
     struct topic *topic = mqtt_find_topic(transport, item->text);
     if (topic == NULL) {
-        return; // the group was left meanwhile
+        return; // this node has already left the group
     }
     if (!item->retain) {
         on_packet(transport, topic, item);
@@ -104,8 +108,8 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
 }
 
-// Acknowledgements (PROTOCOL.md J3): an acknowledgement does not count while the echo of an earlier
-// packet is missing.
+// Handles the broker's response to a request sent at `sent_ns`. The host is told of the
+// acknowledgement only if every earlier packet has been echoed back (PROTOCOL.md J3).
 static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
 {
     if (transport->state == CLOSING) {
@@ -127,7 +131,8 @@ static void on_unsubscribed(struct actor_transport *transport, const struct mqtt
     }
 }
 
-// The request has already released its slot in the send window.
+// Handles a request that the broker did not answer in time. The worker thread has already stopped
+// counting the request as in flight.
 static void on_unanswered(struct actor_transport *transport, const struct mqtt_item *item)
 {
     if (mqtt_is_noop_topic(item->text)) {
@@ -139,7 +144,8 @@ static void on_unanswered(struct actor_transport *transport, const struct mqtt_i
     }
 }
 
-// A refusal also shows that the broker is responding.
+// Returns whether the item shows that the broker is responding. A refused request counts too,
+// except for a refused connect.
 static bool is_response(const struct mqtt_item *item)
 {
     return item->sent_ns != 0 &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Handles events from the worker: broker responses and incoming messages.
+// Handles events from the MQTT worker thread: broker responses and incoming messages.
 #ifndef TRANSPORTS_MQTT_INCOMING_H
 #define TRANSPORTS_MQTT_INCOMING_H
 

@@ -14,37 +14,37 @@
 
 enum {
     EXPIRY_S = 7200,          // message expiry of an announcement
-    REFRESH_S = 3600,         // interval between announcements
-    QUERY_DELAY_MS = 5000,    // delay before unconfirmed nodes are queried
+    REFRESH_S = 3600,         // interval at which this node repeats its announcement
+    QUERY_DELAY_MS = 5000,    // delay before asking unconfirmed nodes whether they are alive
     QUERY_JITTER_MS = 2000,   // maximum jitter of that delay
     RESPONSE_JITTER_MS = 500, // maximum jitter before responding to a query
-    DEFER_MS = 3000,          // another node's query defers this node's query by this time
-    PROMPT_MS = 500,          // time limit for the acknowledgement that rules out a partition
-    ECHO_MS = 1000,           // echo timeout for an acknowledged announcement
-    ABOUT_MAX = 4096,         // bytes
+    DEFER_MS = 3000,          // another node's query postpones this node's query by this time
+    PROMPT_MS = 500,          // a slower acknowledgement means this node may have been cut off
+    ECHO_MS = 1000,           // time for the broker to send this node's announcement back
+    ABOUT_MAX = 4096,         // maximum size of an announcement, in bytes
     NAME_MAX_BYTES = 64,      // limit for a node name
     UNCONFIRMED_MAX = 4096,
     QUERIED_MAX = 16, // nodes per query; limited because every response goes to all nodes
-    // Query delays grow by their base value for each such number of unconfirmed nodes.
+    // Query delays are multiplied by 1 + (number of unconfirmed nodes) / CROWD.
     CROWD = 32,
     QUOTED_MAX = 2 * NAME_MAX_BYTES + 2,
     TOPIC_MAX = 512,
 };
 
 struct unconfirmed {
-    struct channel_entry key; // entry in the `unconfirmed_index` index
+    struct channel_entry key; // entry in the `unconfirmed_index` hash table
     LIST_ENTRY(unconfirmed) entry;
-    bool is_queried; // named in the last query
+    bool is_queried; // this node's last query asked for the peer
     char name[];
 };
 
-// The stages of a query to unconfirmed nodes. If this node were partitioned meanwhile, it would
-// mistake live nodes for dead, so the last stage verifies its own link.
+// The stages of asking nodes whether they are still alive. If this node lost its connection
+// meanwhile, it would mistake live nodes for dead, so the last stage checks its own connection.
 enum stage {
-    WAITING,   // another node may query first
-    QUERYING,  // the query is not yet acknowledged
+    WAITING,   // the query is delayed, in case another node sends one first
+    QUERYING,  // the query was sent, and the broker has not yet acknowledged it
     LISTENING, // waiting for responses
-    VERIFYING  // verifying that no response is still in transit from the broker
+    VERIFYING  // waiting for a round trip to the broker, so that no response is in transit
 };
 
 // Whether the broker forwards announcements to existing subscribers.
@@ -52,7 +52,7 @@ enum delivery {
     DELIVERY_UNKNOWN,
     DELIVERY_SEEN,
     DELIVERY_PROBED,  // this node's announcement was not echoed; a test query was sent
-    DELIVERY_WITHHELD // a query arrived, so read permission is not the cause
+    DELIVERY_WITHHELD // a query was delivered but no announcement, although both match one filter
 };
 
 struct mqtt_presence {
@@ -68,13 +68,13 @@ struct mqtt_presence {
     enum stage stage;
     uint64_t response_timeout_ms;         // time from a query until a silent node is reported gone
     int64_t verify_ns;                    // start of the VERIFYING stage
-    LIST_HEAD(, unconfirmed) unconfirmed; // unconfirmed retained presences
+    LIST_HEAD(, unconfirmed) unconfirmed; // nodes known only from a retained message
     struct channel_table unconfirmed_index; // `unconfirmed`, indexed by name
     char *about;                            // this node's announcement, or NULL
     size_t prefix_len;                      // length of `topic` without the node name
     char topic[TOPIC_MAX];                  // PREFIX/@/NODE
     char all[TOPIC_MAX];                    // PREFIX/@/+
-    char query_topic[TOPIC_MAX];            // PREFIX/@/: queries the listed nodes, or all
+    char query_topic[TOPIC_MAX];            // PREFIX/@/, for asking nodes to announce themselves
 };
 
 // --- This node -----------------------------------------------------------------------------------
@@ -91,8 +91,9 @@ static void on_refresh(uv_timer_t *timer)
     announce(timer->data);
 }
 
-// Sends a test query with an empty list of nodes. The query matches the same filter as an
-// announcement but is not retained.
+// Runs when the broker has not sent this node's announcement back in time. Publishes an empty
+// query, which is not retained but matches the same topic filter, to test whether the broker drops
+// only retained messages.
 static void on_echo_missing(uv_timer_t *timer)
 {
     struct mqtt_presence *p = timer->data;
@@ -222,8 +223,9 @@ static void send_query(struct mqtt_presence *p)
     p->send(p->context, p->query_topic, names, len, false, 0);
 }
 
-// Returns the factor by which delays are stretched. The unconfirmed nodes may all be about to query
-// too, although one query suffices, and responses take longer when many nodes start at once.
+// Returns the factor by which query delays are multiplied; it grows with the number of unconfirmed
+// nodes. Those nodes may all be about to send a query too, although one query suffices, and
+// responses take longer when many nodes start at once.
 static uint64_t delay_factor(const struct mqtt_presence *p)
 {
     return 1 + (uint64_t)p->unconfirmed_index.count / CROWD;
@@ -269,7 +271,7 @@ void mqtt_presence_acked(struct mqtt_presence *p, int64_t sent_ns)
         return;
     }
     if (LIST_EMPTY(&p->unconfirmed) || clock_boottime_ns() - p->verify_ns < PROMPT_MS * NS_PER_MS) {
-        schedule_query(p, 0); // schedule the next batch, if any
+        schedule_query(p, 0); // schedule a query for the remaining unconfirmed nodes, if any
         expire_queried(p);
     } else {
         send_query(p);
@@ -286,8 +288,9 @@ static bool may_be_name(const char *name)
     return len <= NAME_MAX_BYTES && name[len] == '\0';
 }
 
-// Responses reach all nodes, so another node's query defers this node's query. When many nodes are
-// unconfirmed, any response or new announcement defers it too.
+// Postpones this node's pending query for live nodes. Called when another node sends such a query,
+// because the responses reach all nodes. While many nodes are unconfirmed, also called for every
+// new announcement.
 static void defer_query(struct mqtt_presence *p)
 {
     if (p->stage == WAITING && uv_is_active((uv_handle_t *)&p->query_timer)) {
@@ -303,7 +306,9 @@ static void receive_announcement(struct mqtt_presence *p, const char *name, cons
         return;
     }
     memcpy(about, bytes, len);
-    if (strcmp(about, MQTT_GONE) == 0) { // the will used with brokers that refuse empty wills
+    // MQTT_GONE means that the node is gone. It is the will's payload on brokers that refuse an
+    // empty will.
+    if (strcmp(about, MQTT_GONE) == 0) {
         if (retained) {
             clear(p, name);
         }
@@ -355,13 +360,17 @@ bool mqtt_presence_receive(struct mqtt_presence *p, const char *topic, const voi
         return false;
     }
     bool is_own = strcmp(topic, p->topic) == 0;
-    if (!retained || (is_own && p->is_up)) { // some brokers keep the retain flag on live messages
+    // A live message shows that the broker forwards announcements. This node's own announcement
+    // counts even with the retain flag, which some brokers leave set on live messages.
+    if (!retained || (is_own && p->is_up)) {
         p->delivery = DELIVERY_SEEN;
     }
     if (!is_own) {
         receive_announcement(p, topic + p->prefix_len, bytes, len, retained);
     } else if (len == 0 || (len == strlen(MQTT_GONE) && memcmp(bytes, MQTT_GONE, len) == 0)) {
-        announce(p); // the will of an earlier process cleared the announcement
+        // This node's announcement was cleared, for example by the will of its previous process.
+        // Publish it again.
+        announce(p);
     }
     return true;
 }
@@ -429,8 +438,8 @@ const char *mqtt_presence_filter(const struct mqtt_presence *p)
 void mqtt_presence_up(struct mqtt_presence *p, bool has_retain, int keepalive_s)
 {
     p->is_up = true;
-    // A partitioned node may keep leading for another keepalive, and reporting it as gone starts
-    // its successor.
+    // Wait longer than the keepalive for a response. A disconnected node may keep acting as leader
+    // for that long, and reporting it as gone lets another node take over.
     p->response_timeout_ms = (uint64_t)keepalive_s * 1000 + RESPONSE_JITTER_MS + PROMPT_MS;
     announce(p);
     if (!has_retain) {

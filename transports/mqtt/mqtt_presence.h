@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Presence over MQTT (PROTOCOL.md H1). Each agent publishes a retained message on PREFIX/@/NODE,
-// and its will clears the message.
+// Tracks which nodes are online over MQTT (PROTOCOL.md H1). Each node announces itself with a
+// retained message on PREFIX/@/NODE. Its MQTT will (last-will message) clears that message.
 //
-// A broker restored from disk keeps retained messages but loses the wills, so retained presence may
-// be stale. Such nodes are queried, a few at a time, and a node that does not announce itself again
-// is reported gone.
+// A broker restored from disk keeps retained messages but loses the wills, so a retained message
+// may belong to a dead node. A node known only from a retained message is therefore "unconfirmed".
+// Such nodes are asked, a few at a time, to announce themselves again, and are reported as gone if
+// they do not.
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
@@ -12,12 +13,13 @@
 
 struct mqtt_presence;
 
-// Publishes to a topic; called only while up. `expiry_s` is the MQTT 5 message expiry, 0 for never.
+// Callback that publishes a message; called only while the link is up. `expiry_s` is the MQTT 5
+// message expiry, or 0 for no expiry.
 typedef void mqtt_presence_send_fn(void *context, const char *topic, const void *bytes, size_t len,
                                    bool retain, unsigned expiry_s);
 
-// Requests an acknowledgement from the broker; called only while up. The result is passed to
-// mqtt_presence_acked().
+// Callback that sends a request for the broker to acknowledge; called only while the link is up.
+// The transport reports the response with mqtt_presence_acked().
 typedef void mqtt_presence_request_ack_fn(void *context);
 
 // Returns NULL when out of memory. `config` is borrowed. `context` is passed to every callback.
@@ -27,18 +29,23 @@ struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *con
 // Frees the object asynchronously, then calls closed().
 void mqtt_presence_close(struct mqtt_presence *presence, void (*closed)(void *context));
 
-const char *mqtt_presence_topic(const struct mqtt_presence *presence); // this node's topic
+// Returns the topic on which this node announces itself.
+const char *mqtt_presence_topic(const struct mqtt_presence *presence);
 
-const char *mqtt_presence_filter(const struct mqtt_presence *presence); // matches all nodes
+// Returns the topic filter that matches the announcements of all nodes.
+const char *mqtt_presence_filter(const struct mqtt_presence *presence);
 
-// Sets this node's announcement. Returns 0 or a negative errno.
+// Sets and publishes the JSON text in which this node describes itself to its peers. Returns 0 or a
+// negative errno.
 int mqtt_presence_announce(struct mqtt_presence *presence, const char *about);
 
-// `has_retain` means that the broker supports retained messages; otherwise this node queries all
-// peers. A node that does not respond is reported gone only after more than `keepalive_s`.
+// Announces this node when the link comes up. If the broker has no retained messages (`has_retain`
+// is false), also asks all peers to announce themselves. A peer gets more than `keepalive_s` to
+// answer a query before it is reported as gone.
 void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain, int keepalive_s);
 void mqtt_presence_down(struct mqtt_presence *presence);
-void mqtt_presence_withdraw(struct mqtt_presence *presence); // withdraws this node, if up
+// Clears this node's presence message on the broker, if the link is up.
+void mqtt_presence_withdraw(struct mqtt_presence *presence);
 
 // Reports that the broker has acknowledged a publish to `topic`.
 void mqtt_presence_published(struct mqtt_presence *presence, const char *topic);
@@ -49,8 +56,8 @@ void mqtt_presence_acked(struct mqtt_presence *presence, int64_t sent_ns);
 // this to MQTT 5 clients: a wildcard filter receives no message published with the retain flag.
 bool mqtt_presence_is_withheld(const struct mqtt_presence *presence);
 
-// Returns whether there are many unconfirmed presences, so that many nodes may be about to send the
-// same messages.
+// Returns whether many nodes are known only from retained messages. Those nodes may all have just
+// connected, and be about to send the same queries and test packets as this node.
 bool mqtt_presence_is_crowded(const struct mqtt_presence *presence);
 
 // Handles a message and returns true if `topic` is a presence topic. `retained` is the retain flag.

@@ -16,48 +16,48 @@
 enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
     RETRY_MAX_MS = 1200,          // maximum backoff: reconnects within 2 s of the broker's return
-    RESTART_MS = 3000,            // for this long after a loss, an unreachable broker is polled
-    RESTART_POLL_MS = 150,        // at this interval, to keep the outage short
-    RETRY_REFUSED_MS = 5000,      // after an error that needs a configuration change
-    RETRY_LIMITS_MS = 60000,      // after an error that needs higher broker limits
+    RESTART_MS = 3000,            // duration of fast retries after the connection is lost
+    RESTART_POLL_MS = 150,        // interval of those fast retries, which keep an outage short
+    RETRY_REFUSED_MS = 5000,      // retry delay after an error that needs a configuration change
+    RETRY_LIMITS_MS = 60000,      // retry delay after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
-    FLAP_FIRST_MS = 1000,         // initial backoff from the second short-lived connection in a row
-    FLAP_MAX_MS = 23000,          // maximum of that backoff: under 30 s with jitter and probe
-    PROBE_MS = 500,               // before that backoff, a probe tests whether the broker runs
-    FLAP_WARN_COUNT = 4,          // short-lived connections in a row that trigger a warning
-    SUBSCRIBE_MS = 10000,         // timeout for the confirmation of all subscriptions
-    PACKET_MAX = 4096,            // maximum packet size (PROTOCOL.md M2)
+    FLAP_FIRST_MS = 1000, // initial reconnect delay after two short-lived connections in a row
+    FLAP_MAX_MS = 23000,  // maximum of that delay; under 30 s with jitter and PROBE_MS added
+    PROBE_MS = 500,       // time for a TCP test of whether the broker is still running
+    FLAP_WARN_COUNT = 4,  // short-lived connections in a row that trigger a warning
+    SUBSCRIBE_MS = 10000, // timeout for the confirmation of all subscriptions
+    PACKET_MAX = 4096,    // maximum packet size (PROTOCOL.md M2)
     CLIENT_ID_MAX = 128,
 };
 
 #define UNCONFIRMED "the broker does not acknowledge subscriptions"
 
-// No-op requests that the broker acknowledges; Paho has no call that sends a PINGREQ. For each
-// type, some brokers never respond.
+// Dummy requests whose response confirms that the broker is reachable; Paho has no call that sends
+// a PINGREQ. There are several types, because each type is ignored by some brokers.
 enum noop_type {
-    NOOP_UNSUBSCRIBE, // invisible to other clients, and free for the broker
+    NOOP_UNSUBSCRIBE, // invisible to other clients, and costs the broker nothing
     NOOP_SUBSCRIBE,   // costs the broker a little memory
-    NOOP_PUBLISH,     // may be forwarded by a bridge
+    NOOP_PUBLISH,     // may be forwarded to other brokers by a bridge
     NOOP_TYPE_COUNT
 };
 
 enum state {
     WAITING,
-    PROBING, // waiting, with a bare TCP connection that shows whether the broker has gone away
+    PROBING, // a plain TCP connection is testing whether the broker is still running
     CONNECTING,
-    SUBSCRIBING, // also waiting for the echoes of the probes
+    SUBSCRIBING, // waiting for subscriptions to be confirmed and test packets to be echoed
     UP,
-    SEND_ONLY, // connected but send-only: a topic does not echo
+    SEND_ONLY, // the broker accepts this node's packets on a topic but does not deliver them
     CLOSING
 };
 
 struct topic {
     struct channel_entry link; // link.name points to the group part of `text`
-    bool is_probe_deferred;    // the probe is deferred; see mqtt_echo_check_defer_probe()
-    bool is_last_qos0;         // the last packet was QoS 0, so is not acknowledged
-    bool is_verified;          // reception was verified since subscribing
+    bool is_probe_deferred;    // the test packet is still to be sent, after a random delay
+    bool is_last_qos0;         // the last packet used QoS 0, so the broker will not acknowledge it
+    bool is_verified;          // the current subscription is known to deliver messages
     int64_t joined_ns;         // when the group was joined
-    struct mqtt_echoes echoes; // this node's outstanding packets
+    struct mqtt_echoes echoes; // packets that the broker has not yet echoed back
     char text[];
 };
 
@@ -74,25 +74,25 @@ struct actor_transport {
     enum state state;
     unsigned generation;
     struct mqtt_negotiation negotiation;
-    struct mqtt_limits limits; // of the current broker
-    enum noop_type noop_type;  // no-op request type used on this connection
-    int64_t noop_sent_ns;      // when the last no-op request was sent for the host
-    bool wants_ack;            // an acknowledgement was requested in this loop iteration
+    struct mqtt_limits limits; // limits of the current broker
+    enum noop_type noop_type;  // type of dummy request used as a ping on this connection
+    int64_t noop_sent_ns;      // when the last such ping was sent at the host's request
+    bool wants_ack;            // send a ping at the end of this loop iteration
     struct backoff retry;
     struct backoff flap_backoff; // backoff after short-lived connections
     int flap_count;              // short-lived connections in a row
-    int probe_fd;                // while PROBING; else -1
-    uint64_t restart_end_ms;     // loop clock; see RESTART_MS
-    uint64_t connected_ms;       // loop clock
+    int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
+    uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
+    uint64_t connected_ms;       // uv_now() time of the last successful connect
     int broker_port;
-    char broker_address[64]; // numeric; "" before the first connection
+    char broker_address[64]; // the broker's IP address; "" before the first connection
     int64_t confirmed_ns;    // send time of the newest acknowledged request
-    int64_t reprobed_ns;     // when probes were resent because of a missing echo, or 0
+    int64_t reprobed_ns;     // when test packets were resent because of a missing echo, or 0
     struct host_status reported;
     struct channel_entry *groups;
     struct channel_table topics;   // `groups`, indexed by name
-    unsigned unverified_count;     // topics whose reception is not yet verified
-    struct mqtt_echo_list missing; // packets whose echo is outstanding
+    unsigned unverified_count;     // topics not yet known to deliver messages
+    struct mqtt_echo_list missing; // packets of all topics that the broker has not yet echoed back
     struct mqtt_presence *presence;
     struct ratelimit unsent, retained, refused, unanswered, too_large;
     char client_id[CLIENT_ID_MAX];

@@ -7,16 +7,16 @@
 
 // The first reconnect after this interval requests all features again, to detect a broker upgrade.
 #define RENEGOTIATE_NS (600 * NS_PER_S)
-// A broker that responds more slowly is overloaded, so its earlier silence says little about the
-// versions that it supports.
+// A broker that takes longer than this to accept a connect is considered overloaded. Its earlier
+// unanswered connects then do not show that it lacks MQTT 5.
 #define LATE_NS NS_PER_S
 
 enum {
-    TIMEOUT_FIRST_S = 3, // Paho checks every 3 s
-    TIMEOUT_MAX_S = 24,  // for a broker flooded with connects
-    SUSPECT_WILL = 4,    // unanswered connects, two per version, before dropping the will
-    // Unanswered connects before leaving MQTT 5 if it has worked before: a hung broker is silent
-    // too.
+    TIMEOUT_FIRST_S = 3, // initial connect timeout; Paho checks timeouts only every 3 s
+    TIMEOUT_MAX_S = 24,  // maximum connect timeout, for a broker flooded with connects
+    SUSPECT_WILL = 4,    // unanswered connects (two per MQTT version) before trying without a will
+    // If MQTT 5 has worked before, this many connects must go unanswered before MQTT 3.1.1 is
+    // tried, because the broker may just be hung.
     SUSPECT_VERSION5 = 3
 };
 
@@ -72,7 +72,8 @@ bool mqtt_is_login_refusal(int reason)
            reason == MQTTREASONCODE_NOT_AUTHORIZED;
 }
 
-// Reason codes with which brokers reject the contents of a CONNECT. MQTT 3.1.1 defines none.
+// Returns whether the reason code says that the broker rejects the contents of the CONNECT packet.
+// MQTT 3.1.1 defines no such code.
 static bool is_about_packet(int reason)
 {
     switch (reason) {
@@ -155,12 +156,12 @@ static const char *change_will(struct mqtt_negotiation *negotiation, int reason)
     case MQTT_WILL_NONE:
         break;
     }
-    connect_params->will = MQTT_WILL_EMPTY; // the will was not the cause
+    connect_params->will = MQTT_WILL_EMPTY; // restore the default will, which was not the cause
     return NULL;
 }
 
-// Some brokers refuse the login if the user may not publish to the will topic. The fallback is
-// tried only once, because the broker may count failed logins.
+// Retries a refused login without a will: some brokers refuse the login if the user may not publish
+// to the will's topic. This is tried only once, because the broker may count failed logins.
 static const char *retry_login_without_will(struct mqtt_negotiation *negotiation)
 {
     enum mqtt_will *will = &negotiation->connect_params.will;
@@ -240,7 +241,7 @@ bool mqtt_negotiation_learn_limit(struct mqtt_negotiation *negotiation, int reas
     }
     if (reason == MQTTREASONCODE_PACKET_TOO_LARGE && bytes > 0 &&
         bytes <= negotiation->packet_max) {
-        negotiation->packet_max = bytes / 2; // halving converges in a few attempts
+        negotiation->packet_max = bytes / 2; // halving finds a size that fits within a few attempts
         return true;
     }
     return false;

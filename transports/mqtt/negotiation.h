@@ -11,11 +11,12 @@
 
 enum mqtt_version { MQTT_3_1_1 = 4, MQTT_5 = 5 }; // protocol level on the wire
 
-// A will clears this node's presence when its connection is lost (PROTOCOL.md H1).
+// The kinds of MQTT will (last-will message). The broker publishes the will when this node's
+// connection is lost, which clears the node's presence message (PROTOCOL.md H1).
 enum mqtt_will {
     MQTT_WILL_EMPTY,
     MQTT_WILL_BYTE, // payload MQTT_GONE, which peers treat like an empty will
-    MQTT_WILL_NONE  // peers detect this node's failure only by its silence
+    MQTT_WILL_NONE  // no will: peers detect this node's failure only by timeout
 };
 
 #define MQTT_GONE "0"
@@ -44,14 +45,17 @@ struct mqtt_negotiation {
     struct mqtt_connect_params connect_params; // options for the next connect
     int64_t v5_requested_ns;                   // when MQTT 5 was last requested
     int unanswered;                            // consecutive connects without a response
-    bool is_busy;                     // the last response was slow and followed unanswered connects
-    bool has_v5_worked;               // MQTT 5 has worked during this process's lifetime
-    bool is_downgraded;               // fell back because of a broker bug; 3.1.1 has not worked yet
-    bool is_login_refused;            // since the last successful connect
-    bool refuses_retained;            // learned from an error
-    size_t packet_max;                // learned from an error; SIZE_MAX if no limit is known
+    // The last connect succeeded slowly after unanswered attempts, so the broker was probably
+    // overloaded.
+    bool is_busy;
+    bool has_v5_worked; // MQTT 5 has worked during this process's lifetime
+    // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
+    bool is_downgraded;
+    bool is_login_refused;            // a login was refused since the last successful connect
+    bool refuses_retained;            // the broker has rejected a retained message
+    size_t packet_max;                // size limit inferred from rejected packets, or SIZE_MAX
     enum mqtt_version logged_version; // the version last logged
-    bool is_will_logged;              // the lack of a will was logged
+    bool is_will_logged;              // the log already says that the broker accepts no will
 };
 
 void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s);
@@ -64,14 +68,14 @@ void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns
 // whether the keepalive changed.
 bool mqtt_negotiation_shorten_keepalive(struct mqtt_negotiation *negotiation, int keepalive_s);
 
-// Call after the broker refused a connect (`reason` > 0) or did not respond to it (0). A silent
-// broker may be overloaded, so the timeout grows each time MQTT 5 is retried. Returns a log message
-// that describes the next fallback, "" if there is nothing new to log, or NULL if there is no
-// fallback and the failure must be reported to the host.
+// Chooses the options for the next attempt after the broker refused a connect (`reason` > 0) or did
+// not respond (`reason` is 0). A silent broker may be overloaded, so the timeout grows each time
+// MQTT 5 is retried. Returns a log message that describes the fallback, "" if there is nothing new
+// to log, or NULL if there is no fallback and the failure must be reported to the host.
 const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int reason);
 
-// Call after a connect that did not reach the broker. Earlier silence is then attributed to the
-// broker shutting down, not to the protocol version.
+// Call after a connect that did not reach the broker. If earlier attempts went unanswered, returns
+// to MQTT 5: the broker was probably shutting down, rather than ignoring that version.
 void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation);
 
 // Call after a successful connect that took `took_ns`. Writes a log message about the broker's
@@ -83,21 +87,22 @@ void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t too
 // 3.1.1 is already in use or was already tried without success.
 bool mqtt_negotiation_downgrade(struct mqtt_negotiation *negotiation);
 
-// Learns a limit that the broker did not announce from the reason code of a disconnect (`bytes` is
-// 0) or of a refused packet of `bytes` bytes. Returns whether the limit is new.
+// Infers a limit that the broker did not announce. `reason` is the reason code of a disconnect
+// (`bytes` is 0) or of a refused packet of size `bytes`. Returns whether the limit is new.
 bool mqtt_negotiation_learn_limit(struct mqtt_negotiation *negotiation, int reason, size_t bytes);
 // Merges the learned limits into the limits that the broker announced.
 void mqtt_negotiation_merge_limits(const struct mqtt_negotiation *negotiation,
                                    struct mqtt_limits *limits);
 
-// Classify a CONNACK code: 1 to 5 belong to MQTT 3.1.1, 128 and above to MQTT 5.
+// Return whether a CONNACK code rejects the protocol version, or the login. Codes 1 to 5 belong to
+// MQTT 3.1.1, 128 and above to MQTT 5.
 bool mqtt_is_version_refusal(int reason);
 bool mqtt_is_login_refusal(int reason);
 
-// The worker's own reason codes for closing a connection.
+// Reason codes for connections that the worker thread closes itself.
 enum {
     MQTT_SILENT = -1000,  // too many requests were not answered
-    MQTT_NOT_READ = -1001 // the loop has stopped collecting events
+    MQTT_NOT_READ = -1001 // the event loop stopped collecting the worker's events
 };
 
 // Returns the name of an MQTT reason code.
@@ -106,7 +111,7 @@ const char *mqtt_reason_name(int reason);
 // Describes a refused connect. `user` is the login name, or NULL.
 void mqtt_describe_refusal(int reason, const char *user, char *text, size_t size);
 
-// Describes a lost connection, given the worker's code.
+// Writes the error message for a lost connection. `code` comes from the MQTT_LOST event.
 void mqtt_describe_loss(int code, char *text, size_t size);
 
 // Describes the likely cause of repeated disconnects.

@@ -24,31 +24,34 @@ enum {
     PUBLISHES_PER_TOPIC = 4,         // capacity per topic
     MESSAGES_MAX = 4096,             // received messages queued for the loop
     MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
-    WINDOW = 16,          // unacknowledged requests; the broker may allow fewer publishes
-    WINDOW_QOS0 = 128,    // window for QoS 0, which completes once written
+    WINDOW = 16,          // maximum requests awaiting a response; the broker may allow fewer
+    WINDOW_QOS0 = 128,    // the same limit for QoS 0 publishes, which complete once written
     UNANSWERED_MAX = 256, // timed-out requests after which the connection is closed
 };
 
-// Request timeout. A request that times out releases its slot in the window.
+// After this time without a response, a request no longer counts toward the limit on requests in
+// flight (WINDOW).
 #define RESPONSE_TIMEOUT_NS (10 * NS_PER_S)
-// Shorter timeout for a request that a later request has overtaken.
+// Shorter timeout that applies once the broker has answered a later request.
 #define OVERTAKEN_TIMEOUT_NS NS_PER_S
-// Grace period before the loop is considered hung, in case the whole process was stopped.
+// Extra time before the event loop is considered hung. If the whole process was suspended, the loop
+// needs a moment to catch up.
 #define LOOP_GRACE_NS (500 * NS_PER_MS)
-// Delay for batching events.
+// With batching enabled, events are collected for this long before the event loop is woken.
 #define BATCH_NS (3 * NS_PER_MS)
-// Paho's sender is woken this long after the last request, and then at doubling intervals while
-// a request is unanswered (see mqtt_paho_wake_sender()).
+// Paho's sender thread can miss a request and sleep. The worker therefore wakes that thread 5 ms
+// after the last request, and then at doubling intervals below 500 ms while a request is
+// unanswered.
 #define WAKE_FIRST_NS (5 * NS_PER_MS)
 #define WAKE_LAST_NS (500 * NS_PER_MS)
-// Time limit for withdrawing this node's presence when the loop hangs.
+// Time limit for clearing this node's presence message on the broker when the event loop hangs.
 #define WITHDRAW_NS NS_PER_S
 
 enum phase {
     IDLE,
     CONNECTING,
     CONNECTED,
-    WITHDRAWING, // the loop hangs; withdrawing presence before disconnecting
+    WITHDRAWING, // the event loop hangs; clearing the presence message before disconnecting
     BROKEN
 };
 
@@ -62,11 +65,11 @@ struct mqtt_worker {
     struct uv_async_s *wake;
     int batch_fd; // timerfd that wakes the loop when batching, or -1
     enum phase phase;
-    unsigned requested;  // generation of the loop's latest connect request
-    unsigned generation; // generation of the worker's current connection
+    unsigned requested;  // sequence number of the connection that the loop last requested
+    unsigned generation; // sequence number of the worker's current connection
     struct mqtt_limits limits;
     int64_t answered_ns; // send time of the newest answered request
-    int64_t wake_ns;     // CLOCK_MONOTONIC, when the sender is woken next; 0: never
+    int64_t wake_ns;     // CLOCK_MONOTONIC time to wake Paho's sender thread next; 0: never
     int64_t wake_interval_ns;
     size_t unconfirmed; // requests in in_flight that have not timed out
     size_t unanswered;  // requests in in_flight that have timed out
@@ -81,8 +84,8 @@ struct mqtt_worker {
     struct mqtt_items results;
     int64_t results_since_ns;  // CLOCK_MONOTONIC time of the oldest item in `results`, or 0
     int64_t loop_timeout_ns;   // how long the loop may leave `results` uncollected
-    bool is_in_grace;          // the worker is waiting out the loop's grace period
-    struct mqtt_item *connect; // the running connect, until its result is posted
+    bool is_in_grace;          // the worker is waiting LOOP_GRACE_NS for the loop to resume
+    struct mqtt_item *connect; // the connect request in progress, or NULL
     struct mqtt_item *lost;    // preallocated MQTT_LOST event
     int64_t end_by_ns;         // shutdown deadline, CLOCK_MONOTONIC; 0 if not requested
     bool ended;
@@ -132,7 +135,8 @@ static struct mqtt_item *remove_oldest(struct mqtt_items *items, enum mqtt_item_
     return item;
 }
 
-// Returns true if the loop hangs or the whole process was stopped.
+// Returns whether the event loop has left results uncollected for too long, because it hangs or the
+// whole process was suspended.
 static bool is_loop_late(const struct mqtt_worker *worker)
 {
     return worker->phase == CONNECTED && worker->results_since_ns != 0 &&
@@ -176,8 +180,8 @@ static void drop_oldest_messages(struct mqtt_worker *worker, size_t len)
 }
 
 // --- Paho callbacks ----------------------------------------------------------------------------
-// Paho may report the end of a connection several times and through different callbacks. `phase`
-// ensures that only the first report counts.
+// Paho may report the end of a connection several times and through different callbacks. Each
+// callback checks `phase`, so that only the first report counts.
 
 static void on_connected(void *context, const struct mqtt_limits *limits)
 {
@@ -241,7 +245,8 @@ static void on_completed(void *context, struct mqtt_item *item, int code)
     }
     post(worker, item);
     if (worker->end_by_ns != 0 || worker->phase == WITHDRAWING || !TAILQ_EMPTY(&worker->requests)) {
-        pthread_cond_signal(&worker->changed); // only if the worker has work to do
+        // Wake the worker only if it is shutting down, disconnecting or has requests to send.
+        pthread_cond_signal(&worker->changed);
     }
     pthread_mutex_unlock(&worker->lock);
 }
@@ -295,7 +300,8 @@ static bool is_overdue(const struct mqtt_worker *worker, const struct mqtt_item 
            (item->sent_ns < worker->answered_ns ? OVERTAKEN_TIMEOUT_NS : RESPONSE_TIMEOUT_NS);
 }
 
-// Some brokers never answer certain requests, so overdue requests release their window slots.
+// Marks overdue requests as timed out, so that they no longer block new requests. Some brokers
+// never answer certain requests.
 static void expire_overdue(struct mqtt_worker *worker)
 {
     struct mqtt_item *item = TAILQ_FIRST(&worker->in_flight);
@@ -428,14 +434,15 @@ static void wait_for_change(struct mqtt_worker *worker)
         wait_until(worker, worker->wake_ns);
     } else if (worker->end_by_ns != 0) {
         wait_until(worker, worker->end_by_ns);
-    } else if (!TAILQ_EMPTY(&worker->requests)) { // the window is full: poll for timeouts
+    } else if (!TAILQ_EMPTY(&worker->requests)) { // too many requests in flight: poll for timeouts
         wait_until(worker, clock_monotonic_ns() + OVERTAKEN_TIMEOUT_NS);
     } else {
         pthread_cond_wait(&worker->changed, &worker->lock);
     }
 }
 
-// Waits out the grace period. Returns true if the loop has resumed or shutdown was requested.
+// Gives a late event loop LOOP_GRACE_NS to catch up. Returns true if the loop has resumed or
+// shutdown was requested.
 static bool loop_resumes(struct mqtt_worker *worker)
 {
     int64_t until_ns = clock_monotonic_ns() + LOOP_GRACE_NS;
@@ -448,7 +455,8 @@ static bool loop_resumes(struct mqtt_worker *worker)
 }
 
 // Disconnects because the application hangs; Paho would otherwise keep the connection alive
-// forever. A clean disconnect discards the will, so the presence is cleared explicitly first.
+// forever. First clears this node's presence message, because the broker does not publish the MQTT
+// will after a clean disconnect.
 static void withdraw(struct mqtt_worker *worker)
 {
     int64_t until_ns = clock_monotonic_ns() + WITHDRAW_NS;
@@ -604,7 +612,8 @@ static void enqueue(struct mqtt_worker *worker, struct mqtt_item *item)
 unsigned mqtt_worker_connect(struct mqtt_worker *worker,
                              const struct mqtt_connect_params *connect_params)
 {
-    // The payload space follows `text` and serves as the buffer for the result text.
+    // Reserve MQTT_REASON_MAX payload bytes. They directly follow the empty `text`, so the worker
+    // can later write an address or an error message into `text`.
     struct mqtt_item *item = item_new(MQTT_CONNECT, "", NULL, MQTT_REASON_MAX);
     struct mqtt_item *lost = item_new(MQTT_LOST, "", NULL, 0);
     if (item == NULL || lost == NULL) {
@@ -701,7 +710,8 @@ void mqtt_worker_flush(struct mqtt_worker *worker)
     bool requested = !TAILQ_EMPTY(&worker->requests);
     pthread_mutex_unlock(&worker->lock);
     if (requested) {
-        pthread_cond_signal(&worker->changed); // after unlocking, so the worker need not block
+        // Signal after unlocking, so that the worker does not block on the mutex.
+        pthread_cond_signal(&worker->changed);
     }
 }
 

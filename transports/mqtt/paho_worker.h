@@ -17,8 +17,8 @@ struct mqtt_worker;
 struct uv_async_s;
 
 enum {
-    MQTT_REASON_MAX = 256,        // size of the text of a connect item
-    MQTT_MESSAGE_MAX = 64 * 1024, // 16 times the maximum beacon size (PROTOCOL.md M2)
+    MQTT_REASON_MAX = 256,        // size of the `text` buffer of an MQTT_CONNECT item
+    MQTT_MESSAGE_MAX = 64 * 1024, // 16 times the maximum protocol packet (PROTOCOL.md M2)
 };
 
 struct mqtt_broker {
@@ -32,7 +32,7 @@ struct mqtt_broker {
     const char *password;                       // may be NULL
     const char *password_file;                  // may be NULL
     const char *ca_file, *cert_file, *key_file; // for TLS; may be NULL
-    const char *will;                           // will topic, cleared when the connection is lost
+    const char *will;                           // topic that the broker clears on connection loss
 };
 
 enum mqtt_item_type {
@@ -45,32 +45,33 @@ enum mqtt_item_type {
     MQTT_MESSAGE     // a message was received
 };
 
-// A request, which is returned with its result, or an event. A single malloc() block.
+// A message between the event loop and the worker thread: either a request, which comes back with
+// its result, or an event. Allocated as a single malloc() block.
 struct mqtt_item {
     TAILQ_ENTRY(mqtt_item) entry;
     const struct mqtt_paho *paho; // the connection that the request was submitted to
     enum mqtt_item_type type;
-    unsigned generation; // identifies the connection
-    int code;            // 0: success; positive: broker's reason code; negative: Paho's
-    int64_t sent_ns;     // CLOCK_BOOTTIME at submission; 0 if never acknowledged
-    struct mqtt_connect_params connect_params; // connect: requested options
-    struct mqtt_limits limits;                 // connect: the broker's limits
-    bool unanswered;   // connect: TCP accepted, but no CONNACK; others: timed out
-    bool retain;       // publish, message
-    bool is_qos0;      // publish
-    bool no_local;     // subscribe: MQTT 5 No Local option
-    unsigned expiry_s; // publish: message expiry; 0 means never
+    unsigned generation; // sequence number of the connection that the item belongs to
+    int code;            // 0: success; positive: MQTT reason code; negative: Paho error
+    int64_t sent_ns;     // CLOCK_BOOTTIME when submitted; 0 if no acknowledgement is expected
+    struct mqtt_connect_params connect_params; // MQTT_CONNECT: the requested options
+    struct mqtt_limits limits;                 // MQTT_CONNECT: the broker's limits
+    bool unanswered;   // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
+    bool retain;       // MQTT_PUBLISH and MQTT_MESSAGE: the retain flag
+    bool is_qos0;      // MQTT_PUBLISH: send with QoS 0
+    bool no_local;     // MQTT_SUBSCRIBE: the MQTT 5 No Local option
+    unsigned expiry_s; // MQTT_PUBLISH: the message expiry; 0 means never
     // The topic. For a connect: the broker's address, an error message, or "" if `code` gives the
     // reason.
     char *text;
-    unsigned char *bytes; // publish, message
+    unsigned char *bytes; // MQTT_PUBLISH and MQTT_MESSAGE: the payload
     size_t len;
 };
 TAILQ_HEAD(mqtt_items, mqtt_item);
 
 struct mqtt_publish_options {
     bool retain;
-    bool is_qos0;      // not acknowledged by the broker
+    bool is_qos0;      // publish with QoS 0, which the broker does not acknowledge
     unsigned expiry_s; // message expiry; 0 means never
 };
 
@@ -90,9 +91,9 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker,
 // Return 0 or -ENOMEM. `no_local` suppresses this node's own messages, with MQTT 5 only.
 int mqtt_worker_subscribe(struct mqtt_worker *worker, const char *filter, bool no_local);
 int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter);
-// mqtt_worker_size_queue() sizes the publish queue: 4 per topic and at least 256, because every
-// topic publishes when the link comes up. mqtt_worker_publish() works like the requests above, but
-// returns 1 if the queue was full and the oldest publish was dropped.
+// mqtt_worker_size_queue() sets the capacity of the publish queue to 4 messages per topic and at
+// least 256, because every topic publishes when the link comes up. mqtt_worker_publish() queues a
+// message and returns 0, -ENOMEM, or 1 if the queue was full and its oldest message was dropped.
 void mqtt_worker_size_queue(struct mqtt_worker *worker, unsigned topics);
 int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
                         size_t len, struct mqtt_publish_options publish_options);
@@ -100,8 +101,9 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
 // Wakes the thread. Call once for a batch of requests, because the wake-up is the main cost.
 void mqtt_worker_flush(struct mqtt_worker *worker);
 
-// Enables batching: the first queued event arms `timer_fd` for 3 ms instead of waking the loop. -1
-// disables batching. The caller owns the descriptor and keeps it open until mqtt_worker_free().
+// Makes the worker deliver events in batches: the first queued event arms `timer_fd` for 3 ms
+// instead of waking the loop. Pass -1 to disable batching. The caller owns the descriptor and keeps
+// it open until mqtt_worker_free().
 void mqtt_worker_set_batching(struct mqtt_worker *worker, int timer_fd);
 
 // Closes the connection immediately and discards its requests.

@@ -9,11 +9,12 @@
 #include <string.h>
 
 enum {
-    TOPICS_MANY = 200, // 100 groups, with two topics each
+    TOPICS_MANY = 200, // from this many topics (two per group), use QoS 0 and batching
     TOPIC_MAX = 512,
 };
 
-// Appended to the prefix. No node has this name, and no other client subscribes to the topic.
+// Suffix of the topic for dummy requests, appended to the prefix. No node has this name, and no
+// other client subscribes to the topic.
 #define NOOP_TOPIC "/@/@/prove"
 
 static void on_requests(uv_idle_t *idle);
@@ -66,7 +67,7 @@ void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_ty
     char topic[TOPIC_MAX];
     snprintf(topic, sizeof topic, "%s" NOOP_TOPIC, transport->config.prefix);
     switch (noop_type) {
-    case NOOP_UNSUBSCRIBE: // a no-op without a subscription
+    case NOOP_UNSUBSCRIBE: // has no effect when the topic is not subscribed
         mqtt_worker_unsubscribe(transport->worker, topic);
         break;
     case NOOP_PUBLISH:

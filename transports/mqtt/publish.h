@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Requests to the broker: publishing within its limits, and acknowledgements that verify the link.
+// Sends requests to the broker: publishes within its limits, and dummy requests that serve as
+// pings.
 #ifndef TRANSPORTS_MQTT_PUBLISH_H
 #define TRANSPORTS_MQTT_PUBLISH_H
 
@@ -13,7 +14,8 @@ void mqtt_publish_schedule_flush(struct actor_transport *transport);
 size_t mqtt_publish_overhead_bytes(const struct actor_transport *transport, size_t topic_len,
                                    unsigned expiry_s);
 
-// Returns whether such a PUBLISH fits the broker's size limit. Logs a rate-limited warning if not.
+// Returns whether a PUBLISH with `len` payload bytes fits the broker's size limit. Logs a
+// rate-limited warning if not.
 bool mqtt_publish_fits(struct actor_transport *transport, const char *topic, size_t len,
                        unsigned expiry_s);
 
@@ -22,12 +24,13 @@ bool mqtt_publish_fits(struct actor_transport *transport, const char *topic, siz
 int mqtt_publish(struct actor_transport *transport, const char *topic, const void *bytes,
                  size_t len, struct mqtt_publish_options publish_options);
 
-// Returns whether the link has enough groups to reduce the work per packet. Group packets then use
-// QoS 0, with the echo as their only confirmation, and the loop collects events in batches.
+// Returns whether so many groups are joined that the transport should reduce its work per packet.
+// Group packets then use QoS 0, confirmed only by the broker echoing them back, and the event loop
+// collects events in batches.
 bool mqtt_has_many_groups(const struct actor_transport *transport);
 
-// Sends a no-op request of the given type. The broker's response verifies the link
-// (PROTOCOL.md J3).
+// Sends a dummy request of the given type as a ping. The broker's response shows that the
+// connection works (PROTOCOL.md J3).
 void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_type);
 
 // Switches to the next type of no-op request.

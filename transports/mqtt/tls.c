@@ -94,7 +94,8 @@ static const char *describe_error(const SSL *ssl, bool is_wanted, char *text, si
     return text;
 }
 
-// A server may reject the client certificate, or its absence, only after the handshake.
+// Performs the TLS handshake, then briefly waits for an alert if a client certificate is involved:
+// a TLS 1.3 server rejects a bad or missing certificate only after the handshake.
 static const char *handshake(SSL *ssl, int fd, const bool *is_wanted, char *text, size_t size)
 {
     bool has_certificate = SSL_get_certificate(ssl) != NULL;
@@ -111,7 +112,8 @@ static const char *handshake(SSL *ssl, int fd, const bool *is_wanted, char *text
             result = SSL_read(ssl, &byte, 1);
         }
         int error = SSL_get_error(ssl, result);
-        result = error == SSL_ERROR_WANT_READ ? 1 : result; // no rejection arrived
+        // The read timed out, so no rejection came.
+        result = error == SSL_ERROR_WANT_READ ? 1 : result;
     }
     return result == 1 ? NULL : describe_error(ssl, *is_wanted, text, size);
 }

@@ -21,7 +21,8 @@ static void settle(struct serf_lamport *filter, int64_t now_ms)
     }
 }
 
-// A step is dated by the end of its interval, so the age of a Lamport time is never overestimated.
+// Records the highest Lamport time seen in each interval of SERF_LAMPORT_STEP_MS. The entry is
+// dated by the end of its interval, so its age is never overestimated.
 static void record(struct serf_lamport *filter, uint64_t number, int64_t now_ms)
 {
     struct serf_lamport_step *last = filter->count > 0 ? &filter->steps[filter->count - 1] : NULL;

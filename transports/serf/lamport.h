@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Detects stale user events by their Lamport times.
+// Detects Serf user events that arrive too late, by their Lamport times (logical clock values).
 //
 // Gossip is probabilistic: with five agents and the "local" profile, an agent misses about one
 // event in twenty and receives it up to 30 s later, in a state sync with another agent. After a
-// partition heals, the other side's events arrive the same way, regardless of age. An old beacon
-// would be mistaken for a current turn.
+// partition heals, the other side's events arrive the same way, regardless of age. An old claim to
+// leadership would then be mistaken for a current one.
 //
 // An event has no timestamp, but its Lamport time exceeds every time that the sending agent has
 // seen. An event is therefore stale if its time is below a time seen here 2 s earlier, which every
@@ -22,19 +22,20 @@ enum {
     SERF_LAMPORT_STALE_MS = 2000,
     SERF_LAMPORT_STEP_MS = 250,
     SERF_LAMPORT_STEPS = SERF_LAMPORT_STALE_MS / SERF_LAMPORT_STEP_MS + 2,
-    // A Lamport time expires after this long, so that a bogus, huge 64-bit value cannot block all
-    // other events forever.
+    // A recorded Lamport time is forgotten after this long, so that a bogus, huge value cannot make
+    // all other events look stale forever.
     SERF_LAMPORT_EXPIRY_MS = 60000,
 };
 
-// Zero-initialize for each connection, because a restarted agent counts from 1.
+// State of the stale-event filter. Zero-initialize it for each connection, because a restarted Serf
+// agent counts its Lamport time from 1 again.
 struct serf_lamport {
     uint64_t settled; // highest Lamport time seen at least SERF_LAMPORT_STALE_MS ago
     int64_t settled_ms;
     struct serf_lamport_step {
         int64_t end_ms;
         uint64_t highest;
-    } steps[SERF_LAMPORT_STEPS]; // more recent maxima, oldest first
+    } steps[SERF_LAMPORT_STEPS]; // highest Lamport time of each recent interval, oldest first
     int count;
 };
 

@@ -20,7 +20,7 @@ enum {
     DEPTH_MAX = 4,
     REASON_MAX = 512,
     ERROR_MAX = 128, // buffer size for an error message from the agent
-    LATE_MS = 100,   // a timer later than this means that the process was stalled
+    LATE_MS = 100,   // a timer that fires this late shows that the process was stalled
 };
 
 struct request {
@@ -28,17 +28,17 @@ struct request {
     uint64_t seq;
     enum serf_request_type kind;
     int64_t requested_ns;
-    uint64_t requested_ms; // loop clock
+    uint64_t requested_ms; // uv_now() time of the request
 };
 
 struct serf_rpc {
     struct serf_rpc_config config;
-    struct resolver *lookup; // the lookup in progress, or NULL
+    struct resolver *lookup; // the name lookup in progress, or NULL
     struct addrinfo *found;  // result of the lookup
-    struct addrinfo numeric; // used for a numeric host; points to numeric_address
+    struct addrinfo numeric; // used if the host is an IP address; points to numeric_address
     struct sockaddr_storage numeric_address;
     const struct addrinfo *address; // next address to try
-    int connect_error;              // error of the previous address
+    int connect_error;              // error from connecting to the previous address
     uv_tcp_t tcp;
     uv_connect_t connect;
     uv_timer_t timer; // connect, response and keepalive timeouts
@@ -49,11 +49,11 @@ struct serf_rpc {
     bool connected;
     bool has_answered; // a valid response was received
     bool closing;
-    const char *broken; // pending error, which the timer reports
+    const char *broken; // error message that on_timer() has yet to report, or NULL
     // Sending.
-    STAILQ_HEAD(pending, request) pending; // pending requests
-    uint64_t seq;                          // last sequence number, without a stream's low bit
-    uint64_t probe;                        // sequence number of the pending probe, or 0
+    STAILQ_HEAD(pending, request) pending; // requests that await a response
+    uint64_t seq;                          // last sequence number; always even (streams add 1)
+    uint64_t probe;                        // sequence number of the unanswered ping, or 0
     bool probe_again;
     uv_write_t write;
     bool holds_sigpipe; // SIGPIPE stays blocked until the write completes
@@ -62,12 +62,12 @@ struct serf_rpc {
     msgpack_packer packer; // writes to `unsent`
     // Receiving.
     uint64_t received_ms; // time of the last input
-    uint64_t record_of;   // stream whose record body comes next, or 0 if a header comes next
-    bool expects_members; // the member list comes next
-    uint64_t watch;       // ID of the membership stream, or 0
+    uint64_t record_of;   // ID of the stream whose event body is next; 0: a header is next
+    bool expects_members; // the next message is the member list
+    uint64_t watch;       // ID of the stream of membership changes, or 0
     size_t wanted;        // bytes needed before parsing can continue
     size_t len;
-    uint8_t bytes[]; // message_max bytes
+    uint8_t bytes[]; // receive buffer of config.message_max bytes
 };
 
 // --- Closing -------------------------------------------------------------------------------------
@@ -105,7 +105,8 @@ void serf_rpc_close(struct serf_rpc *rpc)
         rpc->tcp_open = false;
         uv_close((uv_handle_t *)&rpc->tcp, on_closed);
     }
-    // Last, because libuv closes handles in reverse order: the resolver's goes before closed().
+    // Cancel the lookup last: libuv closes handles in reverse order, so the resolver's handle
+    // closes before closed() runs.
     resolver_cancel(rpc->lookup);
 }
 
@@ -134,7 +135,8 @@ static void set_timer(struct serf_rpc *rpc, uint64_t at_ms)
     uv_timer_start(&rpc->timer, on_timer, rpc->due_ms - now_ms, 0);
 }
 
-// Defers the error to the timer, because callbacks must not run inside a call from the owner.
+// Reports the error from the timer instead of now, because callbacks must not run inside a
+// serf_rpc_*() call.
 static void fail_soon(struct serf_rpc *rpc, const char *reason)
 {
     rpc->broken = reason;
@@ -148,9 +150,10 @@ static uint64_t later_of(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-// A request sent while the timer is running has a later deadline, so sending need not reset the
-// timer. After a stall the process has not yet read the input that arrived meanwhile, so the
-// response timeout restarts.
+// Sends a keepalive on an idle connection, or fails the connection if the oldest request is
+// overdue, then restarts the timer. Sending a request need not restart the timer, because a new
+// request has a later deadline. If this process was stalled, the response timeout starts again,
+// since the response may be waiting unread.
 static void check_timeouts(struct serf_rpc *rpc, uint64_t now_ms)
 {
     const struct request *oldest = STAILQ_FIRST(&rpc->pending);
@@ -194,7 +197,7 @@ static void on_written(uv_write_t *write, int status)
     rpc->holds_sigpipe = false;
     explicit_bzero(rpc->in_flight.data, rpc->in_flight.size); // may contain the auth key
     msgpack_sbuffer_clear(&rpc->in_flight);
-    if (status == 0) { // a write error is detected by on_read()
+    if (status == 0) { // after a write error, on_read() reports the broken connection
         flush(rpc);
     }
 }
@@ -220,8 +223,8 @@ static void flush(struct serf_rpc *rpc)
     }
 }
 
-// Write callback of the packer. Allocation failures are handled here because the results of the
-// pack calls are not checked.
+// Output callback of the MessagePack packer. Allocation failures are handled here because the
+// callers of msgpack_pack_*() do not check for errors.
 static int write_bytes(void *data, const char *bytes, size_t len)
 {
     struct serf_rpc *rpc = data;
@@ -237,8 +240,8 @@ static void pack_text(struct serf_rpc *rpc, const char *text)
     msgpack_pack_str_with_body(&rpc->packer, text, strlen(text));
 }
 
-// Streams get odd sequence numbers, so that records of a stopped stream are still recognized as
-// stream records.
+// Returns the next sequence number: odd for stream requests, even for all others. A late event from
+// a stopped stream is thus still recognized as a stream event.
 static uint64_t next_seq(struct serf_rpc *rpc, enum serf_request_type kind)
 {
     rpc->seq += 2;
@@ -295,7 +298,8 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
     return true;
 }
 
-// A comma separates filters in the Type field, so a name with a comma cannot be filtered.
+// Subscribes to all user events if `name` contains a comma, because Serf would treat the comma as a
+// separator between two filters.
 uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name)
 {
     static const char type[] = "user:";
@@ -374,7 +378,7 @@ void serf_rpc_probe(struct serf_rpc *rpc)
 {
     rpc->probe_again = rpc->probe != 0;
     if (rpc->probe == 0) {
-        rpc->probe = stop(rpc, 0); // a no-op with a short response: stream 0 does not exist
+        rpc->probe = stop(rpc, 0); // stream 0 does not exist, so stopping it has no effect
     }
 }
 
@@ -434,7 +438,9 @@ static void fail_protocol(struct serf_rpc *rpc)
                                 : "the server is not a Serf agent");
 }
 
-// A stream record carries the stream's sequence number, and has a body unless it reports an error.
+// Handles a message header, which starts either the response to the oldest request or a stream
+// event. A stream event carries the stream's sequence number, and has a body unless it reports an
+// error.
 static void handle_header(struct serf_rpc *rpc, const msgpack_object *header)
 {
     char error_message[ERROR_MAX];
@@ -516,7 +522,8 @@ static void handle_record(struct serf_rpc *rpc, const msgpack_object *record)
     const msgpack_object *time = find(record, "LTime", MSGPACK_OBJECT_POSITIVE_INTEGER);
     const msgpack_object *payload = find(record, "Payload", MSGPACK_OBJECT_BIN);
     if (payload == NULL) {
-        payload = find(record, "Payload", MSGPACK_OBJECT_STR); // older agents send a str
+        // Older agents send the payload as a string.
+        payload = find(record, "Payload", MSGPACK_OBJECT_STR);
     }
     rpc->record_of = 0;
     if (name == NULL || time == NULL || payload == NULL) {

@@ -42,13 +42,13 @@ struct serf_event {
     size_t len;
 };
 
-// A tag of a live agent.
+// A tag (key-value pair) of a live Serf agent.
 struct serf_tag {
     const char *agent, *key, *text; // not NUL-terminated
     size_t agent_len, key_len, text_len;
 };
 
-// All callbacks run from the loop. After serf_rpc_close(), only closed() is called.
+// All callbacks run from the event loop. After serf_rpc_close(), only closed() is called.
 struct serf_rpc_ops {
     void (*connected)(void *context);
     // Called once per request, in request order.
@@ -56,8 +56,8 @@ struct serf_rpc_ops {
     void (*event)(void *context, const struct serf_event *event);
     // An agent joined, left or changed its tags. Requires serf_rpc_watch().
     void (*changed)(void *context);
-    // Called for each tag, before response_received() for serf_rpc_members(). Must not close the
-    // connection.
+    // Called for each tag in the member list that serf_rpc_members() requested, before
+    // response_received(). Must not close the connection.
     void (*tag)(void *context, const struct serf_tag *tag);
     // The connection has failed. The owner must call serf_rpc_close().
     void (*failed)(void *context, const char *reason);
@@ -71,7 +71,7 @@ struct serf_rpc_config { // pointers must outlive the connection
     void *context;
     const char *host;
     int port;
-    uint64_t response_timeout_ms; // response timeout; a keepalive is sent after half this idle time
+    uint64_t response_timeout_ms; // a keepalive is sent after half this time without input
     size_t message_max;           // bytes; a larger message from the agent fails the connection
 };
 
@@ -83,8 +83,8 @@ void serf_rpc_close(struct serf_rpc *rpc);
 // The requests below require an established connection and are written in order. Running out of
 // memory for a request fails the connection.
 void serf_rpc_handshake(struct serf_rpc *rpc);
-// Authenticates with the key in `file` if given, otherwise with `key`. Returns false, and sends
-// nothing, if both are NULL.
+// Sends the Serf agent's RPC key, read from `file` or, if `file` is NULL, given in `key`. Returns
+// false, and sends nothing, if both are NULL.
 bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file);
 // Subscribes to the user events called `name`, or to all user events if `name` contains a comma.
 // Returns the stream ID.
@@ -97,8 +97,8 @@ void serf_rpc_members(struct serf_rpc *rpc);
 // broadcasting the change, which can take seconds, and answers no other request until then.
 void serf_rpc_tag(struct serf_rpc *rpc, const char *key, const char *text);
 void serf_rpc_event(struct serf_rpc *rpc, const char *name, const void *payload, size_t len);
-// Sends a no-op request: a stop for a stream that does not exist. Only one probe is in flight at a
-// time; a probe requested meanwhile is sent after the response.
+// Pings the Serf agent by asking it to stop a stream that does not exist. Only one ping is in
+// flight at a time; a ping requested meanwhile is sent after the response.
 void serf_rpc_probe(struct serf_rpc *rpc);
 
 #endif

@@ -10,25 +10,27 @@
 #include <uv.h>
 
 enum {
-    LIST_MAX = 512 * 1024,       // bytes; enough for about 1000 agents
-    RESPONSE_TIMEOUT_MS = 60000, // response timeout; the beacon connection detects failures sooner
+    LIST_MAX = 512 * 1024,       // maximum member list size in bytes; enough for about 1000 agents
+    RESPONSE_TIMEOUT_MS = 60000, // long, because the main connection detects a dead agent sooner
     RETRY_MS = 2000,
-    // Jitter before setting a tag. An agent may keep only one of two simultaneous updates.
+    // Maximum random delay before setting a tag. An agent may keep only one of two simultaneous
+    // updates.
     SPREAD_MS = 500,
     MISSING_MS = 2000, // delay before a missing tag is set again, plus the jitter below
     MISSING_JITTER_MS = 2000,
-    // Delay before each tag update is repeated. With five agents on a busy machine, gossip misses
-    // an agent about once in 100 times, and that agent learns of the change up to 30 s later.
+    // Each tag update is sent a second time after this delay. With five agents on a busy machine,
+    // gossip misses an agent about once in 100 times, and that agent learns of the change up to 30
+    // s later.
     REPEAT_MS = 700,
     ORDERLY_MS = 500,
-    ABOUT_MAX = 4096, // bytes
+    ABOUT_MAX = 4096, // maximum size of an announcement, in bytes
     SEEN_MAX = 1024,
     NAME_MAX_BYTES = 64,
     KEY_MAX = 512,
     ERROR_MAX = 512,
 };
 
-// A presence tag of a live agent.
+// A tag on a live Serf agent that announces another node.
 struct peer_tag {
     struct peer_tag *next;
     bool here; // present in the latest member list
@@ -48,15 +50,15 @@ struct serf_presence {
     bool is_up;           // the transport's link is up
     bool closing;
     bool is_ready; // handshake and authentication are complete
-    bool listing;  // a member list request is pending
-    bool relist;   // membership changed during that request
-    int tagging;   // pending tag requests
-    bool retag;    // send another tag request after the pending one
+    bool listing;  // a request for the member list awaits its response
+    bool relist;   // membership changed meanwhile, so the list must be requested again
+    int tagging;   // number of tag updates that await a response
+    bool retag;    // set the tag again once the pending update is answered
     bool unset;    // the current announcement has not been sent yet
-    bool again;    // the tag update is to be repeated
+    bool again;    // the tag update must be sent a second time, after REPEAT_MS
     bool cut;      // the announcement was truncated, and that was logged
-    bool own_seen; // this node's tag is in the list being received
-    bool missing;  // this node's tag was absent from the last list
+    bool own_seen; // this node's tag was found in the member list being received
+    bool missing;  // this node's tag was absent from the last member list
     // The last connection error, the last connection error logged, and the last tag error logged.
     char reason[ERROR_MAX], logged_reason[ERROR_MAX], logged_tag_error[ERROR_MAX];
     char *about;     // this node's announcement, or NULL
@@ -165,7 +167,7 @@ static void on_tag_set(struct serf_presence *p)
     size_t all = strlen(p->about), tag_len = strlen(p->tag_value);
     p->logged_tag_error[0] = '\0';
     if (p->unset) {
-        return; // the response is for an outdated announcement
+        return; // the announcement has changed since this tag was sent
     }
     if (p->again) {
         uv_timer_start(&p->due, on_due, REPEAT_MS, 0);
@@ -310,7 +312,8 @@ static void report_vanished(struct serf_presence *p, struct peer_tag **position)
     }
 }
 
-// The host may close the transport in a callback.
+// Reports vanished and new peers to the host. `is_up` is checked after each report, because the
+// host's callback may close the transport.
 static void report_changes(struct serf_presence *p)
 {
     struct peer_tag **vanished, *unreported;
@@ -323,8 +326,8 @@ static void report_changes(struct serf_presence *p)
     }
 }
 
-// Requests the whole member list. Membership events only trigger this request: they arrive a second
-// late, and the list covers all five event types.
+// Requests the whole member list from the Serf agent. The contents of Serf's membership events are
+// not used: the events arrive a second late, and the list reflects all five event types.
 static void request_members(struct serf_presence *p)
 {
     p->relist = p->listing;
@@ -373,8 +376,8 @@ static void disconnect(struct serf_presence *p)
     uv_timer_stop(&p->due);
 }
 
-// The error is logged only now, after the delay: if the whole link went down meanwhile, this timer
-// was stopped and the transport reported the failure.
+// Logs the last connection error and reconnects. Logging waits until now to avoid a duplicate: if
+// the main connection has failed too, the transport reports that and stops this timer.
 static void on_retry(uv_timer_t *timer)
 {
     struct serf_presence *p = timer->data;

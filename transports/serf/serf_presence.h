@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Presence over Serf (PROTOCOL.md H1). Each node sets the tag PREFIX/@/NODE on its agent and reads
-// the tags of all live agents. Serf detects the failure of an agent, but not of a node that uses
-// the agent. A tag therefore describes a node without proving it alive; only the tag's
-// disappearance is evidence of the node's state.
+// Tracks which nodes are online over Serf (PROTOCOL.md H1). Each node sets the tag PREFIX/@/NODE on
+// its Serf agent and reads the tags of all live agents. Serf detects the failure of an agent, but
+// not of a node that uses the agent. A tag therefore does not prove that its node is alive, but a
+// tag that disappears shows that the node is gone.
 //
-// Presence uses its own RPC connection, separate from the beacons, because an agent answers no
-// other request on a connection while it broadcasts a tag change.
+// This module uses its own RPC connection, separate from the one for packets, because an agent
+// answers no other request on a connection while it broadcasts a tag change.
 #ifndef TRANSPORTS_SERF_SERF_PRESENCE_H
 #define TRANSPORTS_SERF_SERF_PRESENCE_H
 
@@ -20,7 +20,8 @@ struct serf_presence;
 struct serf_presence *serf_presence_new(const struct actor_transport_config *config,
                                         void (*closed)(void *context), void *context);
 
-// Sets this node's announcement. Returns 0 or a negative errno.
+// Sets the JSON text in which this node describes itself to its peers. Returns 0 or a negative
+// errno.
 int serf_presence_announce(struct serf_presence *presence, const char *about);
 
 void serf_presence_up(struct serf_presence *presence);

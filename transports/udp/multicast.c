@@ -44,7 +44,7 @@ bool udp_parse_address(struct udp_endpoint *endpoint, const char *text, int port
 
 bool udp_parse_ttl(const char *text, int *ttl)
 {
-    enum { DEFAULT_TTL = 1 }; // stays on the LAN
+    enum { DEFAULT_TTL = 1 }; // multicast datagrams do not leave the LAN
     *ttl = DEFAULT_TTL;
     if (text == NULL) {
         return true;
@@ -65,7 +65,8 @@ bool udp_needs_iface(const struct udp_endpoint *endpoint)
 
 // --- Interfaces --------------------------------------------------------------------------------
 
-// Ignores an address label, such as the ":1" of "eth0:1".
+// Returns whether `entry` belongs to the interface `name`. Ignores an address label, such as the
+// ":1" of "eth0:1".
 static bool is_of(const struct ifaddrs *entry, const char *name)
 {
     size_t len = strcspn(entry->ifa_name, ":");
@@ -103,8 +104,8 @@ static bool choose_interface(const struct ifaddrs *all, const char *name,
     return true;
 }
 
-// Returns the multicast address, with the interface as its scope ID if the address needs a scope.
-// Index 0 leaves the choice to the routing table.
+// Returns the multicast address, with the interface `index` as its IPv6 scope ID if the address
+// needs one. With index 0, the routing table chooses the interface.
 static union udp_address address_at(const struct udp_endpoint *endpoint, unsigned index)
 {
     union udp_address address = endpoint->address;
@@ -159,8 +160,8 @@ static bool choose_named(const struct udp_endpoint *endpoint, const struct ifadd
         return false;
     }
     int error = query_source(endpoint, interface->index, &source);
-    // If the interface has no address, IPv4 would borrow another interface's address. An IPv6
-    // address may exist but not be usable yet.
+    // Check that the interface has a usable address of its own. Without one, IPv4 would use another
+    // interface's address, and an IPv6 address may exist but not be usable yet.
     if (find_entry(all, endpoint->iface, endpoint->address.any.sa_family) == NULL ||
         error == EADDRNOTAVAIL ||
         (error == 0 && find_owner(all, &source, endpoint->iface) == NULL)) {
@@ -253,8 +254,8 @@ bool udp_is_neighbour(const struct udp_interface *interface, const union udp_add
 
 // --- Sockets -----------------------------------------------------------------------------------
 
-// Enables fragmentation, by routers in IPv4 and by the sender in IPv6, because the sender is not
-// notified when a multicast datagram exceeds a link's MTU.
+// Sets the socket options. Fragmentation is enabled (by routers in IPv4, by the sender in IPv6),
+// because the sender is not notified when a multicast datagram exceeds a link's MTU.
 static bool set_up_socket(int fd, const struct udp_endpoint *endpoint)
 {
     const struct udp_option both[] = {

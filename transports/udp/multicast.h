@@ -55,9 +55,10 @@ bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interfac
 int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *interface,
                     char error_text[HOST_REASON_MAX]);
 
-// Returns whether the sender is on one of the interface's subnets. Requiring a TTL of 255 would
-// prove that a datagram is local, but datagrams sent with that TTL could leave the LAN. Routers do
-// not forward multicast by default, and should filter forged internal source addresses.
+// Returns whether the sender is on one of the interface's subnets. This is a sufficient test for a
+// local sender, because routers do not forward multicast by default and should filter forged
+// internal addresses. Requiring a TTL of 255 would be stricter, but datagrams sent with that TTL
+// could leave the LAN.
 bool udp_is_neighbour(const struct udp_interface *interface, const union udp_address *from);
 
 #endif

@@ -13,7 +13,7 @@
 
 // --- Addresses ---------------------------------------------------------------------------------
 
-// Both families keep the port at the same offset.
+// `v4.sin_port` is valid for IPv6 too: both address structs have the port at the same offset.
 bool peer_address_equal(const union udp_address *one, const union udp_address *other)
 {
     return udp_is_same_ip(&one->any, &other->any) && one->v4.sin_port == other->v4.sin_port;
@@ -80,7 +80,8 @@ static bool split_peer(struct listed_peer *peer, const char *text)
     return strspn(peer->host, allowed) == parts.host.len;
 }
 
-// An address with a zone is looked up like a name, because the interface's index can change.
+// Parses one `peer` option. Returns an error message, or NULL on success. An IPv6 address with a
+// zone ("%eth0") is resolved repeatedly like a host name, because the interface's index can change.
 static const char *parse_peer(struct listed_peer *peer, const char *text)
 {
     struct endpoint endpoint;
@@ -143,7 +144,8 @@ void peer_list_close(struct peer_list *list)
 
 // --- Lookups -----------------------------------------------------------------------------------
 
-// Returns whether the set of addresses has changed. Name servers may rotate their order.
+// Stores the addresses from a lookup. Returns whether they differ from the previous ones, ignoring
+// their order, which name servers may rotate.
 static bool replace_addresses(struct listed_peer *peer, const struct addrinfo *found)
 {
     const struct listed_peer before = *peer;
@@ -186,7 +188,8 @@ static void on_resolved(void *context, int error, struct addrinfo *found)
         log_result(peer);
     }
     peer->is_pending = false;
-    // An interface's index may have changed without a change of the address.
+    // Always report an IPv6 address with a zone: its interface index may have changed although the
+    // address has not.
     if (has_changed || strchr(peer->host, '%') != NULL) {
         peer->list->changed(peer->list->context);
     }
@@ -196,7 +199,8 @@ void peer_list_resolve(struct peer_list *list)
 {
     for (size_t i = 0; i < list->count; i++) {
         struct listed_peer *peer = &list->peers[i];
-        if (peer->is_name && peer->resolver == NULL) { // after a failure, the next call retries
+        // If the lookup cannot be started, `resolver` stays NULL and the next call retries.
+        if (peer->is_name && peer->resolver == NULL) {
             peer->resolver =
                 resolver_start(list->config->loop, peer->host, peer->port, on_resolved, peer);
         }
@@ -237,8 +241,9 @@ const struct listed_peer *peer_list_unknown(const struct peer_list *list)
     return NULL;
 }
 
-// A node that is listed as 127.0.0.N sends from ::1 to a peer that is listed as ::1, and vice
-// versa.
+// Returns whether both addresses are loopback addresses with the same port, one IPv4 and one IPv6.
+// They then mean the same node: a node listed as 127.0.0.N sends from ::1 to a peer listed as ::1,
+// and vice versa.
 static bool is_other_loopback(const union udp_address *listed, const union udp_address *sender)
 {
     return listed->any.sa_family != sender->any.sa_family &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The peers that a unicast URL lists, and the lookups that keep their addresses current.
+// The peers listed in a unicast UDP URL, and the DNS lookups that keep their addresses current.
 #ifndef TRANSPORTS_UDP_PEER_LIST_H
 #define TRANSPORTS_UDP_PEER_LIST_H
 
@@ -8,13 +8,13 @@
 
 enum { PEER_ADDRESSES_MAX = 32, PEER_HOST_MAX = 256 };
 
-// One `peer` option. A name may stand for several hosts.
+// One `peer=` option of the URL. A host name may resolve to several addresses.
 struct listed_peer {
     struct peer_list *list;
     char host[PEER_HOST_MAX];
     int port;
     bool is_name;
-    bool is_pending;           // the first lookup has not ended
+    bool is_pending;           // the first DNS lookup has not finished
     int error;                 // result of the last getaddrinfo()
     struct resolver *resolver; // the running lookup, or NULL
     size_t address_count;      // a failed lookup keeps the previous addresses
@@ -23,35 +23,35 @@ struct listed_peer {
 
 struct peer_list {
     const struct actor_transport_config *config;
-    void (*changed)(void *context); // a lookup has had a new result; called from the loop
+    void (*changed)(void *context); // called from the event loop when a lookup result changes
     void *context;
     size_t count;
     struct listed_peer *peers;
 };
 
-// Reads the `peer` options of list->config; `port` is the default. Returns 0, -EINVAL with a
-// message, or -ENOMEM. Call peer_list_close() in either case.
+// Parses the `peer` options in list->config. `port` is used for peers that name no port. Returns 0,
+// -EINVAL with a message, or -ENOMEM. Call peer_list_close() even after an error.
 int peer_list_open(struct peer_list *list, int port, char error_text[HOST_REASON_MAX]);
 
-// Cancels the lookups and frees the peers. Accepts a zeroed list.
+// Cancels the DNS lookups and frees the peers. Safe to call on a zero-initialized list.
 void peer_list_close(struct peer_list *list);
 
-// Starts a lookup of each name that has none running.
+// Starts a DNS lookup for each peer given by name, unless one is already running.
 void peer_list_resolve(struct peer_list *list);
 
 bool peer_list_has_names(const struct peer_list *list);
 
-// Returns the first peer whose first lookup has not ended, or NULL.
+// Returns the first peer whose initial DNS lookup has not finished, or NULL.
 const struct listed_peer *peer_list_pending(const struct peer_list *list);
 
-// Returns the first peer that has no address because the name service has failed, or NULL. A name
-// that is known not to exist is no such failure.
+// Returns the first peer that has no address because the name service has failed, or NULL. A reply
+// that the name does not exist is not counted as a failure.
 const struct listed_peer *peer_list_unknown(const struct peer_list *list);
 
-// Whether a peer has this address and port.
+// Returns whether a listed peer has this address and port.
 bool peer_list_contains(const struct peer_list *list, const union udp_address *address);
 
-// Compares address and port.
+// Returns whether both the IP addresses and the ports are equal.
 bool peer_address_equal(const union udp_address *one, const union udp_address *other);
 
 // Converts an IPv4-mapped IPv6 address to IPv4. Leaves other addresses unchanged.

@@ -9,8 +9,9 @@
 #include <stdint.h>
 
 enum {
-    UDP_BUFFER_BYTES = 4 * 1024 * 1024, // the kernel caps it at net.core.rmem_max or wmem_max
-    UDP_IPV6_MTU_BYTES = 1280,          // the minimum MTU of IPv6
+    // Socket buffer size; capped by net.core.rmem_max or wmem_max.
+    UDP_BUFFER_BYTES = 4 * 1024 * 1024,
+    UDP_IPV6_MTU_BYTES = 1280, // the minimum MTU of IPv6
 };
 
 union udp_address {
@@ -23,13 +24,14 @@ struct udp_option {
     int level, name, value;
 };
 
-// Returns the bytes of an IP address and sets *len. Returns NULL for NULL or any other address.
+// Returns the bytes of an IP address and sets *len. Returns NULL if `address` is NULL or is neither
+// IPv4 nor IPv6.
 const unsigned char *udp_ip_bytes(const struct sockaddr *address, size_t *len);
 
 // Compares two IP addresses without their ports. False if either is not an IP address.
 bool udp_is_same_ip(const struct sockaddr *one, const struct sockaddr *other);
 
-// Returns false, with errno set, at the first option that fails.
+// Sets the socket options in order. Stops at the first failure and returns false, with errno set.
 bool udp_set_options(int fd, const struct udp_option *options, size_t count);
 
 // Opens an rtnetlink socket that signals changes of interfaces, and of the addresses and optionally

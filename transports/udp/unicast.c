@@ -21,7 +21,7 @@ static socklen_t address_len(const union udp_address *address)
     return is_ipv6(address) ? sizeof address->v6 : sizeof address->v4;
 }
 
-// Both 0.0.0.0 and :: stand for all addresses of both families.
+// Returns whether the address is 0.0.0.0 or ::. Either one means listening on both IPv4 and IPv6.
 static bool is_wildcard(const union udp_address *address)
 {
     return is_ipv6(address) ? IN6_IS_ADDR_UNSPECIFIED(&address->v6.sin6_addr)
@@ -68,7 +68,7 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
 struct scan {
     struct unicast *unicast;
     const struct ifaddrs *interfaces;
-    bool has_others;  // the list has an address that is not this node's
+    bool has_others;  // the peer list contains an address other than this node's
     char *error_text; // the last reason why an address cannot be reached
 };
 
@@ -91,7 +91,8 @@ static bool is_self(const struct scan *scan, const union udp_address *address)
            (endpoint_is_local(&address->any) || find_owner(scan, address) != NULL);
 }
 
-// Finds the source address of a datagram to `to`; connecting sends nothing. Returns 0 or an errno.
+// Finds the source address that the kernel would use for a datagram to `to`, by connecting a UDP
+// socket, which sends nothing. Returns 0 or an errno.
 static int query_source(const struct unicast *unicast, const union udp_address *to,
                         union udp_address *source)
 {
@@ -117,8 +118,9 @@ static bool is_same_scope(const union udp_address *one, const union udp_address 
            (!is_ipv6(one) || one->v6.sin6_scope_id == other->v6.sin6_scope_id);
 }
 
-// The peers accept listed senders only, but the kernel may prefer another address of this host,
-// such as a floating or a temporary one. Returns this node's listed address for `to`, or NULL.
+// Returns this node's own address in the peer list, for use as the source address when sending to
+// `to`, or NULL. Peers accept only listed senders, but the kernel may prefer another address of
+// this host, such as a floating or temporary one.
 static const union udp_address *find_listed_source(const struct scan *scan,
                                                    const union udp_address *to)
 {
@@ -218,14 +220,16 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
     unicast->target_count = 0;
     unicast->other_end[0] = '\0';
     for (size_t i = 0; i < unicast->peers.count; i++) {
-        // A host with addresses of both families must not get each datagram twice.
+        // Use a peer's IPv6 addresses only if none of its IPv4 addresses is reachable, so that the
+        // peer does not get each datagram twice.
         if (!add_family(&scan, &unicast->peers.peers[i], AF_INET)) {
             add_family(&scan, &unicast->peers.peers[i], AF_INET6);
         }
     }
     freeifaddrs(interfaces);
     peer = peer_list_unknown(&unicast->peers);
-    // Staying down keeps this node from leading alone while the unresolved peer leads too.
+    // Keep the link down if a DNS failure leaves no destination. Otherwise this node would become
+    // leader on its own while the unresolved peer leads too.
     if (unicast->target_count == 0 && peer != NULL) {
         return host_error(error_text, "the name lookup of %s failed: %s", peer->host,
                           gai_strerror(peer->error));
@@ -235,8 +239,9 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
 
 // --- The socket --------------------------------------------------------------------------------
 
-// Datagrams for a dead neighbour occupy the send buffer until ARP gives up. Fragmentation is
-// enabled because many networks filter the ICMP messages of path MTU discovery.
+// Sets the socket options. The send buffer is large because datagrams for a dead host stay in it
+// until ARP gives up. Fragmentation is enabled because many networks filter the ICMP messages of
+// path MTU discovery.
 static bool set_up_socket(int fd, const union udp_address *at)
 {
     const struct udp_option both[] = {
@@ -252,7 +257,8 @@ static bool set_up_socket(int fd, const union udp_address *at)
            (!is_ipv6(at) || udp_set_options(fd, v6, sizeof v6 / sizeof *v6));
 }
 
-// Without SO_REUSEADDR: a second agent on the port would take the datagrams of the first.
+// SO_REUSEADDR is deliberately not set: a second agent could then bind the same port and take the
+// first agent's datagrams.
 int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REASON_MAX])
 {
     enum { TYPE = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC };
@@ -262,7 +268,7 @@ int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REAS
         at.v6 = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = port};
     }
     int fd = socket(at.any.sa_family, TYPE, 0);
-    if (fd < 0 && errno == EAFNOSUPPORT && is_wildcard(&at)) { // a kernel without IPv6
+    if (fd < 0 && errno == EAFNOSUPPORT && is_wildcard(&at)) { // the kernel has no IPv6: use IPv4
         at.v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = port};
         fd = socket(AF_INET, TYPE, 0);
     }
@@ -293,7 +299,8 @@ static void set_source(struct msghdr *message, const union udp_address *from)
     memcpy(CMSG_DATA(info), is_ipv6(from) ? (const void *)&v6 : (const void *)&v4, len);
 }
 
-// Linux accepts IPv4 destinations and control messages on a dual-stack socket.
+// IPv4 targets need no conversion: Linux accepts IPv4 destinations and control messages on a
+// dual-stack IPv6 socket.
 int unicast_send(const struct unicast_target *target, int fd, struct iovec parts[2])
 {
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Network layer of the UDP transport for listed peers: the socket, and the destinations that follow
-// from the peers' addresses and this host's routes.
+// Unicast mode of the UDP transport: opens the socket, and computes the destinations from the
+// peers' addresses and this host's routes.
 #ifndef TRANSPORTS_UDP_UNICAST_H
 #define TRANSPORTS_UDP_UNICAST_H
 
@@ -13,23 +13,24 @@ enum { UNICAST_TARGETS_MAX = 64 };
 
 struct unicast_target {
     union udp_address to;
-    union udp_address from; // AF_UNSPEC: the kernel chooses
+    union udp_address from; // source address; with AF_UNSPEC, the kernel chooses
 };
 
 struct unicast {
-    union udp_address local; // from the URL
+    union udp_address local; // the listening address given in the URL
     struct peer_list peers;
     struct guests guests;
     size_t target_count;
-    struct unicast_target targets[UNICAST_TARGETS_MAX]; // without this node
-    char other_end[INET6_ADDRSTRLEN];                   // a target on another host, or ""
+    struct unicast_target targets[UNICAST_TARGETS_MAX]; // all destinations except this node
+    char other_end[INET6_ADDRSTRLEN]; // IP of the first non-loopback target, or ""
 };
 
-// Reads the URL in unicast->peers.config. Returns as peer_list_open(), and needs the same cleanup.
+// Parses the URL in unicast->peers.config. Returns 0, or a negative errno with a message. Call
+// peer_list_close() even after an error.
 int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_REASON_MAX]);
 
-// Computes the targets. Returns false, with an error message, if the link cannot be used: a first
-// lookup is running, or there are other peers and none of them can be reached.
+// Computes the list of destinations. Returns false, with an error message, if the link cannot be
+// used: an initial DNS lookup is still running, or other peers are listed and none can be reached.
 bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX]);
 
 // Returns a bound socket, or -1 with an error message.
@@ -38,7 +39,8 @@ int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REAS
 // Sends one datagram, given in two parts, to one target. Returns 0 or an errno.
 int unicast_send(const struct unicast_target *target, int fd, struct iovec parts[2]);
 
-// Sends the datagram to each current guest, ignoring errors. Returns whether any got it.
+// Sends the datagram to each guest (an unlisted node that has recently sent to this one), ignoring
+// errors. Returns whether at least one send succeeded.
 bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
                             uint64_t now_ms);
 
