@@ -63,7 +63,7 @@ enum { COMMANDS = sizeof commands / sizeof *commands };
 // as true if the option takes no argument.
 struct option_row {
     const char *name, *argument, *help;
-    size_t offset; // in struct args
+    size_t offset; // offset of the option's field in struct args
     bool (*set)(struct args *args, const char *text);
     const char *commands; // the commands that take the option, separated by ", "; NULL: all
     char letter;          // 0: no short form
@@ -177,14 +177,15 @@ static bool set_option(const struct option_row *option, struct args *args, const
     return *text != '\0';
 }
 
-// A negative number is an argument.
+// Returns whether `word` is an option. "-" and negative numbers are ordinary arguments.
 static bool is_option(const char *word)
 {
     return word[0] == '-' && word[1] != '\0' && (word[1] < '0' || word[1] > '9');
 }
 
-// Returns whether an option is next. Arguments before it are collected from argv[1] on, and counted
-// in `skipped`. Before a command, and where another command follows, an argument ends the options.
+// Advances `optind` to the next option and returns whether there is one. Ordinary arguments on the
+// way are moved to the front of argv (from argv[1]) and counted in `skipped`. Nothing is skipped
+// before the command name, or for `run` and `lock`, whose arguments are another command line.
 static bool seek_option(int argc, char **argv, const struct command *command, int *skipped)
 {
     bool may_skip = command != NULL && command->handler != cmd_run && command->handler != cmd_lock;
@@ -207,8 +208,8 @@ static bool belongs_to(const struct option_row *option, const struct command *co
     return option->commands == NULL;
 }
 
-// Parses options, and leaves the arguments from `optind` on. `command` is NULL for the options
-// before the command.
+// Parses the options. Afterwards the ordinary arguments start at argv[optind]. `command` is NULL
+// when parsing the options before the command name.
 static bool parse_options(struct args *args, int argc, char **argv, const struct command *command,
                           char *error_text, size_t error_size)
 {
@@ -270,7 +271,8 @@ static bool parse_command(struct args *args, int argc, char **argv, char *error_
     return true;
 }
 
-// Options may also follow the lock's name, which serves as argv[0] for getopt_long().
+// Parses the rest of `lock NAME [OPTION]... -- COMMAND...`. NAME serves as argv[0] for
+// getopt_long().
 static bool parse_lock(struct args *args, char *error_text, size_t error_size)
 {
     args->lock = args->arguments[0];
@@ -369,7 +371,7 @@ void commands_complete(FILE *out, int count, char *const *words)
     for (int i = 1; i < count - 1; i++) {
         const struct option_row *option = find_option_by_word(words[i]);
         if (option != NULL && option->argument != NULL && ++i == count - 1) {
-            return; // the value of an option
+            return; // the last word is an option's value, which has no completions
         }
         if (strcmp(words[i], "--") == 0) {
             return;

@@ -10,7 +10,7 @@
 
 enum agent_need {
     AGENT_REQUIRED,
-    AGENT_AWAITED, // the command may start before its agent has created a socket
+    AGENT_AWAITED, // the command can wait for the agent's socket to appear
     AGENT_UNUSED
 };
 

@@ -15,7 +15,7 @@ static const char system_directory[] = "/run/actord";
 struct search {
     const char *directory;
     bool probes;       // count a socket only if its agent responds
-    const char *group; // with `probes`: a group that the agent must have; NULL: any
+    const char *group; // if `probes` is set, the agent must have this group; NULL: any
     int count;
     int error; // errno of opendir(), or 0
     char first[ENDPOINT_MAX_BYTES];
@@ -87,9 +87,9 @@ static void explain_absence(const struct search *search, char error_text[ERROR_M
     }
 }
 
-// A login sets XDG_RUNTIME_DIR, but the system service has its socket in /run. The search falls
-// back to /run only if the user has no actord directory: a user whose own agent is down must not
-// reach the service by accident.
+// Searches $XDG_RUNTIME_DIR/actord for exactly one agent socket. Searches the system service's
+// /run/actord only if the user has no such directory, so that a user whose own agent is down does
+// not reach the system service by accident.
 static bool find_only_one(struct agent *agent, char error_text[ERROR_MAX_BYTES])
 {
     char directory[ENDPOINT_MAX_BYTES / 2];

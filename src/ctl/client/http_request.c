@@ -35,7 +35,7 @@ static bool add_token(struct http_request *request, const char *file,
     bool is_read = stream != NULL && fgets(token, TOKEN_MAX_BYTES, stream) != NULL;
     if (is_read) {
         token[strcspn(token, "\r\n")] = '\0';
-        if (strncmp(token, "\xef\xbb\xbf", 3) == 0) { // a byte order mark
+        if (strncmp(token, "\xef\xbb\xbf", 3) == 0) { // skip a UTF-8 byte order mark
             memmove(token, token + 3, strlen(token + 3) + 1);
         }
         for (size_t len = strlen(token); len > 0 && strchr(" \t", token[len - 1]) != NULL; len--) {

@@ -12,8 +12,8 @@ struct agent {
     // The endpoint: a socket path, which contains a slash, or HOST:PORT.
     char endpoint[ENDPOINT_MAX_BYTES];
     const char *token_file;  // holds the bearer token, which is sent only over TCP; NULL: none
-    const char *group;       // selects among several agents on this host; NULL: none
-    bool is_searched;        // the endpoint was found by a search and may change
+    const char *group;       // used to choose among several agents on this host; NULL: none
+    bool is_searched;        // the socket was found by searching, and may be searched for again
     long response_timeout_s; // the timeout for a complete response; 0: 10 s
 };
 
@@ -28,7 +28,7 @@ bool http_request_open(struct http_request *request, const struct agent *agent, 
                        char error_text[ERROR_MAX_BYTES]);
 void http_request_close(struct http_request *request);
 
-// Adds a header "NAME: VALUE". Must be called before the request is sent.
+// Adds a header of the form "NAME: VALUE". Call before the request is sent.
 void http_request_add_header(struct http_request *request, const char *header);
 
 // Whether the request failed because no process listens at the endpoint, which shows that the agent
@@ -39,9 +39,9 @@ bool http_request_found_no_agent(const struct http_request *request, CURLcode re
 void http_request_error(const struct http_request *request, const struct agent *agent,
                         CURLcode result, char error_text[ERROR_MAX_BYTES]);
 
-// Sends a request and waits for the response until the agent's timeout. `body` is JSON or NULL.
-// Returns the response body, which the caller frees, or NULL with a message in `error_text` if the
-// request failed or the body is empty.
+// Sends a request and waits up to `agent->response_timeout_s` for the response. `body` is JSON or
+// NULL. Returns the response body, which the caller frees, or NULL with a message in `error_text`
+// if the request failed or the body is empty.
 char *http_request_send(const struct agent *agent, const char *method, const char *path,
                         const char *body, long *status, char error_text[ERROR_MAX_BYTES]);
 

@@ -38,7 +38,7 @@ static const char *value_of(const char *line, const char *field)
 static void end_event(struct sse *sse, sse_event_fn *on_event, void *context)
 {
     if (sse->data_len > 0 && !sse->is_too_long) {
-        sse->text[sse->data_len - 1] = '\0'; // replaces the last newline
+        sse->text[sse->data_len - 1] = '\0'; // end the string in place of the final newline
         on_event(context, sse->text);
     }
     sse->data_len = 0;
@@ -75,7 +75,7 @@ bool sse_read(struct sse *sse, const char *bytes, size_t len, sse_event_fn *on_e
 {
     for (size_t i = 0; i < len; i++) {
         if (bytes[i] == '\r') {
-            continue; // may precede a newline, and never occurs in the agent's JSON
+            continue; // CR only occurs in a CRLF line ending; the agent's JSON has none
         }
         if (bytes[i] == '\n') {
             end_line(sse, on_event, context);

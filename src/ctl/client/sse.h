@@ -6,10 +6,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-// An event above the limit is skipped. No agent produces so long an event.
+// Events larger than SSE_EVENT_MAX_BYTES are skipped. The agent never sends events of that size.
 enum { SSE_EVENT_MAX_BYTES = 64 * 1024 * 1024, SSE_ID_MAX_BYTES = 64 };
 
-// Zero-initialize before use.
+// The state of the parser. Zero-initialize before use.
 struct sse {
     char *text; // the data of the current event, followed by the current line
     size_t data_len, line_len, capacity;

@@ -118,8 +118,8 @@ static void parse_error_body(struct subscription *subscription)
     json_decref(error_body);
 }
 
-// An agent that stops or reloads has no groups for a while. A missing group is fatal only if the
-// group stays missing and no event has ever arrived.
+// Decides how to treat a 404 response. An agent that is stopping or reloading briefly has no
+// groups, so the error is permanent only if it lasts for MISSING_MS and no event has ever arrived.
 static enum subscription_state classify_not_found(struct subscription *subscription)
 {
     subscription->missing_ms = subscription->missing_ms != 0 ? subscription->missing_ms : now_ms();
@@ -129,9 +129,10 @@ static enum subscription_state classify_not_found(struct subscription *subscript
     return subscription->events > 0 ? SUBSCRIPTION_RETRY : SUBSCRIPTION_REFUSED;
 }
 
-// A stream that was established is requested again without backoff: either the agent has exited,
-// which the new request detects, or the agent has dropped a slow reader. An exiting agent may still
-// accept a connection and send no response.
+// Decides what to do after the event stream's request has ended. A stream that had been established
+// is requested again at once: either the agent has exited, which the new request detects, or it has
+// dropped a slow reader. The first few unexplained failures are not reported, because an exiting
+// agent may accept a connection and send no response.
 static enum subscription_state classify_end(struct subscription *subscription, CURLcode result)
 {
     long status = 0;
@@ -169,7 +170,7 @@ static enum subscription_state check_completion(struct subscription *subscriptio
     return state;
 }
 
-// Returns whether any event was delivered.
+// Reads the available input and delivers its events. Returns whether there were any.
 static bool read_pending(struct subscription *subscription)
 {
     unsigned first = subscription->events, before = 0;

@@ -20,13 +20,13 @@ enum subscription_state {
 
 typedef void subscription_event_fn(void *context, const struct json_t *event);
 
-// The caller sets the first seven members and zeroes the others.
+// The caller sets the members from `agent` to `context`, and zeroes the rest.
 struct subscription {
     const struct agent *agent;
-    const char *path;    // the path of another stream; NULL: /v1/events
+    const char *path;    // URL path of the event stream; NULL: /v1/events
     const char *group;   // NULL: all groups
     const char *query;   // extra query parameters for /v1/events; NULL: none
-    bool replays_missed; // a reconnection replays missed events instead of the current state
+    bool replays_missed; // on reconnecting, request missed events instead of the current state
     subscription_event_fn *on_event;
     void *context;
     CURLM *multi;
@@ -34,7 +34,7 @@ struct subscription {
     struct sse sse;
     int fd;             // the socket of the open stream
     unsigned events;    // the number of events delivered
-    int64_t missing_ms; // the time of the first 404 in the current series; 0: none
+    int64_t missing_ms; // when the agent began responding with 404; 0: it is not doing so
     int64_t next_ms;    // the earliest time of the next request (CLOCK_MONOTONIC)
     struct backoff backoff;
     char error_body[ERROR_MAX_BYTES];
@@ -42,8 +42,8 @@ struct subscription {
     char error_text[ERROR_MAX_BYTES]; // the error message, unless the state is SUBSCRIPTION_OK
 };
 
-// Passes all pending events to on_event and returns at once. Without pending events, waits up to
-// `timeout_ms` for the stream or one of the `others` to become ready.
+// Passes all pending events to on_event and returns at once. If there are none, waits up to
+// `timeout_ms` for the stream or one of the descriptors in `others` to become ready.
 enum subscription_state subscription_wait(struct subscription *subscription,
                                           struct curl_waitfd *others, unsigned count,
                                           int timeout_ms);

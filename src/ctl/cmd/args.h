@@ -11,13 +11,13 @@ struct command;
 struct args {
     const char *socket, *group, *token_file; // NULL: not given
     bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
-    bool waits, abandons_others, deletes; // strict groups
+    bool waits, abandons_others, deletes; // --wait, --lose-quorum and --delete
     const char *level;                    // read consistency; NULL: not given
     const char *lock;                     // the lock's name
     double timeout_s, ttl_s;              // 0: not given
     int64_t grace_ns;                     // negative: not given
     const struct command *command;
-    int count; // of the arguments after the command
+    int count; // number of entries in `arguments`, which follow the command name
     char **arguments;
 };
 

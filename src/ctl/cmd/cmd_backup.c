@@ -11,15 +11,15 @@
 #include <unistd.h>
 
 enum { HTTP_OK = 200, HTTP_BAD_REQUEST = 400 };
-enum { EXPORT_S = 60 }; // default time limit for the agent to copy its store
+enum { EXPORT_S = 60 }; // default time limit for the agent to copy its database
 
 struct download {
     struct agent agent;
-    char path[512]; // of the group's resource
+    char path[512]; // URL path of the group's /strict resource
     const char *file;
-    int fd;           // of the temporary file
-    json_int_t id;    // of the export
-    json_int_t bytes; // of the export
+    int fd;           // the temporary file that receives the download
+    json_int_t id;    // the agent's ID for the exported copy
+    json_int_t bytes; // total size of the exported copy
     bool is_unsupported;
 };
 
@@ -28,7 +28,7 @@ static int fail_file(const char *file, int error)
     return fail(STATUS_REFUSED, "cannot write the backup to %.400s: %s", file, strerror(error));
 }
 
-// Prints the cause from an error response or a failed result.
+// Prints the error message contained in the agent's response, and returns the exit status.
 static int fail_response(const json_t *response)
 {
     static const char *const keys[] = {"error", "answer", "result"};
@@ -66,7 +66,7 @@ static int start_export(struct download *download)
     return status;
 }
 
-// Writes the response's body to `part`.
+// Downloads the next part of the backup, starting at `offset`, and writes it to `part`.
 static int request_part(const struct download *download, json_int_t offset, FILE *part, long *code)
 {
     struct http_request request;
@@ -127,7 +127,8 @@ static int append_part(const struct download *download, json_int_t *offset)
     return status;
 }
 
-// Makes the rename durable. Best effort: a directory may be writable but not readable.
+// Calls fsync() on the file's directory, so that the rename survives a crash. Errors are ignored,
+// because a directory may be writable but not readable.
 static void sync_directory(const char *file)
 {
     char path[PATH_MAX];
@@ -155,7 +156,8 @@ static int transfer(struct download *download, const char *temporary)
     return STATUS_OK;
 }
 
-// Returns a descriptor, or a negative errno.
+// Creates a temporary file next to `file`. Returns its descriptor, or a negative errno (-EEXIST if
+// `file` already exists).
 static int open_temporary(const char *file, char temporary[PATH_MAX])
 {
     struct stat about;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
-// `actorctl strict backup`: downloads a copy of the agent's store into a file of the caller.
+// `actorctl strict backup`: downloads a copy of the agent's database into a local file.
 #ifndef CTL_CMD_CMD_BACKUP_H
 #define CTL_CMD_CMD_BACKUP_H
 
 #include "rest.h"
 
-// Creates `file` with mode 0600, completely or not at all, and sets `status`. Returns false, after
-// a notice on standard error, if only the agent can write the file: the agent has no export
-// (0.2.0), or the caller may not write to that directory.
+// Downloads the backup to `file`, which is created atomically with mode 0600, and sets the exit
+// status in `status`. Returns false, after a notice on standard error, if the agent must write the
+// file instead: agents of release 0.2.0 cannot send a backup, and this user may lack write access
+// to the directory.
 bool cmd_backup_download(const struct agent *agent, const struct args *args, const char *file,
                          int *status);
 

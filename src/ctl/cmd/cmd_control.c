@@ -16,7 +16,7 @@ static json_t *read_json(const char *text)
     return json;
 }
 
-// Reads "KEY=VALUE".
+// Parses "KEY=VALUE", where VALUE is JSON, and adds the pair to `changes`.
 static bool add_change(json_t *changes, const char *text)
 {
     char key[64];
@@ -42,7 +42,8 @@ static json_t *read_changes(const struct args *args)
     return changes;
 }
 
-// Takes ownership of `body`. A NULL body stands for invalid arguments.
+// Sends `body` to one of the group's resources, and takes ownership of it. A NULL `body` means that
+// the arguments could not be parsed, and yields a usage error.
 static int send_to(const struct agent *agent, const struct args *args, const char *method,
                    const char *resource, json_t *body)
 {

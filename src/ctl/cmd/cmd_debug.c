@@ -34,7 +34,8 @@ int cmd_why(const struct agent *agent, const struct args *args)
     return STATUS_OK;
 }
 
-// The record is not a JSON document, but an error response is.
+// Prints the agent's recording of its recent inputs. A successful response is not JSON and is
+// printed unchanged; only an error response is parsed.
 int cmd_record(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_REFUSED;
@@ -62,7 +63,8 @@ int cmd_record(const struct agent *agent, const struct args *args)
     return status;
 }
 
-// Reads standard input without its white space. Truncates input that is longer than any packet.
+// Reads hex digits from standard input, skipping white space. Truncates input that is longer than
+// any packet.
 static void read_digits(char digits[DIGITS_MAX + 2])
 {
     int c;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Requests a hand-over of the steady role, and polls the group for the result.
+// `actorctl handover --steady`: asks for the long-term (steady) leadership to move to another node,
+// and polls the group until it has moved.
 #include "handlers.h"
 #include "rest.h"
 
@@ -9,7 +10,7 @@
 
 enum { POLL_NS = 20000000, TIMEOUT_S = 10, TIMEOUT_GAPS = 6 };
 
-// Returns "" for null.
+// Returns the string stored under `key`, or "" if the value is missing or null.
 static const char *text_of(const json_t *group, const char *key)
 {
     const char *text = json_string_value(json_object_get(group, key));
@@ -21,7 +22,8 @@ static double number_of(const json_t *object, const char *key)
     return json_number_value(json_object_get(object, key));
 }
 
-// Whether `target` leads or, if `target` is empty, any node other than the agent's.
+// Returns whether `target` is now the steady leader. If `target` is empty, any node other than the
+// agent's own will do.
 static bool has_moved(const json_t *group, const char *target)
 {
     const char *leader = text_of(group, "steady");

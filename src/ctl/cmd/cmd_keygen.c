@@ -29,7 +29,7 @@ static int fail_write(const char *path)
     return STATUS_REFUSED;
 }
 
-// Writes to a new file with mode 0600, or to standard output.
+// Writes a random key to a new file with mode 0600, or to standard output if no file is named.
 int cmd_keygen(const struct agent *agent, const struct args *args)
 {
     const char *path = args->count > 0 ? args->arguments[0] : NULL;

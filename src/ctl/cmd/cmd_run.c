@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// `actorctl run`, `lock` and `is-leader`.
+// Implements `actorctl run`, `actorctl lock` and `actorctl is-leader`.
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner.h"
 #include "handlers.h"
@@ -8,7 +8,8 @@
 
 // The default timeout of `run --no-wait`, and of `lock` without --wait.
 enum { RESPONSE_TIMEOUT_S = 10 };
-// The agent times a lock request out first, because only the agent knows the cause.
+// actorctl waits this much longer for a lock than the agent does, so that the agent times out first
+// and can report the cause.
 #define LOCK_TIMEOUT_SLACK_S 0.25
 
 static int64_t ns_of(double seconds)
@@ -39,13 +40,13 @@ int cmd_run(const struct agent *agent, const struct args *args)
     return is_local(agent) ? run_task(agent, &settings) : STATUS_USAGE;
 }
 
-// 0: no timeout.
+// Returns how many seconds to wait for the lock, or 0 to wait indefinitely.
 static double lock_timeout_s(const struct args *args)
 {
     return args->timeout_s == 0 && !args->waits ? RESPONSE_TIMEOUT_S : args->timeout_s;
 }
 
-// Writes the request path of a lock's event stream.
+// Builds the URL path that requests the lock. The response is an event stream about that lock.
 static bool lock_path(const struct agent *agent, const struct args *args, char *path, size_t size,
                       int *status)
 {
@@ -89,14 +90,17 @@ int cmd_lock(const struct agent *agent, const struct args *args)
     return lock_path(agent, args, path, sizeof path, &status) ? run_task(agent, &settings) : status;
 }
 
-// Compares two readings of the agent's clock, so the agent may be on another host.
+// Exits with 0 if this node leads, else with 1. The lease's end and the current time both come from
+// the agent's clock, so the agent may be on another host.
 int cmd_is_leader(const struct agent *agent, const struct args *args)
 {
     int status = STATUS_USAGE;
     struct agent timed = *agent;
     timed.response_timeout_s = args->timeout_s > 0 ? (long)(args->timeout_s + 0.999) : 0;
     json_t *group = rest_group_call(&timed, args, "GET", "", NULL, &status);
-    if (group == NULL) { // status 1 must mean "another node leads", not "unknown group"
+    // Report a rejected request, such as for an unknown group, as a usage error: exit status 1 is
+    // reserved for "this node is not the leader".
+    if (group == NULL) {
         return status == STATUS_REFUSED ? STATUS_USAGE : status;
     }
     const json_t *until = json_object_get(group, args->is_turn ? "until" : "steady_until");

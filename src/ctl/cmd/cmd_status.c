@@ -111,7 +111,8 @@ static void print_links(const json_t *links)
     }
 }
 
-// Prints the table for terminals. Scripts get the fields of add_status(), whose order is fixed.
+// Prints the status table for a terminal. Scripts get the columns of add_status() instead, whose
+// order must not change.
 static void print_state(const json_t *state, const char *only_group)
 {
     struct columns table = {
@@ -154,7 +155,8 @@ int cmd_status(const struct agent *agent, const struct args *args)
     json_t *state = fetch_groups(agent, args, &status); // fails for an unknown group
     if (state != NULL && args->group != NULL) {
         json_decref(state);
-        state = rest_call(agent, "GET", "/v1/groups", NULL, &status); // includes the link's state
+        // Only the list of all groups includes the state of the link.
+        state = rest_call(agent, "GET", "/v1/groups", NULL, &status);
     }
     if (state == NULL) {
         return status;

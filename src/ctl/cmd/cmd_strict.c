@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Commands for strict groups: shared objects and membership.
+// Commands for strict (Raft-replicated) groups: access to shared objects, and membership changes.
 #include "cmd_backup.h"
 #include "escape.h"
 #include "handlers.h"
@@ -15,8 +15,9 @@ enum { RESPONSE_TIMEOUT_S = 5 }; // extra wait for the response, beyond the agen
 
 // --- Calls ---------------------------------------------------------------------------------------
 
-// An argument that is not JSON is a string, as most keys and values are. JSON beyond the parser's
-// limits is refused, because it would silently change its type. Prints the cause and returns NULL.
+// Parses an argument as JSON, or takes it as a plain string if it is not JSON. Valid JSON that
+// exceeds the parser's limits is an error, because it would otherwise silently become a string. On
+// error, prints a message and returns NULL.
 static json_t *read_argument(const char *text)
 {
     json_error_t error;
@@ -49,7 +50,7 @@ static json_t *read_arguments(char *const *arguments, int count)
     return list;
 }
 
-// A null result is printed for a read, but not for a write.
+// Prints the result of a call. A null result is printed for a read, but omitted for a write.
 static void print_value(const json_t *response, bool reads)
 {
     if (reads || (response != NULL && !json_is_null(response))) {
@@ -184,7 +185,8 @@ static int show_members(const struct agent *agent, const struct args *args)
     return STATUS_OK;
 }
 
-// Changes the nodes in order, and stops at the first failure.
+// Applies the membership action to each node named on the command line, and stops at the first
+// failure.
 static int change_nodes(const struct agent *agent, const struct args *args, const char *action)
 {
     int status = STATUS_OK;
@@ -195,14 +197,15 @@ static int change_nodes(const struct agent *agent, const struct args *args, cons
     return status;
 }
 
-// The agent writes the file itself, as in release 0.2.0.
+// Asks the agent to write the backup file itself, which is the only method in release 0.2.0.
 static int back_up_in_agent(const struct agent *agent, const struct args *args)
 {
     json_t *body = json_pack("{s:s, s:s}", "do", "backup", "what", args->arguments[1]);
     return post(agent, args, "/strict", body, false);
 }
 
-// The agent has another working directory, so it needs an absolute path.
+// Asks the agent to restore a backup. The path is made absolute, because the agent has a different
+// working directory.
 static int restore(const struct agent *agent, const struct args *args, const char *file)
 {
     char directory[PATH_MAX] = "";

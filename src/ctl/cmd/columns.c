@@ -33,7 +33,7 @@ static size_t count_columns(const struct columns *table)
     return columns;
 }
 
-// Counts UTF-8 code points.
+// Returns the display width of `text`, taken as its number of UTF-8 code points.
 static size_t width_of(const char *text)
 {
     size_t width = 0;

@@ -9,10 +9,10 @@
 
 enum { COLUMNS_MAX = 8 };
 
-// Zero-initialize, then set the headings. The first NULL ends the headings.
+// A table being built. Zero-initialize it, then set `headings` to a NULL-terminated list.
 struct columns {
     const char *headings[COLUMNS_MAX + 1];
-    size_t count, capacity; // the number and the capacity of `cells`
+    size_t count, capacity; // used and allocated entries of `cells`
     char **cells;           // in row-major order
 };
 

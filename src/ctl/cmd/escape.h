@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-// Prints control characters, line separators and bidirectional overrides as \uXXXX, which keeps
-// JSON valid, and a byte that is not UTF-8 as \ufffd. NULL prints nothing.
+// Prints `text`, writing control characters, line separators and bidirectional overrides as \uXXXX,
+// which keeps JSON valid. Invalid UTF-8 bytes become \ufffd. Prints nothing if `text` is NULL.
 void escape_print(FILE *out, const char *text);
 
 // Returns the escaped text, which the caller frees, or NULL if memory runs out.

@@ -6,21 +6,21 @@
 #include "args.h"
 #include "ctl/client/http_request.h"
 
-// Returns the exit status.
+// Runs one actorctl command and returns the process's exit status.
 typedef int command_fn(const struct agent *agent, const struct args *args);
 
-// cmd_status.c
+// Defined in cmd_status.c.
 command_fn cmd_status, cmd_members, cmd_watch;
-// cmd_control.c
+// Defined in cmd_control.c.
 command_fn cmd_value, cmd_enable, cmd_disable, cmd_drain, cmd_handover, cmd_epoch, cmd_away,
     cmd_set, cmd_tell;
-// cmd_debug.c
+// Defined in cmd_debug.c.
 command_fn cmd_why, cmd_record, cmd_decode;
-// cmd_run.c
+// Defined in cmd_run.c.
 command_fn cmd_run, cmd_lock, cmd_is_leader;
-// cmd_strict.c
+// Defined in cmd_strict.c.
 command_fn cmd_call, cmd_read, cmd_strict;
-// cmd_handover.c, cmd_reload.c, cmd_keygen.c, ../unit/cmd_unit.c, ../vip/cmd_vip.c
+// Defined in cmd_handover.c, cmd_reload.c, cmd_keygen.c, ../unit/cmd_unit.c and ../vip/cmd_vip.c.
 command_fn cmd_handover_steady, cmd_reload, cmd_keygen, cmd_unit, cmd_vip;
 
 #endif

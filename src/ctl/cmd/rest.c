@@ -58,8 +58,8 @@ json_t *rest_call(const struct agent *agent, const char *method, const char *pat
     json_error_t error;
     json_t *json = json_loads(response, JSON_DECODE_ANY | JSON_ALLOW_NUL, &error);
     if (json == NULL && exceeds_json_parser(&error)) {
-        // The response holds a value that Jansson cannot parse, which only a library client can
-        // store. The call has taken effect, so the raw response is printed.
+        // The response contains a value that Jansson cannot parse, stored by a program that uses
+        // the library directly. The call has taken effect, so print the raw response.
         fprintf(stderr, "actorctl: cannot parse the response (%s); the agent sent: %s\n",
                 error.text, response);
         free(response);

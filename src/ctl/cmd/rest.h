@@ -24,7 +24,8 @@ __attribute__((format(printf, 2, 3))) int fail(int status, const char *format, .
 json_t *rest_call(const struct agent *agent, const char *method, const char *path, json_t *body,
                   int *status);
 
-// Writes the path of a resource of the selected group, or of the agent's only group.
+// Builds the URL path /v1/groups/GROUP followed by `resource`. GROUP is the group given with -g or,
+// without that option, the agent's only group.
 bool rest_group_path(const struct agent *agent, const struct args *args, const char *resource,
                      char *path, size_t size, int *status);
 
@@ -34,8 +35,8 @@ json_t *rest_group_call(const struct agent *agent, const struct args *args, cons
 
 void print_json(const json_t *json);
 
-// Whether Jansson stopped at valid JSON that it cannot hold: a number out of range, or U+0000 in a
-// key.
+// Returns whether Jansson rejected valid JSON that it cannot represent: a number out of range, or
+// U+0000 in a key.
 bool exceeds_json_parser(const json_error_t *error);
 
 #endif

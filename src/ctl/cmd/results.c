@@ -8,15 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-// The value that stands between the two parts of a message.
+// Selects the value that is printed between a message's `before` and `after` texts: nothing, the
+// request's first argument, or the response's "answer" field.
 enum detail { NOTHING, ARGUMENT, ANSWER };
 
-// The first row that matches applies. A NULL kind or operation matches all. Administrative actions
-// have the kind "".
+// Error messages by result, object kind and operation. The first matching row is used. A NULL kind
+// or operation matches anything; the kind "" matches administrative actions.
 static const struct wording {
     const char *result, *kind, *operation;
     const char *before;
-    enum detail detail; // a row whose detail is absent does not match
+    enum detail detail; // the row is skipped if the request or response lacks this value
     const char *after;
 } wordings[] = {
     {"none", "", "backup", "this member has no store, or a backup is in progress", NOTHING, ""},

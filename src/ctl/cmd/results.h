@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Error messages for the results of requests to a strict group.
+// Error messages for failed requests to a strict (Raft-replicated) group.
 #ifndef CTL_CMD_RESULTS_H
 #define CTL_CMD_RESULTS_H
 
 #include <jansson.h>
 
-// Prints why the agent gave `response`, whose result is not "done", to `request`: the body of a
-// call or of an administrative action. Returns the exit status.
+// Prints the error message for a `response` whose result is not "done". `request` is the JSON body
+// that was sent: an operation on an object, or an administrative action. Returns the exit status.
 int results_print_refusal(const json_t *request, const json_t *response);
 
 #endif

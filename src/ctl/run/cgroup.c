@@ -59,7 +59,7 @@ static void write_file(const struct cgroup *cgroup, const char *name, const char
 {
     int fd = cgroup->fd >= 0 ? openat(cgroup->fd, name, O_WRONLY | O_CLOEXEC) : -1;
     if (fd >= 0) {
-        // After a failed write, the command is supervised as if no cgroup existed.
+        // The result is ignored: if the write fails, the command is supervised without a cgroup.
         (void)!write(fd, text, strlen(text));
         close(fd);
     }

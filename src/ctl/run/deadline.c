@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Computes the times of SIGTERM and SIGKILL from the end of the role.
+// Computes when to send SIGTERM and SIGKILL, so that the command is dead before this node's
+// leadership or lock expires.
 #include "deadline.h"
 #include "util/time_units.h"
 
@@ -7,7 +8,8 @@
 #include <sys/param.h>
 
 enum {
-    // A busy machine fires timers late, and the kernel needs time to end many processes.
+    // SIGKILL is sent up to this long before the deadline, because a busy machine fires timers late
+    // and the kernel needs time to end many processes.
     KILL_EARLY_NS = 50 * NS_PER_MS,
     // SIGKILL is repeated because a process may have forked. The interval grows over time.
     REPEAT_MIN_NS = 2 * NS_PER_MS,

@@ -5,19 +5,21 @@
 
 #include <stdint.h>
 
-// Times are readings of CLOCK_BOOTTIME.
+// The time limits for stopping a command. Points in time are on CLOCK_BOOTTIME.
 struct deadline {
     int64_t until_ns;     // the command must be dead by this time
-    int64_t gap_ns;       // scales the margins before `until_ns`
-    int64_t notice_ns;    // the minimum time between SIGTERM and the last moment for SIGKILL
+    int64_t gap_ns;       // the group's `gap` setting; scales the safety margins
+    int64_t notice_ns;    // SIGTERM comes at least this long before the latest SIGKILL time
     int64_t grace_ns;     // the maximum time between SIGTERM and SIGKILL
     int64_t term_sent_ns; // when SIGTERM was sent; 0: not yet
 };
 
-// When SIGTERM is due unless the role is renewed. No command starts after this time.
+// Returns when SIGTERM must be sent unless the leadership or lock is renewed first. No command is
+// started after this time.
 int64_t deadline_term_ns(const struct deadline *deadline);
 
-// When SIGKILL is due.
+// Returns when SIGKILL must be sent: at the end of the grace period, or shortly before `until_ns`
+// if that is earlier.
 int64_t deadline_kill_ns(const struct deadline *deadline);
 
 enum deadline_action { DEADLINE_WAIT, DEADLINE_TERM, DEADLINE_KILL };

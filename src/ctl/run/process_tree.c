@@ -12,7 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-// Bounds one walk, in case a command forks as fast as its processes are killed.
+// Maximum number of processes in one walk of the tree, in case a command forks as fast as its
+// processes are killed.
 enum { PROCESSES_MAX = 65536 };
 
 struct walk {
@@ -33,7 +34,8 @@ static bool has_visited(const struct walk *walk, pid_t pid)
     return false;
 }
 
-// If memory runs out, the process's children are missed. A later walk finds them as orphans.
+// Records a process so that its children are visited too. If memory runs out, the children are
+// missed; a later walk finds them after their parent has died.
 static void add_visited(struct walk *walk, pid_t pid)
 {
     if (walk->count == walk->capacity && walk->capacity < PROCESSES_MAX) {
@@ -54,7 +56,8 @@ static void visit(struct walk *walk, pid_t pid)
     if (pid <= 0 || has_visited(walk, pid)) {
         return;
     }
-    // A second SIGTERM means "stop at once" to many programs.
+    // Do not signal a member of the process group twice, except with SIGKILL: many programs treat a
+    // second SIGTERM as "stop at once".
     bool has_signal = walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group;
     int error = kill(pid, has_signal ? 0 : walk->signal) == 0 ? 0 : errno;
     if (error != ESRCH && walk->survivor.error == 0) {
@@ -63,7 +66,7 @@ static void visit(struct walk *walk, pid_t pid)
     add_visited(walk, pid);
 }
 
-// Returns 0 at the end, and skips entries that are not numbers.
+// Returns the next numeric entry of a /proc directory, or 0 at the end.
 static pid_t next_pid(DIR *directory)
 {
     const struct dirent *entry;
@@ -75,7 +78,8 @@ static pid_t next_pid(DIR *directory)
     return 0;
 }
 
-// Each thread lists its own children, so the cost does not depend on the host's other processes.
+// Signals the children of `parent`, read from /proc/PID/task/TID/children. Unlike a scan of /proc,
+// this takes no longer on a host with many other processes.
 static void visit_listed_children(struct walk *walk, pid_t parent)
 {
     char path[64], word[16];
@@ -96,7 +100,8 @@ static void visit_listed_children(struct walk *walk, pid_t parent)
     }
 }
 
-// Reads /proc/PID/stat: "PID (NAME) STATE PARENT ...", where a name may contain anything.
+// Returns the parent's pid from /proc/PID/stat, or 0 on error. The format is "PID (NAME) STATE
+// PARENT ...", and NAME may itself contain parentheses.
 static pid_t parent_of(pid_t pid)
 {
     char path[32], text[256];
@@ -112,7 +117,8 @@ static pid_t parent_of(pid_t pid)
     return end != NULL && strlen(end) >= 5 ? (pid_t)strtol(end + 4, NULL, 10) : 0;
 }
 
-// For kernels without CONFIG_PROC_CHILDREN: one pass over all processes of the host.
+// Finds descendants by reading the parent of every process on the host. Used on kernels without
+// CONFIG_PROC_CHILDREN.
 static void scan_all(struct walk *walk, pid_t root)
 {
     DIR *proc = opendir("/proc");
@@ -147,7 +153,8 @@ struct survivor process_tree_signal(pid_t root, pid_t group, int signal)
         walk.group = group;
     }
     bool has_lists = access("/proc/thread-self/children", R_OK) == 0;
-    // A process whose parent dies during the walk moves to the root, where a second pass finds it.
+    // Walk the tree twice. A process whose parent dies during the first walk is reparented to
+    // `root`, where the second walk finds it.
     visit_all(&walk, root, has_lists);
     visit_all(&walk, root, has_lists);
     free(walk.pids);

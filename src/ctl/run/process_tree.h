@@ -5,18 +5,19 @@
 
 #include <sys/types.h>
 
-// A process that still existed when it was signalled. A process for which kill() failed has
-// priority.
+// A process that still existed when it was signalled. If there are several, one for which kill()
+// failed is reported in preference.
 struct survivor {
     pid_t pid; // 0: none
     int error; // errno of kill(), or 0
 };
 
 // Signals the process group `group` first, unless it is 0, and then the other descendants of
-// `root`, which must be a subreaper. Without /proc only the group is reached.
+// `root`. `root` must be a subreaper (PR_SET_CHILD_SUBREAPER), so that orphans remain its
+// descendants. Without /proc, only the process group is signalled.
 struct survivor process_tree_signal(pid_t root, pid_t group, int signal);
 
-// Warns on standard error that the process has survived SIGKILL, and names the remedy.
+// Warns on standard error that a process has survived SIGKILL, and tells the user what to do.
 void process_tree_warn(struct survivor survivor);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Applies an agent's events to the local copy of the role, and decides when to start, renew and
-// stop the command.
+// Tracks this node's leadership or lock from the agent's events, and decides when to start the
+// command, extend its deadline or stop it.
 #include "role.h"
 #include "util/time_units.h"
 
@@ -29,7 +29,7 @@ static void shorten(struct role *role, int64_t now_ns)
     role->until_ns = MIN(role->until_ns, now_ns + role_gap_ns(role) / 2);
 }
 
-// The first event of a stream describes the whole group.
+// Applies the "state" event, which starts every stream and holds the group's complete state.
 static void apply_state(struct role *role, const json_t *event, int64_t now_ns)
 {
     const json_t *group = json_array_get(json_object_get(event, "groups"), 0);
@@ -78,14 +78,16 @@ static void end(struct role *role, const json_t *event, int64_t now_ns)
     const char *reason = json_string_value(json_object_get(event, "reason"));
     bool agent_stops = reason != NULL && strcmp(reason, "stop") == 0;
     role->is_held = false;
-    // A released lock can be granted again at once, so the command must be dead now. A stopping
-    // agent instead lets the lock expire, so the earlier deadline still holds.
+    // Another node can get a released lock at once, so the command must die now. The exception is
+    // an agent that is stopping: it lets the lock expire instead, so the existing deadline still
+    // holds.
     if (role->kind == ROLE_LOCK && !agent_stops) {
         role->until_ns = MIN(role->until_ns, now_ns);
     }
 }
 
-// The role is being released, and the agent renews the lease while the command stops.
+// Applies the "stopping" event: the agent is giving up the leadership, but extends the deadline
+// while the command stops.
 static void apply_stopping(struct role *role, const json_t *event, int64_t now_ns)
 {
     int64_t until_ns = time_of(event, "until");
@@ -93,8 +95,8 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
     role->until_ns = until_ns != 0 ? until_ns : role->until_ns;
 }
 
-// Treats a lost link like a dead agent: the transport may tell the other nodes that this node is
-// gone, and a successor then starts early.
+// Shortens the command's deadline when the agent loses its network link, as if the agent had died.
+// The other nodes may be told that this node is gone, and one of them then takes over early.
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
@@ -171,7 +173,8 @@ void role_disconnect(struct role *role, int64_t now_ns)
 
 int64_t role_gap_ns(const struct role *role)
 {
-    // The factor 3/5 leaves the configured gap unchanged even for the shortest lease, 2 gap.
+    // Limit the result to 3/5 of the lease time. The shortest ordinary lease lasts twice `gap_ns`,
+    // so this limit affects only unusually short leases.
     return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
 }
 
@@ -189,7 +192,8 @@ static struct deadline deadline_of(const struct role_control *control, const str
                                 .gap_ns = role_gap_ns(role),
                                 .grace_ns =
                                     control->grace_ns >= 0 ? control->grace_ns : role->gap_ns};
-    // The grace period precedes the planned end of a turn, if the turn is long enough.
+    // Send SIGTERM one grace period before the planned end of this node's turn. If the turn is too
+    // short for that, send it halfway through.
     if (role->kind == ROLE_TURN && !role->is_strict) {
         bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
         int64_t notice_ns = fits ? deadline.grace_ns : role->turn_ns / 2;
@@ -208,7 +212,8 @@ struct order role_control_next(struct role_control *control, const struct role *
                           .fence = role->fence,
                           .epoch = role->epoch};
     bool may_run = role->is_held && !control->is_leaving;
-    // A command with an old epoch would be fenced off, so it is restarted with the new epoch.
+    // Restart the command when the epoch (fencing token) changes, because other systems would
+    // reject requests that carry the old one.
     bool is_stale = control->epoch != 0 && role->epoch != 0 && role->epoch != control->epoch;
     if (!control->is_running) {
         if (may_run && now_ns < deadline_term_ns(&order.deadline)) {

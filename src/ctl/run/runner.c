@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The runner's loop: reads the agent's events, sends orders to the supervisor, and enforces the
-// deadline a second time.
+// Reads the agent's events and tells the supervisor process when to start and stop the command.
+// Also kills the command at its deadline, in case the supervisor fails to.
 #include "runner.h"
 
 #include "cgroup.h"
@@ -45,14 +45,15 @@ struct runner {
     struct role role;
     struct role_control control;
     struct runner_registration registration;
-    const char *outcome; // reported to the agent when the runner exits
+    const char *outcome; // "left", "finished" or "failed"; sent to the agent on exit
     int signals, timer_fd;
-    // A time at or before the request for the current event stream.
+    // A time no later than the request for the current event stream. Used to check that the agent
+    // has the same clock.
     int64_t requested_ns;
-    int64_t idle_ns;                      // when the runner began to wait for the role
+    int64_t idle_ns;                      // when the wait for leadership or the lock began
     enum subscription_state logged_state; // the last logged error state of the stream
     bool has_response;                    // the current stream has delivered an event
-    bool has_started;                     // the current ORDER_START has created a process
+    bool has_started;                     // the supervisor has reported that the command started
     pid_t group;                          // the command's process group; 0: none
     int failure;                          // an exit status that overrides the command's; 0: none
     bool has_ended;
@@ -70,7 +71,8 @@ static void finish(struct runner *runner, int status)
     runner->status = runner->failure != 0 ? runner->failure : status;
 }
 
-// Makes the runner stop the command and then exit with `status`. `error_text` may be NULL.
+// Makes actorctl stop the command and then exit with `status`. Logs `error_text` unless it is NULL.
+// If called repeatedly, the first status wins.
 static void stop_and_exit(struct runner *runner, int status, const char *error_text)
 {
     if (runner->failure == 0) {
@@ -84,15 +86,17 @@ static void stop_and_exit(struct runner *runner, int status, const char *error_t
 
 // --- Orders --------------------------------------------------------------------------------------
 
-// An order is lost only when the supervisor has stopped reading. The command is then killed here.
+// Sends all pending orders to the supervisor. Sending fails only if the supervisor has stopped
+// reading; unless the order was just a renewal, the supervisor is then killed, and the command with
+// it.
 static void send_orders(struct runner *runner)
 {
     struct order order;
     while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {
-        // The agent releases a lock when its connection closes, so the supervisor keeps the
-        // connection open. The connection of a registered runner likewise shows that the command
-        // may be running.
+        // Pass the agent connection to the supervisor, which keeps it open while the command runs.
+        // When that connection closes, the agent releases the lock or, for a registered runner,
+        // assumes that the command has stopped.
         bool holds =
             order.kind == ORDER_START && (order.is_lock || runner->registration.group[0] != '\0');
         bool is_sent =
@@ -103,7 +107,7 @@ static void send_orders(struct runner *runner)
     }
 }
 
-// Backs up the supervisor's timer, in case the supervisor is late or frozen.
+// Kills the command once its deadline has passed, in case the supervisor is late or frozen.
 static void enforce_deadline(struct runner *runner)
 {
     int64_t next_ns = deadline_kill_ns(&runner->control.deadline), now_ns = clock_boottime_ns();
@@ -123,7 +127,8 @@ static void limit_waiting(struct runner *runner)
     const struct run_settings *settings = runner->settings;
     int64_t end_ns = runner->idle_ns + settings->timeout_ns;
     if (settings->never_waits && runner->has_response && !runner->role.is_held) {
-        stop_and_exit(runner, RUN_NOT_LEADER, NULL); // no message: cron would mail it
+        // Exit silently, because cron would mail any output.
+        stop_and_exit(runner, RUN_NOT_LEADER, NULL);
     } else if (settings->timeout_ns == 0) {
         return;
     } else if (clock_boottime_ns() < end_ns) {
@@ -187,7 +192,8 @@ static const char *explain_unlock(const char *reason)
     return reason;
 }
 
-// A lost lock is not requested again: another node may have done the work.
+// Reports that the lock was lost or refused, and exits. A lost lock is not requested again, because
+// another node may have done the work meanwhile.
 static void handle_unlock(struct runner *runner, const json_t *event)
 {
     const char *reason = json_string_value(json_object_get(event, "reason"));
@@ -198,7 +204,8 @@ static void handle_unlock(struct runner *runner, const json_t *event)
     stop_and_exit(runner, RUN_NO_LOCK, text);
 }
 
-// A start waits until all pending events are read, because a later event may end the role.
+// Applies an event from the agent. A command is stopped immediately, but is started only after all
+// pending events are read, because a later event may revoke the role.
 static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
@@ -221,8 +228,8 @@ static void on_event(void *context, const json_t *event)
     }
 }
 
-// An agent that has closed the event stream but still runs keeps the role, and reports the role on
-// the next stream.
+// Handles the end of the event stream. A running command is not stopped at once, unless it holds a
+// lock: the agent may still be alive, and then confirms the role on the next stream.
 static void handle_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {
@@ -259,7 +266,8 @@ static enum subscription_state wait_for_input(struct runner *runner)
     struct curl_waitfd others[] = {{.fd = runner->supervisor.fd, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->signals, .events = CURL_WAIT_POLLIN},
                                    {.fd = runner->timer_fd, .events = CURL_WAIT_POLLIN}};
-    // The group's agent may come back at another socket, if the host has several agents.
+    // If the agent is gone, search for its socket again: on a host with several agents, the group
+    // may reappear at a different socket.
     if (runner->logged_state == SUBSCRIPTION_NO_AGENT && runner->agent.is_searched &&
         runner->agent.group != NULL && !runner->control.is_running &&
         !subscription_is_open(&runner->subscription)) {
@@ -279,7 +287,8 @@ static enum subscription_state wait_for_input(struct runner *runner)
 
 // --- The supervisor ------------------------------------------------------------------------------
 
-// Kills the processes of a dead supervisor, which have become children of this process.
+// Kills the command's processes after the supervisor has died. They are now children of this
+// process, which is a subreaper.
 static void handle_supervisor_death(struct runner *runner)
 {
     pid_t pid = 0;
@@ -362,7 +371,8 @@ static void follow_role(struct runner *runner)
     update_command(runner);
     while (!runner->has_ended) {
         handle_stream_state(runner, wait_for_input(runner));
-        // Before the reports, because a service manager signals the command too.
+        // Check for a signal before reading the supervisor's reports. A service manager signals the
+        // command too, and the command's exit must not be mistaken for a failure.
         read_signal(runner);
         read_reports(runner);
         if (!runner->has_ended) {
@@ -371,7 +381,8 @@ static void follow_role(struct runner *runner)
     }
 }
 
-// SIGPIPE is blocked so that a closed standard error cannot kill the runner.
+// Blocks the termination signals and returns a signalfd for them. SIGPIPE is blocked too, so that a
+// closed standard error cannot kill this process.
 static int watch_signals(void)
 {
     sigset_t ends, blocked;
@@ -386,7 +397,8 @@ static int watch_signals(void)
     return signalfd(-1, &ends, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-// Waits briefly for the idle supervisor to exit: service managers complain of leftover processes.
+// Releases all resources. Waits briefly for the supervisor process to exit, because service
+// managers complain of leftover processes.
 static void close_runner(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The loop behind `run`, `lock` and `vip`: runs a task only while this node has a role.
+// The runner: the main loop of `actorctl run`, `lock`, `unit` and `vip`. It runs a task only while
+// this node has a role (leadership or a lock).
 #ifndef CTL_RUNNER_H
 #define CTL_RUNNER_H
 
@@ -13,26 +14,27 @@
 struct run_settings {
     enum role_type kind;
     const char *group;  // NULL: the agent's first group
-    const char *lock;   // ROLE_LOCK: the path of the lock's stream
-    int64_t gap_ns;     // ROLE_LOCK: the group's gap, which that stream does not report
-    int64_t grace_ns;   // negative: use the group's gap
-    int64_t timeout_ns; // the longest wait for the role; 0: unlimited
+    const char *lock;   // ROLE_LOCK only: URL path of the lock's event stream
+    int64_t gap_ns;     // ROLE_LOCK only: the group's `gap` setting, which lock events omit
+    int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the group's `gap`
+    int64_t timeout_ns; // how long to wait for leadership or the lock; 0: indefinitely
     bool never_waits;   // run the task once if the node has the role now, else exit
     struct task task;
 };
 
 enum {
     RUN_NO_LOCK = 1,     // the lock was not granted, or was lost
-    RUN_NO_AGENT = 3,    // the same status as in the other commands
-    RUN_NOT_LEADER = 75, // EX_TEMPFAIL
-    RUN_ERROR = 125      // the same status as in env(1) and timeout(1)
+    RUN_NO_AGENT = 3,    // the agent is unreachable; equals STATUS_NO_AGENT
+    RUN_NOT_LEADER = 75, // this node is not the leader (EX_TEMPFAIL)
+    RUN_ERROR = 125      // actorctl itself failed, as in env(1) and timeout(1)
 };
 
-// The error message for an agent that fails role_shares_clock().
+// The error message for when the agent's clock differs from this process's clock.
 extern const char run_clock_error[];
 
-// Returns the exit status, which is the task's if the task has exited by itself. If the agent has
-// no endpoint yet, the runner searches until a socket appears.
+// Runs the task whenever this node has the role. Returns actorctl's exit status, which is the
+// task's own if the task exited by itself. If `agent` has no endpoint yet, searches until a socket
+// appears.
 int run_task(const struct agent *agent, const struct run_settings *settings);
 
 #endif

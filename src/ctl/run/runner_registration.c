@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Reports the state of a runner's command to the agent.
+// Tells the agent when the supervised command starts, stops or fails.
 #include "runner_registration.h"
 
 #include "os/clock.h"
@@ -11,7 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-// The ID includes the time, because runners in different containers may have the same pid.
+// The runner's ID consists of the pid and the current time, because processes in different
+// containers may have the same pid.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
                               bool is_once)
 {
@@ -31,7 +32,8 @@ static bool has_text(const json_t *object, const char *key, const char *wanted)
     return text != NULL && strcmp(text, wanted) == 0;
 }
 
-// An agent of release 0.2.0 ignores the query, and its `state` has no `registered`.
+// Updates the registration from one of the agent's events. An agent of release 0.2.0 does not
+// support registration: its "state" event has no "registered" field, so `group` stays empty.
 void runner_registration_event(struct runner_registration *registration, const json_t *event)
 {
     if (has_text(event, "event", "state")) {
@@ -49,7 +51,7 @@ void runner_registration_disconnect(struct runner_registration *registration)
     registration->has_started = false;
 }
 
-// Returns whether the agent has responded.
+// Sends the command's state to the agent. Returns whether the agent responded.
 static bool report(const struct runner_registration *registration, const struct agent *agent,
                    const char *state)
 {

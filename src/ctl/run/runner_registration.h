@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A runner's registration with its agent (doc/api.md). The agent keeps the role until the command
-// has stopped, and hands the role over when the command fails.
+// Registers a runner (the actorctl process that runs a command) with its agent; see doc/api.md. The
+// agent then keeps the leadership until the command has stopped, and hands it to another node if
+// the command fails.
 #ifndef CTL_RUN_RUNNER_REGISTRATION_H
 #define CTL_RUN_RUNNER_REGISTRATION_H
 
@@ -11,16 +12,17 @@
 
 struct json_t;
 
-// All zero: the runner does not register.
+// The state of the registration. If left zeroed, the runner does not register.
 struct runner_registration {
     char id[32];
     char query[96];   // query parameters for the event stream
-    char group[65];   // "": the current stream has not confirmed the registration
-    bool has_started; // the agent has acknowledged the report "started"
+    char group[65];   // group for which the agent confirmed the registration, or ""
+    bool has_started; // the agent has been told that the command started
     bool owes_stop;   // the agent may be waiting for the command to stop
 };
 
-// A negative `grace_ns` means one gap. A runner with `is_once` never causes a hand-over.
+// Prepares the registration. A negative `grace_ns` selects the group's `gap` setting. With
+// `is_once`, this runner never causes the leadership to move to another node.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
                               bool is_once);
 
@@ -28,10 +30,12 @@ void runner_registration_event(struct runner_registration *registration,
                                const struct json_t *event);
 void runner_registration_disconnect(struct runner_registration *registration);
 
-// These two functions report a change of state, and wait up to a second for the response.
+// Tells the agent that the command has started or stopped, if that has changed. Waits up to a
+// second for the response.
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
                                 bool has_role, bool is_running);
-// `outcome`: "left", "finished" or "failed". The command must be dead.
+// Tells the agent why the runner exits: "left", "finished" or "failed". Call only after the command
+// has ended. Waits up to a second for the response.
 void runner_registration_end(const struct runner_registration *registration,
                              const struct agent *agent, const char *outcome);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The supervisor process, and the runner's end of the socket to that process.
+// Implements the supervisor process, and the functions with which its parent (the runner) sends it
+// orders and reads its reports.
 #include "supervisor.h"
 
 #include "os/timer.h"
@@ -18,22 +19,22 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { SURVIVAL_NS = 500 * NS_PER_MS }; // a process that outlives SIGKILL this long is reported
+enum { SURVIVAL_NS = 500 * NS_PER_MS }; // warn if a process survives SIGKILL this long
 
 struct watch {
     const struct task *task;
     const struct cgroup *cgroup;
-    sigset_t signals;               // the mask that the command inherits
+    sigset_t signals;               // the signal mask that the command inherits
     int runner, children, timer_fd; // descriptors for orders, SIGCHLD and the timer
-    int held;                       // a descriptor that stays open while the command runs, or -1
+    int held;                       // agent connection, kept open while the command runs; or -1
     bool has_runner;
-    bool is_busy;       // an ORDER_START has not been answered by REPORT_ENDED
-    struct order start; // ORDER_START while the start is pending
+    bool is_busy;       // true from ORDER_START until REPORT_ENDED is sent
+    struct order start; // last start order; `kind` is ORDER_NONE once run or cancelled
     pid_t pid;          // the command's pid; 0: the command has exited
     struct deadline deadline;
     int64_t killed_ns; // the time of the first SIGKILL; 0: none yet
     bool has_warned;
-    bool is_overdue; // the command was stopped by its deadline, not by an order
+    bool is_overdue; // the command was stopped because its deadline passed
     struct report report;
 };
 
@@ -71,7 +72,8 @@ static void set_environment(const struct watch *watch)
     }
 }
 
-// The child reports its own pid, so the runner learns the pid even if the supervisor freezes now.
+// Runs the task in the forked child. The child itself sends its pid to the runner, so that the
+// runner can kill it even if the supervisor freezes right after fork().
 static _Noreturn void become_command(const struct watch *watch, pid_t supervisor)
 {
     setsid();
@@ -114,7 +116,7 @@ static void terminate(struct watch *watch)
     watch->report.was_terminated |= watch->pid != 0;
     process_tree_signal(getpid(), watch->pid, SIGTERM);
     process_tree_signal(getpid(), watch->pid,
-                        SIGCONT); // a stopped process must get the SIGTERM too
+                        SIGCONT); // wake stopped processes, so that they act on SIGTERM
 }
 
 static void kill_all(struct watch *watch, int64_t now_ns)
@@ -129,8 +131,9 @@ static void kill_all(struct watch *watch, int64_t now_ns)
     }
 }
 
-// Releases the connection to the agent. After a missed deadline the runner may be frozen, so the
-// connection is shut down to show the agent that the command has stopped. A live runner reconnects.
+// Closes the supervisor's copy of the connection to the agent. After a missed deadline the runner
+// may be frozen with its own copy open, so shutdown() is used to show the agent that the command
+// has stopped. A runner that is still working just reconnects.
 static void release_connection(struct watch *watch)
 {
     if (watch->held < 0) {
@@ -143,7 +146,8 @@ static void release_connection(struct watch *watch)
     watch->held = -1;
 }
 
-// Orphans become children of this process, so having no child means that no descendant is left.
+// Collects exited children, and reports the command's end once none is left. This process is a
+// subreaper and adopts all orphans, so having no child means that no descendant remains.
 static void reap(struct watch *watch)
 {
     int status = 0;
@@ -156,7 +160,7 @@ static void reap(struct watch *watch)
         }
     }
     if (pid == 0 && watch->pid == 0) {
-        terminate(watch); // the processes that the command has left behind
+        terminate(watch); // the command has exited: stop the processes that it left behind
     } else if (pid < 0) {
         watch->is_busy = false;
         task_clean_up(watch->task);
@@ -215,8 +219,8 @@ static void read_orders(struct watch *watch)
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
-        // The runner has died, so nothing would notice if the agent died too. The command therefore
-        // gets only half a gap to stop, as in role_disconnect().
+        // The runner has died, so nothing would notice if the agent died too and another node took
+        // over. Therefore stop the command within half of `gap_ns`, as role_disconnect() does.
         int64_t latest_ns = clock_boottime_ns() + watch->deadline.gap_ns / 2;
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
@@ -274,7 +278,8 @@ static _Noreturn void supervise(int runner, const struct task *task, struct cgro
     setsid();
     prctl(PR_SET_NAME, "actorctl-watch");
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard the command's status
+    // Reset SIGCHLD: with an inherited SIG_IGN, waitpid() could not return the command's status.
+    signal(SIGCHLD, SIG_DFL);
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, &watch.signals);
     sigemptyset(&child);
@@ -321,7 +326,7 @@ bool supervisor_order(const struct supervisor *supervisor, const struct order *o
     }
     bool is_sent = sendmsg(supervisor->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
     if (!is_sent || order->kind != ORDER_RENEW) {
-        kill(supervisor->pid, SIGCONT); // in case the supervisor was stopped
+        kill(supervisor->pid, SIGCONT); // resume the supervisor in case SIGSTOP has suspended it
     }
     return is_sent;
 }

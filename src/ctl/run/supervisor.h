@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A process between the runner and its command, which stops the command in time even if the runner
-// dies or freezes. The supervisor has its own session, so signals for the runner's session miss it.
+// The supervisor is a child of the main actorctl process (the runner) and the parent of the
+// command. It stops the command in time even if the runner dies or freezes. It has its own session,
+// so it does not receive signals sent to the runner's session.
 #ifndef CTL_SUPERVISOR_H
 #define CTL_SUPERVISOR_H
 
@@ -14,8 +15,8 @@
 
 enum order_type {
     ORDER_NONE,
-    ORDER_START, // start the command, which is not running
-    ORDER_RENEW, // the deadline has moved, in either direction
+    ORDER_START, // start the command; sent only while it is not running
+    ORDER_RENEW, // the command's deadline has moved, earlier or later
     ORDER_STOP,  // send SIGTERM, and SIGKILL after the grace period
     ORDER_KILL   // send SIGKILL now; the only order without a deadline
 };
@@ -23,21 +24,21 @@ enum order_type {
 struct order {
     enum order_type kind;
     struct deadline deadline;
-    bool is_lock; // the role lasts for as long as the supervisor holds the connection
+    bool is_lock; // the command runs under a lock, held while the agent connection is open
     int64_t slot, view, fence, epoch; // for the command's environment
 };
 
 enum report_type {
-    REPORT_STARTED, // omitted if the role had ended before the command could start
+    REPORT_STARTED, // not sent if the role ended before the command could start
     REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
     REPORT_ENDED    // all the command's processes have ended; follows every ORDER_START
 };
 
 struct report {
     enum report_type kind;
-    pid_t pid;           // STARTED: the command's pid and process group; 0: fork() failed
-    int status;          // ENDED: the command's wait() status
-    bool was_terminated; // ENDED: the command did not end by itself
+    pid_t pid;           // REPORT_STARTED: the command's pid and process group; 0: fork() failed
+    int status;          // REPORT_ENDED: the command's wait() status
+    bool was_terminated; // REPORT_ENDED: the supervisor had to signal the command
 };
 
 struct supervisor {
@@ -50,8 +51,8 @@ struct supervisor {
 bool supervisor_start(struct supervisor *supervisor, const struct task *task,
                       struct cgroup *cgroup);
 
-// Sends an order, and returns false on failure. `held_fd` is the connection to the agent, or -1;
-// the supervisor keeps a duplicate open until the command has ended.
+// Sends an order to the supervisor, and returns false on failure. `held_fd` is the connection to
+// the agent, or -1; the supervisor keeps a duplicate of it open until the command has ended.
 bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd);
 
 // Reads a report without blocking. Returns false if none is pending; `has_ended` then shows whether

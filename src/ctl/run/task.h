@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
-// The work that follows a role: a command, or a function of this program.
+// A task is the work that actorctl runs while this node is the leader or holds a lock: an external
+// command, or a function of this program.
 #ifndef CTL_TASK_H
 #define CTL_TASK_H
 
 struct task {
-    // Runs in a child process for as long as the role lasts. Returns the exit status.
+    // Runs in a child process, which gets SIGTERM when the leadership or lock ends. Returns the
+    // exit status.
     int (*run)(const void *context);
-    // Cleans up after a killed `run`. May be called repeatedly. NULL: no cleanup is needed.
+    // Undoes the effects of `run`, in case its process was killed. May be called repeatedly. NULL
+    // if no cleanup is needed.
     void (*clean_up)(const void *context);
     const void *context;
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Validates the unit's name, and runs the unit task while this node leads.
+// `actorctl unit`: validates the systemd unit's name, and runs the unit while this node is the
+// leader.
 #include "ctl/client/find_socket.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
@@ -21,7 +22,7 @@ int cmd_unit(const struct agent *agent, const struct args *args)
                                     .grace_ns =
                                         args->grace_ns >= 0 ? args->grace_ns : default_grace_ns,
                                     .timeout_ns = (int64_t)(args->timeout_s * 1e9)};
-    // systemctl would expand a pattern to any number of units.
+    // Reject wildcards, which systemctl would expand to any number of units.
     if (name[0] == '\0' || strlen(name) >= UNIT_NAME_BYTES || strpbrk(name, "*?[") != NULL) {
         return fail(STATUS_USAGE, "give the name of one unit, such as nginx.service");
     }
@@ -32,6 +33,7 @@ int cmd_unit(const struct agent *agent, const struct args *args)
         fprintf(stderr, "actorctl: cannot allocate shared memory: %s\n", strerror(errno));
         return RUN_ERROR;
     }
-    signal(SIGCHLD, SIG_DFL); // an inherited SIG_IGN would discard systemctl's status
+    // Reset SIGCHLD: with an inherited SIG_IGN, waitpid() could not return systemctl's status.
+    signal(SIGCHLD, SIG_DFL);
     return run_task(agent, &settings);
 }

@@ -26,13 +26,15 @@ static _Noreturn void become_systemctl(const struct systemctl_call *call, int ou
     if (call->is_quiet) {
         dup2(output, STDERR_FILENO);
     }
-    signal(SIGTERM, SIG_IGN); // the runner signals all descendants, and a stop must continue
+    // Ignore SIGTERM, which actorctl sends to all its descendants when the leadership ends. A
+    // running `systemctl stop` must be allowed to finish.
+    signal(SIGTERM, SIG_IGN);
     execvp(words[0], (char *const *)words);
     dprintf(STDERR_FILENO, "actorctl: cannot run systemctl: %s\n", strerror(errno));
     _exit(1);
 }
 
-// Closes the descriptor.
+// Passes each complete line read from `fd` to call->on_line, then closes `fd`.
 static void read_lines(const struct systemctl_call *call, int fd)
 {
     FILE *output = fdopen(fd, "r");

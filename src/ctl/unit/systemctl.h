@@ -11,13 +11,14 @@ struct systemctl_call {
     const char *verb;
     const char *option;                         // NULL: none
     const char *units[SYSTEMCTL_UNITS_MAX + 1]; // ends in NULL
-    bool is_quiet;                              // discards the error messages
-    // Gets each line of the output without its newline. NULL: the output is discarded.
+    bool is_quiet;                              // suppress systemctl's error messages
+    // Called for each line of systemctl's output, without the newline. If NULL, the output is
+    // discarded.
     void (*on_line)(void *context, char *line);
     void *context;
 };
 
-// Waits for the program to exit, and returns whether it has succeeded.
+// Runs systemctl, waits for it to exit, and returns whether it succeeded.
 bool systemctl_run(const struct systemctl_call *call);
 
 #endif

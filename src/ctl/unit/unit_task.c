@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Starts, polls and stops systemd units.
 //
-// The units' processes belong to systemd, so the runner's SIGKILL reaches only this task. The task
-// therefore lists the units in shared memory, from which the runner and its supervisor kill them.
+// The units' processes are children of systemd, so killing this task does not kill them. The task
+// therefore lists the units in shared memory, where its parent processes (the runner and the
+// supervisor) find them and kill them.
 #include "unit_task.h"
 
 #include "systemctl.h"
@@ -17,13 +18,16 @@
 #include <time.h>
 #include <unistd.h>
 
-// The polling interval starts short and doubles: the cgroups appear soon after the start.
+// The interval for polling systemd starts short, to learn the units' cgroups soon after they start,
+// and then doubles.
 enum { POLL_MIN_NS = 50000000, POLL_MAX_NS = 999999999, PATH_BYTES = 1024 };
 
-// The task may be killed at any moment, so a string is valid only once its atomic is set.
+// The list of units, in memory shared with the parent processes. The writing process may be killed
+// at any moment, so a name is valid only once `count` covers it, and a `kill_file` only once
+// `has_kill_file` is set.
 struct units {
     const char *name;
-    atomic_bool may_run; // from before the start until systemd has stopped the units
+    atomic_bool may_run; // set before `systemctl start`, cleared once systemd stops the units
     atomic_size_t count;
     struct unit {
         char name[UNIT_NAME_BYTES];
@@ -42,11 +46,12 @@ static bool call_for_all(const struct units *units, struct systemctl_call call)
 
 // --- Polling systemd -----------------------------------------------------------------------------
 
-// `systemctl show` prints a paragraph for each unit, in the order of its arguments.
+// State for parsing `systemctl show`, which prints one paragraph of properties per unit, in the
+// order of its arguments.
 struct poll_state {
     struct units *units;
     size_t at;
-    bool is_failed, is_oneshot; // of the current paragraph
+    bool is_failed, is_oneshot; // properties of the unit being parsed
     const char *failed;         // the name of a failed unit; NULL: none
     bool is_full;
 };
@@ -69,7 +74,8 @@ static void add_unit(struct poll_state *poll, const char *name)
     units->count++;
 }
 
-// systemctl quotes a name that contains a backslash, and doubles the backslash.
+// Removes systemctl's quoting from a unit name, in place. systemctl quotes a name that contains a
+// backslash, and doubles the backslash.
 static char *unquote(char *word)
 {
     if (word[0] != '"') {
@@ -92,7 +98,8 @@ static void set_kill_file(struct unit *unit, const char *path)
     }
 }
 
-// A failed oneshot unit causes no hand-over, or the nodes would repeat the job forever.
+// Finishes parsing one unit, and records it if it has failed. A failed oneshot unit is ignored:
+// giving up the leadership for it would make the nodes repeat the job in turn forever.
 static void end_paragraph(struct poll_state *poll)
 {
     if (poll->is_failed && !poll->is_oneshot) {
@@ -125,7 +132,8 @@ static void on_property(void *context, char *line)
     }
 }
 
-// Adds the units that are PartOf= or BindsTo= a listed unit, until the list is complete.
+// Queries the state of all listed units. Adds every unit that depends on a listed unit through
+// PartOf= or BindsTo=, and repeats until no new unit appears.
 static bool poll_units(struct units *units, struct poll_state *poll)
 {
     bool has_response = true;
@@ -161,17 +169,18 @@ static bool start_units(struct units *units)
             units->name, SYSTEMCTL_UNITS_MAX);
         return false;
     }
-    // An earlier failure must neither count as a new failure nor use up the unit's start limit.
+    // Clear earlier failures, which would otherwise look like new ones and count toward the units'
+    // start limits.
     call_for_all(units, (struct systemctl_call){.verb = "reset-failed", .is_quiet = true});
     if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1) {
-        return true; // the role has ended meanwhile
+        return true; // SIGTERM has already arrived, so do not start the unit
     }
     units->may_run = true;
     return systemctl_run(
         &(struct systemctl_call){.verb = "start", .option = "--no-block", .units = {units->name}});
 }
 
-// Returns false when a unit fails, and true on SIGTERM.
+// Polls the units until one fails (returns false) or SIGTERM arrives (returns true).
 static bool watch_units(struct units *units, const sigset_t *stop)
 {
     struct timespec interval = {.tv_nsec = POLL_MIN_NS};
@@ -186,7 +195,8 @@ static bool watch_units(struct units *units, const sigset_t *stop)
     return true;
 }
 
-// systemctl waits only for the units on its command line, so the stop names all units.
+// Starts the unit, monitors it, and finally stops it. `systemctl stop` is given all dependent units
+// too, because it waits only for the units on its command line.
 static int run_units(const void *context)
 {
     struct units *units = (struct units *)context;
@@ -201,8 +211,9 @@ static int run_units(const void *context)
     return is_ok ? 0 : 1;
 }
 
-// cgroup.kill acts at once, however busy systemd is. The stop keeps Restart= from undoing the kill,
-// and `systemctl kill` covers units that are still starting, and systems without cgroup.kill.
+// Kills the units' processes. Writing to cgroup.kill works at once, even if systemd is busy.
+// `systemctl stop` then prevents an automatic restart, and `systemctl kill` covers units that are
+// still starting and systems without cgroup.kill.
 static void kill_units(const void *context)
 {
     struct units *units = (struct units *)context;

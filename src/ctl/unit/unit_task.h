@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The task of `actorctl unit`: keeps a systemd unit running, with the units that stop with it.
+// The task of `actorctl unit`: runs a systemd unit, and monitors it together with the units that
+// systemd stops along with it (PartOf=, BindsTo=).
 #ifndef CTL_UNIT_TASK_H
 #define CTL_UNIT_TASK_H
 
@@ -9,7 +10,8 @@
 
 enum { UNIT_NAME_BYTES = 256 }; // systemd's limit, including the NUL
 
-// Returns false, with errno, if memory runs out. The task's memory is never freed.
+// Creates the task for the named unit. Returns false, with errno set, if memory runs out. The
+// task's memory is never freed.
 bool unit_task_create(struct task *task, const char *name);
 
 #endif

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Checks the address and the device, and runs the vip task while this node leads.
+// `actorctl vip`: checks the address and the network device, and holds the floating IP address
+// while this node is the leader.
 #include "ctl/client/find_socket.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
@@ -38,8 +39,9 @@ static bool report_error(const struct vip *vip, const char *what, int error)
     return false;
 }
 
-// Reports errors that would otherwise appear only at a failover. The removal tests the permission,
-// and clears an address that a killed actorctl has left behind.
+// Checks at start-up for errors that would otherwise appear only at a failover. Removing the
+// address both tests for the needed privileges and clears an address left behind by a killed
+// actorctl.
 static bool prepare(struct vip *vip)
 {
     struct netdev device;
@@ -70,7 +72,8 @@ static bool prepare(struct vip *vip)
                         vip->announcer);
 }
 
-// Returns false if a signal asks this process to exit.
+// Waits until the network device exists and is up. Returns false if a termination signal arrives
+// first.
 static bool await_device(const struct vip *vip, const sigset_t *exits)
 {
     struct netdev device;
@@ -86,7 +89,8 @@ static bool await_device(const struct vip *vip, const sigset_t *exits)
     return true;
 }
 
-// No runner exists while the device is down, so the group prefers the other nodes.
+// Runs the task that holds the address, but only while the device is up. While the device is down,
+// no runner is registered with the agent, so the group prefers other nodes as leader.
 static int follow_while_up(const struct agent *agent, const struct run_settings *settings,
                            const struct vip *vip)
 {
@@ -105,7 +109,7 @@ static int follow_while_up(const struct agent *agent, const struct run_settings 
         if (sigtimedwait(&exits, NULL, &retry_delay) > 0) {
             break;
         }
-        while (waitpid(-1, NULL, WNOHANG) > 0) { // the runner's supervisor
+        while (waitpid(-1, NULL, WNOHANG) > 0) { // reap the finished run's supervisor process
         }
     }
     return STATUS_OK;

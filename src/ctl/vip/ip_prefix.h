@@ -13,14 +13,14 @@ struct ip_prefix {
     uint8_t bytes[16]; // in network order
 };
 
-// Parses ADDRESS[/LENGTH]; the default length covers the whole address. Returns NULL, or an error
-// message if the text is not a unicast address of a host.
+// Parses ADDRESS[/LENGTH]; LENGTH defaults to 32 for IPv4 and 128 for IPv6. Returns NULL on
+// success, or an error message if the text is not a valid unicast address.
 const char *ip_prefix_parse(struct ip_prefix *prefix, const char *text);
 
-// Whether the prefix covers only its own address.
+// Returns whether the prefix is a single address (/32 or /128).
 bool ip_prefix_is_host(const struct ip_prefix *prefix);
 
-// Whether an address of the same family is in the subnet.
+// Returns whether `address`, which must have the prefix's family, is in the prefix's subnet.
 bool ip_prefix_contains(const struct ip_prefix *prefix, const uint8_t *address);
 
 #endif

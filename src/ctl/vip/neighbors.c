@@ -15,7 +15,8 @@
 
 enum { ND_HOP_LIMIT = 255 }; // receivers drop neighbour discovery with any other hop limit
 
-// Neither socket receives anything.
+// Opens a send-only socket: the ARP socket has protocol 0, and the ICMPv6 socket blocks all
+// incoming messages.
 int neighbors_open(const struct ip_prefix *address)
 {
     const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK, hops = ND_HOP_LIMIT, off = 0;
@@ -55,7 +56,8 @@ static ssize_t send_arp(int fd, const struct netdev *device, const struct ip_pre
     return sendto(fd, &arp, sizeof arp, 0, (const struct sockaddr *)&all, sizeof all);
 }
 
-// Hosts drop a default router whose advertisement lacks the router flag (RFC 4861, 7.2.5).
+// Returns whether IPv6 forwarding is enabled on the device. The advertisement then needs the router
+// flag, or other hosts would stop using this address as their default router (RFC 4861, 7.2.5).
 static bool is_router(const struct netdev *device)
 {
     char name[IF_NAMESIZE], path[64];
@@ -72,7 +74,8 @@ static bool is_router(const struct netdev *device)
     return forwards;
 }
 
-// The kernel fills in the checksum.
+// Sends an unsolicited neighbour advertisement to all IPv6 nodes on the link. The kernel fills in
+// the checksum.
 static ssize_t send_advertisement(int fd, const struct netdev *device,
                                   const struct ip_prefix *address)
 {

@@ -18,7 +18,8 @@ union request {
     char bytes[REQUEST_BYTES];
 };
 
-// Returns the zeroed header of the message type, which has `size` bytes.
+// Starts a netlink request. Returns its zeroed type-specific header (such as struct ifinfomsg) of
+// `size` bytes.
 static void *begin_request(union request *request, uint16_t type, uint16_t flags, size_t size)
 {
     memset(request, 0, sizeof *request);
@@ -28,7 +29,8 @@ static void *begin_request(union request *request, uint16_t type, uint16_t flags
     return mnl_nlmsg_put_extra_header(&request->header, size);
 }
 
-// Passes the replies to the callback, up to the acknowledgement or the end of the dump.
+// Sends a netlink request and passes each reply to `on_reply`, until the kernel's acknowledgement
+// or the end of the dump.
 static int transact(const union request *request, mnl_cb_t on_reply, void *context)
 {
     _Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
@@ -97,8 +99,8 @@ int netdev_keep_secondaries(const struct netdev *device)
 
 struct address_scan {
     const struct ip_prefix *address;
-    unsigned index;   // the device to which has_subnet refers
-    bool has_address; // on any device
+    unsigned index;   // index of the device that is checked for `has_subnet`
+    bool has_address; // some device has the address
     bool has_subnet;  // the device has an address with the same prefix
 };
 
@@ -108,7 +110,8 @@ struct entry {
     bool has_local;
 };
 
-// IFA_ADDRESS is the peer's address if there is an IFA_LOCAL.
+// Extracts the local address and its lifetimes. IFA_LOCAL takes precedence: when it is present,
+// IFA_ADDRESS may be the remote end of a point-to-point link.
 static int on_address_attribute(const struct nlattr *attribute, void *context)
 {
     struct entry *entry = context;
@@ -139,7 +142,8 @@ static int on_address(const struct nlmsghdr *message, void *context)
     return MNL_CB_OK;
 }
 
-// A dump fails with EINTR if an address changes meanwhile.
+// Lists the host's addresses and fills in `scan`. Retries on EINTR, which means that an address
+// changed during the listing.
 static int scan_addresses(struct address_scan *scan)
 {
     enum { ATTEMPTS = 10 };
@@ -173,8 +177,9 @@ static void begin_change(union request *request, uint16_t type, uint16_t flags,
     mnl_attr_put(&request->header, IFA_ADDRESS, address->size, address->bytes);
 }
 
-// Duplicate address detection would delay the failover by a second. An existing prefix route is
-// left alone: Linux would give that route the short lifetime of this address.
+// Returns the flags for adding an IPv6 address. Duplicate address detection is disabled, because it
+// would delay a failover by a second. No prefix route is requested if the device is already in that
+// subnet, because Linux would give the existing route this address's short lifetime.
 static uint32_t ipv6_flags(const struct netdev *device, const struct ip_prefix *address)
 {
     struct address_scan scan = {.address = address, .index = device->index};
@@ -185,7 +190,8 @@ static uint32_t ipv6_flags(const struct netdev *device, const struct ip_prefix *
 
 int netdev_add_address(const struct netdev *device, const struct ip_prefix *address)
 {
-    // IPv6 avoids a deprecated address as the source of the host's own connections.
+    // A preferred lifetime of 0 marks an IPv6 address as deprecated, so that the host avoids it as
+    // the source address of its own connections.
     const struct ifa_cacheinfo lifetimes = {
         .ifa_valid = NETDEV_LIFETIME_S,
         .ifa_prefered = address->family == AF_INET6 ? 0 : NETDEV_LIFETIME_S};

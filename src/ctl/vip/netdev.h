@@ -8,8 +8,9 @@
 
 #include <net/ethernet.h>
 
-// The lifetime of an added address in the kernel. Agents recognize a floating address by this short
-// lifetime (src/lib/link/floating_address.c).
+// The kernel removes an added address after this many seconds unless it is renewed. The agent uses
+// this short lifetime to tell a floating address from the host's own addresses
+// (src/lib/link/floating_address.c).
 enum { NETDEV_LIFETIME_S = 1 };
 
 struct netdev {
@@ -19,16 +20,19 @@ struct netdev {
     uint8_t mac[ETH_ALEN];
 };
 
-// The name must be shorter than IF_NAMESIZE. -ENODEV: there is no such device.
+// Looks up a device by name, which must be shorter than IF_NAMESIZE. Returns -ENODEV if there is no
+// such device.
 int netdev_find(struct netdev *device, const char *name);
 
-// -EEXIST: the address is configured on a device of this host, and not as a floating address.
+// Returns -EEXIST if a device of this host already has the address, other than as a short-lived
+// floating address.
 int netdev_check_unused(const struct ip_prefix *address);
 
-// Adds the address for NETDEV_LIFETIME_S, or restarts that lifetime.
+// Adds the address to the device for NETDEV_LIFETIME_S seconds. If the address exists, restarts its
+// lifetime.
 int netdev_add_address(const struct netdev *device, const struct ip_prefix *address);
 
-// Succeeds if the address is already absent.
+// Removes the address from the device. Succeeds if the address is already absent.
 int netdev_remove_address(const struct netdev *device, const struct ip_prefix *address);
 
 // Sets promote_secondaries. Without that option, removing the first IPv4 address of a subnet makes

@@ -14,11 +14,12 @@
 #include <unistd.h>
 
 enum {
-    // A renewal also restores a deleted address, and notices a device that has gone down.
+    // Interval at which the address is added again, before its lifetime expires. This also restores
+    // a deleted address, and detects a device that has gone down.
     RENEW_NS = 300000000,
-    // The interval between announcements doubles up to the maximum. Announcements never end: the
-    // leader cannot detect the end of a partition that cut off only clients, or changed no
-    // membership.
+    // The interval between ARP or neighbour announcements doubles up to the maximum. They continue
+    // indefinitely, because clients may have missed them during a network partition that this node
+    // cannot detect, such as one that cut off only the clients.
     ANNOUNCE_MIN_NS = 25000000,
     ANNOUNCE_MAX_NS = 2000000000
 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The task of `actorctl vip`: holds an address on a device, and announces it.
+// The task of `actorctl vip`: keeps a floating IP address on a network device, and announces it to
+// the other hosts on the link.
 #ifndef CTL_VIP_TASK_H
 #define CTL_VIP_TASK_H
 
@@ -9,8 +10,8 @@
 struct vip {
     struct ip_prefix address;
     const char *text;   // the address as the user wrote it
-    const char *device; // a name, because a device that is created again gets another index
-    int announcer;      // from neighbors_open()
+    const char *device; // stored by name, because a re-created device gets a new index
+    int announcer;      // socket for ARP or IPv6 neighbour announcements
 };
 
 // The task's exit status when the device is down or refuses the address (EX_UNAVAILABLE).
