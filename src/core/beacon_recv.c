@@ -54,15 +54,16 @@ static void move_to_front(struct engine *e, node_id id)
     ring_move_to_front(&e->turn.ring, id, ring_size(e));
 }
 
-// Undoes the current turn, because its beacon has lost against a simultaneous one (rule F2).
+// Restores the previous turn order, because the current leader has lost against a node that
+// announced its turn at the same time (rule F2).
 static void undo_turn(struct engine *e)
 {
     e->turn.ring = e->turn.before;
     order_restore_entry(e);
 }
 
-// Starts a turn. If `is_new` is false, the winner of a collision replaces the loser, and the turn
-// counter does not advance.
+// Starts a new turn. `is_new` is false if the leader only replaces one that announced the same turn
+// simultaneously and lost; the turn counter then does not advance.
 static void start_turn(struct engine *e, bool is_new, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
@@ -106,9 +107,10 @@ static void adopt_history(struct engine *e, const struct received_turn *h)
            e->turn.before.count * sizeof *e->turn.before.ids);
 }
 
-// Updates the turn order from the received list of recent leaders, which overrides local knowledge
-// (rule F3). If the list contains the holder known here, the newer entries are replayed as turns,
-// oldest first. A list of only the sender counts as one turn.
+// Updates the local turn order from the received list of recent leaders (rule F3). If the list
+// contains the leader that this node knows, each newer entry is applied as one turn, oldest first.
+// A list that contains only its sender is applied as one turn. Any other list replaces the local
+// order.
 static void follow_history(struct engine *e, struct received_turn *h, bool is_new,
                            struct effects *fx)
 {
@@ -138,8 +140,8 @@ static void replace_ring(struct engine *e, struct received_turn *h, struct effec
     start_turn(e, true, fx);
 }
 
-// Records this beacon's timing, which helps to detect a sender that cannot receive (rule F6). A
-// duplicate within a gap (the maximum latency) changes nothing.
+// Records when the sender announced its turn, which helps to detect a node that can send but not
+// receive (rule F6). A repeat within the maximum latency is ignored as a duplicate.
 static void note_beacon(struct engine *e, const struct received_turn *h,
                         const struct conflict_result *result)
 {
@@ -156,7 +158,8 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
     struct received_turn h;
     conflict_read_history(e, m, &h);
     if (!h.by_beacon) {
-        // Peers do not consider this newcomer for the leader rotation until the next turn.
+        // This node has only just joined, so its peers will not consider it for the leader rotation
+        // before the next turn.
         order_self_joined(e, e->turn.slot + 1);
     }
     replace_ring(e, &h, fx);
@@ -194,7 +197,8 @@ static const enum note notes[] = {
 
 static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
-    // True if this node knew of the turn only second-hand, from a history message.
+    // True if this is the first announcement from the leader itself; so far only another node had
+    // reported the turn.
     bool is_first = !e->turn.head.by_beacon;
     e->turn.head.heard_ns = e->now_ns;
     e->turn.head.by_beacon = true;
@@ -214,8 +218,8 @@ static void repeat_turn(struct engine *e, const struct received_turn *h, struct 
     start_turn(e, true, fx);
 }
 
-// Marks a node as able to send but not to receive. If that node holds the turn, it counts as gone
-// (rule F6).
+// Marks a node as able to send but not to receive. If that node is the current leader, a takeover
+// is started (rule F6).
 static void mark_send_only(struct engine *e, node_id id, struct effects *fx)
 {
     failure_detector_send_only(e, id, fx);
@@ -233,7 +237,8 @@ static void clear_send_only(struct engine *e, node_id id, struct effects *fx)
     }
 }
 
-// Gives up this node's running or pending turn if the other node's beacon requires that (rule Y1).
+// Ends this node's turn as leader, or cancels the turn that it has announced, if the other node's
+// announcement takes precedence (rule Y1).
 static void yield_turn(struct engine *e, const struct received_turn *h,
                        const struct conflict_result *result, struct effects *fx)
 {
@@ -252,8 +257,9 @@ static void yield_turn(struct engine *e, const struct received_turn *h,
     }
 }
 
-// Reports that a network partition has healed (rule F3). Both sides may report the event. The side
-// whose turn holder was replaced sends its old turn order to the other side.
+// Emits the event that a network partition has healed (rule F3). If the other side's leader has
+// replaced this side's, also schedules a message that tells the other side the old turn order.
+// Nodes on both sides may emit the event.
 static void report_merge(struct engine *e, const struct received_turn *h, const struct ring *local,
                          const struct stored_value *value, struct effects *fx)
 {
@@ -362,8 +368,9 @@ void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
     nodes_get(&e->nodes, id)->is_early = false;
 }
 
-// Clears the send-only mark of a node that has stopped taking turns. Such a node sends no beacon
-// that could show that it receives again, and it cannot become a second leader.
+// Stops treating a node as unable to receive once it has stopped announcing turns. Only an
+// announcement could prove that it receives again, and a node that sends none cannot become a
+// second leader.
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
     if (e->now_ns - nodes_get(&e->nodes, id)->send_only_ns > cycle_max_ns(e)) {

@@ -8,24 +8,27 @@
 
 void beacon_recv_init(struct engine *e);
 
-// Handles another node's beacon or history message. The turn order must not be empty.
+// Handles a message that says who leads: a leader's own announcement (beacon), or another node's
+// report (history). The local turn order must not be empty.
 void beacon_recv_handle(struct engine *e, const struct message *m, struct effects *fx);
 
-// After joining, takes the turn order from the first beacon or history message that arrives (rule
-// J1).
+// Initializes the turn order, after joining, from the first received message that says who leads
+// (rule J1).
 void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct effects *fx);
 
-// Starts this node's turn; call before sending the beacon.
+// Records this node as the holder of a new turn. Call before sending the turn announcement
+// (beacon).
 void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx);
 
-// Updates the current turn from this node's own beacon. Call after storing it in e->beacons.
+// Records whether the turn announcement that this node has just sent listed no earlier leaders.
+// Call after storing the announcement in e->beacons.
 void beacon_recv_own_beacon_sent(struct engine *e);
 
 // Discards the turn order when this node joins (rule J1).
 void beacon_recv_reset(struct engine *e);
 
-// Handle a known node's join or status message. Either message may show that a node that could only
-// send is able to receive again (rule F6).
+// These functions handle a known node's join message and status message. Either may show that a
+// node that was unable to receive has recovered (rule F6).
 void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx);
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx);
 
@@ -37,7 +40,8 @@ void beacon_recv_truncate_ring(struct engine *e);
 
 void beacon_recv_cancel_timer(struct engine *e);
 
-// Reports another node's turn once the wait for competing beacons is over.
+// Emits the events for another node's turn as leader, once the wait for competing announcements is
+// over.
 void beacon_recv_pending_due(struct engine *e, struct effects *fx);
 
 #endif

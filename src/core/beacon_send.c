@@ -14,8 +14,9 @@
 #include "params_sync.h"
 #include "roster.h"
 
-// Minimum number of recent leaders listed in a beacon, regardless of the `splits` setting. A
-// shorter list would not let a node catch up after a lost beacon (rule F3).
+// A turn announcement (beacon) lists at least this many recent leaders, even if the `splits`
+// setting is lower. With fewer, a node that missed an announcement could not reconstruct the turn
+// order (rule F3).
 enum { BEACON_NAMES_MIN = 4 };
 
 void beacon_send_init(struct engine *e)
@@ -40,17 +41,19 @@ void beacon_send_schedule(struct engine *e)
     int64_t due_ns =
         e->turn.ring.count == 0 ? e->now_ns : e->turn.head.heard_ns + order_delay_ns(e, spread);
     due_ns = earlier(due_ns, handover_due_ns(e, spread));
-    // Space this node's own beacons apart (rule W1).
+    // Wait at least one maximum latency after this node's previous turn announcement (rule W1).
     due_ns = later(due_ns, e->beacons.last.at_ns + e->params.gap_ns);
-    due_ns = later(due_ns, holdoff_end_ns(e)); // wait after other nodes' beacons (rule W1)
+    // Also wait a minimum time after other nodes' turn announcements (rule W1).
+    due_ns = later(due_ns, holdoff_end_ns(e));
     if (is_ready(e)) {
-        // Wait after announcing the end of a turn (rule W1).
+        // Wait at least one maximum latency after this node announced that it stops leading
+        // (rule W1).
         due_ns = later(due_ns, e->vers.last_end_ns + e->params.gap_ns);
     }
     due_ns = later(due_ns, e->suspend.quiet_until_ns);
     if (e->turn_lease.pending_end_ns != NEVER) {
-        // Do not announce a new turn while the last one is undecided, even if the cycle was
-        // shortened.
+        // Do not announce a new turn while the previous announcement could still lose to a
+        // competing one. A shortened cycle could otherwise cause that.
         due_ns = later(due_ns, e->turn_lease.pending_end_ns);
     }
     e->beacons.due_ns = later(due_ns, e->now_ns);
@@ -65,8 +68,8 @@ static bool leads_alone(const struct engine *e)
         const struct node *node = nodes_get(&e->nodes, id);
         bool may_lead = !node->is_actord || node->ready != READY_NO;
         bool counts = id != SELF && !is_out_of_rotation(node) && may_lead;
-        // The list is not strictly sorted by time, because old nodes that cannot be evicted are
-        // moved to its newest end (rule H4).
+        // The whole list must be searched: it is not strictly sorted by time, because old nodes
+        // that cannot be evicted are moved to its newest end (rule H4).
         if (counts && node->seen_ns > since_ns) {
             return false;
         }
@@ -90,8 +93,8 @@ static void send_beacon(struct engine *e, struct effects *fx)
     e->beacons.alone = leads_alone(e);
 }
 
-// Whether this node's beacon cuts the current turn short, because its holder is considered gone or
-// can no longer lead (rule W2).
+// Whether this node is taking over before the current leader's turn is over, which happens if that
+// leader is gone or can no longer lead (rule W2).
 static bool is_early(const struct engine *e)
 {
     int64_t next_ns = e->turn.head.heard_ns + e->params.cycle_ns - e->params.gap_ns;
@@ -104,7 +107,8 @@ static void take_turn(struct engine *e, struct effects *fx)
     if (is_early(e)) {
         vers_send_follows(e, fx);
     } else if (e->vers.introduce) {
-        vers_send(e, fx); // sent before the beacon, so that receivers already know this node
+        // Send this node's status first, so that receivers know the node when its beacon arrives.
+        vers_send(e, fx);
     }
     bool may_inherit = handover_may_inherit(e), is_successor = e->handover.successor == SELF;
     beacon_recv_begin_own_turn(e, fx);
@@ -118,8 +122,8 @@ static void take_turn(struct engine *e, struct effects *fx)
     roster_beacon_sent(e, fx);
 }
 
-// Whether an output of this step still points to the turn holder's value, which starting a new turn
-// would overwrite.
+// Whether a queued message or event still points to the current leader's tie-breaking value.
+// Starting a new turn would overwrite that buffer.
 static bool head_value_is_borrowed(const struct engine *e, const struct effects *fx)
 {
     const uint8_t *value = e->turn.head.value.cbor;
@@ -135,8 +139,8 @@ static bool head_value_is_borrowed(const struct engine *e, const struct effects 
 
 void beacon_send_due(struct engine *e, struct effects *fx)
 {
-    // Starting a turn overwrites the holder's value. If an output still points to that value, the
-    // beacon waits for the next step, which follows at once.
+    // Starting a turn overwrites the stored value of the current leader. If a queued message or
+    // event still points to it, postpone the turn to the next engine step, which follows at once.
     if (e->now_ns >= e->beacons.due_ns && !head_value_is_borrowed(e, fx)) {
         take_turn(e, fx);
         beacon_send_schedule(e);

@@ -12,8 +12,9 @@
 
 // How a field is encoded and validated.
 enum encoding {
-    AS_NUMBER, // unsigned; at most `most`, unless `most` is 0
-    // A signed number, either small enough for arithmetic without overflow or equal to `other`.
+    AS_NUMBER, // an unsigned number, limited to `most` unless that is 0
+    // A signed number. It must be small enough that arithmetic cannot overflow, or equal the
+    // sentinel value `other`.
     AS_SIGNED,
     AS_FLAG,
     AS_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
@@ -24,8 +25,10 @@ struct field {
     const char *name;
     size_t offset;
     enum encoding encoding;
-    uint8_t size;      // bytes per element
-    uint16_t capacity; // array capacity, or 1; the preceding field holds an array's length
+    uint8_t size; // bytes per element
+    // Number of array elements, or 1 for a scalar. An array's used length is in the preceding table
+    // entry.
+    uint16_t capacity;
     uint64_t most;
     int64_t other;
 };
@@ -326,9 +329,9 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
     return hash;
 }
 
-// Corrects the format hash for fields that were only renamed, so that existing records stay
-// readable. Adjust this constant after a pure rename; leave it alone when fields are added, removed
-// or reordered.
+// This constant is XORed into the format hash to cancel the effect of renamed fields, so that
+// existing recordings stay readable. After a pure rename, adjust it to keep the hash unchanged. Do
+// not touch it when fields are added, removed or reordered.
 #define RENAME_CORRECTION UINT64_C(0x2fe158a9b526c6e5)
 
 uint64_t checkpoint_format_hash(void)
@@ -480,7 +483,7 @@ static void put_fields(struct out *out, const void *from, const struct field *fi
     }
 }
 
-// Reads one element and returns whether it is valid. `used` bounds node ids.
+// Reads one element and returns whether it is valid. Node ids must be below `used`.
 static bool get_element(struct in *in, char *to, const struct field *m, node_id used)
 {
     uint64_t number = get_number(in);
@@ -562,7 +565,7 @@ static void get_nodes(struct in *in, struct nodes *nodes, void *memory)
     in->is_bad |= nodes->free == SELF || nodes->used == SELF;
 }
 
-// --- Ranks of the member list --------------------------------------------------------------------
+// --- Node ids of the member list -----------------------------------------------------------------
 
 static const struct field rank_field = {
     .name = "rank", .encoding = AS_NODE, .size = sizeof(node_id)};
@@ -593,7 +596,7 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
     return out.is_full ? 0 : (size_t)(out.at - bytes);
 }
 
-// Checks that each node's rank and the member list's array of ids refer to each other.
+// Checks that the member list and the node table agree on each node's position in the list.
 static bool ranks_are_consistent(const struct engine *e)
 {
     uint32_t ranked = 0;

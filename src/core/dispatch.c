@@ -33,12 +33,13 @@ void dispatch_new_params(struct engine *e, struct effects *fx)
     beacon_recv_truncate_ring(e);
     turn_lease_shorten(e);
     steady_params_changed(e);
-    // give up the shard index: other nodes may still use the old parameters
+    // Give up the shard index, because other nodes may still use the old parameters.
     index_invalidate(e, fx);
 }
 
-// Handles a message that names the sender's successor (rule H2). This node may already have started
-// the next turn, if a notification that the sender is gone arrived first.
+// Handles a message in which a leader names its successor (rule H2). If the successor is this node,
+// it may already have announced its own turn, because the notification that the leader is gone can
+// arrive first.
 static void handle_successor(struct engine *e, const struct message *m)
 {
     if (handover_received(e, m) && nodes_find(&e->nodes, m->node) == ring_at(&e->turn.ring, 1)) {
@@ -55,7 +56,7 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         dispatch_new_params(e, fx);
     }
     if (is_python_params(m)) {
-        // Must come after the parameters are adopted, because it uses the new cycle.
+        // This must follow params_sync_received(), because it uses the newly adopted cycle length.
         join_python_received(e);
         return;
     }

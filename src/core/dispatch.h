@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Dispatches a received message to the rules that it concerns, and passes their results on to
-// higher layers.
+// Passes each received message to the modules that handle its type, and forwards their results to
+// the modules that depend on them.
 #ifndef CORE_DISPATCH_H
 #define CORE_DISPATCH_H
 
 #include "core/base/engine_state.h"
 
-// Handles a message from another node. The link must be up.
+// Handles a message from another node. The transport must be connected.
 void dispatch_message(struct engine *e, const struct message *m, struct effects *fx);
 
 // Adapts the turn order, the running turn, the steady role and the shard index to changed

@@ -20,10 +20,10 @@ void join_beacon_sent(struct engine *e);
 // Ends the listening phase after joining if it has timed out without any leader being seen.
 void join_listen_due(struct engine *e, struct effects *fx);
 
-// Extends the listening phase after a suspend (rule J4).
+// Extends the initial listening period because the process was suspended (rule J4).
 void join_after_suspend(struct engine *e);
 
-// Extends the listening phase because a Python node has sent its parameters.
+// Extends the initial listening period because a Python peer has been discovered.
 void join_python_received(struct engine *e);
 
 void join_init_received(struct engine *e);
@@ -43,7 +43,8 @@ void join_cancel_timers(struct engine *e);
 enum join_own_name {
     OWN_NAME_NO,   // the message is not from a node with this name
     OWN_NAME_SEEN, // the message has this node's name, and has been handled
-    // A second node with this name is active; send nothing for two maximum latencies.
+    // Another node with this name is active. The caller must pause sending for twice the maximum
+    // latency.
     OWN_NAME_BACK_OFF,
     OWN_NAME_STOP, // the name is taken, and this node must stop permanently
 };

@@ -26,8 +26,8 @@ static void adopt(struct engine *e, const struct params *params, struct name by,
     params_sync_report(e, by, fx);
 }
 
-// Parameters set by an application count at once as used by the whole group. If two sets are given
-// at the same time, the same one then wins everywhere.
+// Adopts parameters from the application, and marks them as used by the whole group. If two nodes
+// are given different parameters at the same time, all nodes then choose the same winner.
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx)
 {
     e->params_sync.is_running = e->params_sync.is_shared = true;
@@ -55,8 +55,8 @@ void params_sync_turn_received(struct engine *e, const struct message *m)
     }
 }
 
-// How many nodes use the sender's parameters. A Python node does not report that, not even whether
-// it has just joined.
+// Returns how many nodes use the sender's parameters. Python peers do not report that, so each is
+// counted as the only user of its parameters.
 static enum params_usage sender_usage(const struct message *m)
 {
     return is_python_params(m) ? USE_LONE : m->use;
@@ -104,7 +104,8 @@ static void handle_same(struct engine *e, const struct message *m)
 {
     note_shared(e, m, true);
     if (sender_usage(m) <= current_params_usage(e)) {
-        vers_cancel_params(e); // the sender has already broadcast what this node would send
+        // The sender has just broadcast the same parameters, so this node need not send them.
+        vers_cancel_params(e);
     }
 }
 
@@ -126,8 +127,9 @@ static void refuse(struct engine *e, const struct message *m, struct effects *fx
     emit_drop(fx, DROP_LOCKED);
 }
 
-// Adopts the sender's parameters. If the version is unchanged, they are broadcast again: that tells
-// the sender that they are now shared, and prompts older releases that disagree to respond.
+// Adopts the sender's parameters. If they have the same version number as the old ones, this node
+// also rebroadcasts them. That tells the sender that another node now uses them, and makes older
+// releases with different parameters respond.
 static void handle_newer(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool same_version = e->params.version == m->params.version;

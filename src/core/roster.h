@@ -15,7 +15,8 @@ void roster_init_or_vers_received(struct engine *e, const struct message *m);
 // stable sooner (rule S4).
 void roster_drained(struct engine *e);
 
-// Call after this node has sent its beacon.
+// Publishes the member list early if the nominated leader has changed. Call after this node has
+// announced its turn.
 void roster_beacon_sent(struct engine *e, struct effects *fx);
 
 // Publishes the member list if that is due.

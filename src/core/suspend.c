@@ -30,8 +30,9 @@ bool suspend_may_send(const struct engine *e)
     return e->now_ns >= e->suspend.quiet_until_ns;
 }
 
-// After a suspend, sends nothing for one gap (rule J4). Other nodes have taken turns meanwhile, and
-// their messages may still be queued.
+// Handles a timer that fired so late that the process must have been suspended (rule J4). Sending
+// pauses for one maximum latency, because other nodes may have led meanwhile and their messages may
+// still be queued.
 static void handle_late_timer(struct engine *e, struct effects *fx)
 {
     emit_note(fx, NOTE_SUSPENDED, NAME_NONE);
@@ -46,8 +47,8 @@ static void handle_late_timer(struct engine *e, struct effects *fx)
     join_after_suspend(e);
 }
 
-// Even a slightly late timer may fire before queued messages are read (rule J4). This node then
-// allows a tenth of a gap (the maximum latency) for reading them before it sends or leads.
+// Detects a late timer (rule J4). Even after a small delay, unread messages may be queued, so this
+// node neither sends nor starts to lead for a tenth of the maximum latency.
 void suspend_detect(struct engine *e, struct effects *fx)
 {
     int64_t late_ns = e->suspend.armed_ns != NEVER ? e->now_ns - e->suspend.armed_ns : 0;

@@ -7,10 +7,10 @@
 
 void suspend_init(struct engine *e);
 
-// Records the deadline that this step has set.
+// Records when the engine's timer should fire next.
 void suspend_arm(struct engine *e, int64_t at_ns);
 
-// Checks whether the deadline was missed. Call first in every step.
+// Checks whether the engine's timer is overdue. Call first in every step.
 void suspend_detect(struct engine *e, struct effects *fx);
 
 // Holds back scheduled messages until `until_ns` (rules J5, J6).

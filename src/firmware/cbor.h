@@ -126,7 +126,8 @@ cbor_stream_decode(cbor_data source, size_t size, const struct cbor_callbacks *t
     }
     unsigned major = source[0] >> 5, info = source[0] & 31;
     size_t bytes = info < 24 ? 0 : (size_t)1 << (info - 24);
-    // CBOR marks an indefinite length, or its end, with 31.
+    // In CBOR, the value 31 in the low five bits marks the start or the end of an indefinite-length
+    // item.
     if (info == 31 && major != 0 && major != 1 && major != 6) {
         to->undefined(context);
         return (struct cbor_decoder_result){1, CBOR_DECODER_FINISHED};

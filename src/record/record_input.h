@@ -16,7 +16,7 @@ struct record_input {
     size_t len;
 };
 
-// The name and JSON keys of an input type in a record.
+// How an input type is written in a recording: its name, and the JSON keys of its fields.
 struct record_input_keys {
     const char *input;
     const char *numbers[RECORD_INPUT_NUMBERS]; // unused elements are NULL
@@ -34,7 +34,8 @@ struct received_packet {
     bool is_view;
 };
 
-// The result borrows from both arguments. `received` is used only for INPUT_MESSAGE.
+// Converts an engine input to its recorded form, which points into both arguments. `received` is
+// used only for INPUT_MESSAGE.
 struct record_input record_input_from(const struct input *input,
                                       const struct received_packet *received);
 

@@ -115,9 +115,9 @@ int record_reader_next(struct record_reader *reader, struct step *step, struct i
 
 // --- Printing without an engine ------------------------------------------------------------------
 
-// This part must read records of any release. It relies only on the JSON keys that all of them
-// write (at_ns, input, hears and did), and must not use the tables of input and message types,
-// which change.
+// The functions below must read recordings from any release. They rely only on the JSON keys that
+// all releases write ("at_ns", "input", "hears" and "did"). They must not use the tables of input
+// and message types, which change between releases.
 
 static void print_arguments(json_t *line, FILE *out)
 {

@@ -35,9 +35,8 @@ void record_reader_close(struct record_reader *reader);
 // the record, or -1 with a message in `why`.
 int record_reader_next(struct record_reader *reader, struct step *step, struct input *input);
 
-// Prints the inputs and decisions of all steps that record_reader_next() has not returned, from the
-// text of the file alone. Works for a record of any version. Returns 0, or -1 with a message in
-// `why`.
+// Prints the inputs and decisions of all remaining steps as they are written in the file, without
+// replaying them. Works for a recording from any version. Returns 0, or -1 with a message in `why`.
 int record_reader_print_rest(struct record_reader *reader, FILE *out);
 
 #endif

@@ -11,7 +11,8 @@
 #include <string.h>
 
 struct segment {
-    size_t checkpoint_len; // 0: the checkpoint did not fit
+    // 0 if the engine's state was too large for `checkpoint`.
+    size_t checkpoint_len;
     uint32_t steps;
     size_t used;
     uint8_t bytes[RECORDER_SEGMENT_BYTES];
@@ -25,8 +26,8 @@ struct recorder {
     char did[TRACE_TEXT_EFFECTS_MAX];
 };
 
-// Header of a step in a segment. The input's numbers, the random numbers, the input's bytes and the
-// effects text follow in that order.
+// Header of one recorded engine step. It is followed in the buffer by the input's integers, the
+// random numbers drawn, the input's byte string, and the step's outputs as text.
 struct header {
     int64_t now_ns, next_ns;
     uint16_t len, effects_len;

@@ -10,8 +10,8 @@
 
 enum {
     RECORDER_SEGMENT_STEPS = 1000,
-    RECORDER_SEGMENT_BYTES = 256 * 1024,    // step data; large packets end a segment early
-    RECORDER_CHECKPOINT_BYTES = 192 * 1024, // a checkpoint of about 2,000 nodes
+    RECORDER_SEGMENT_BYTES = 256 * 1024,    // buffer for the steps; may fill before the step limit
+    RECORDER_CHECKPOINT_BYTES = 192 * 1024, // enough for an engine that knows about 2,000 nodes
 };
 
 struct recorder;

@@ -6,7 +6,7 @@
 #include "record_input.h"
 #include "trace_text.h"
 
-// STEP_RANDOMS_MAX is more than the number of random draws in any step.
+// No engine step draws as many as STEP_RANDOMS_MAX random numbers.
 enum { STEP_RANDOMS_MAX = 16, STEP_ERROR_MAX = 256 };
 
 struct step {
@@ -19,8 +19,8 @@ struct step {
     size_t effects_len;
 };
 
-// Returns the line without a newline; the caller must free() the string. Returns NULL if memory ran
-// out or a name is not valid UTF-8.
+// Encodes a step as one line of JSON, without a newline. The caller must free() the result. Returns
+// NULL if memory ran out or a name is not valid UTF-8.
 char *step_to_line(const struct step *step);
 
 // Backing storage for the pointers in a parsed step.

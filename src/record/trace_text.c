@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-// An output buffer. Frequent output avoids printf, because simulations write millions of lines.
+// An output buffer. The common cases append to it without printf(), for speed: simulations write
+// millions of lines.
 struct out {
     char *text;
     size_t used;
@@ -61,7 +62,7 @@ static void put_view(struct out *out, int64_t view, struct name publisher, bool 
     }
 }
 
-// Appends the label `label` and the per-member numbers, unless `numbers` is NULL.
+// Appends `label` and one number per member. Appends nothing if `numbers` is NULL.
 static void put_numbers(struct out *out, const char *label, const uint32_t *numbers, size_t count)
 {
     put(out, numbers != NULL ? label : "");

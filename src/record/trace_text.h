@@ -6,13 +6,14 @@
 
 #include "core/engine.h"
 
-enum { TRACE_TEXT_MAX = 10240 }; // fits the longest line: a recover event with two turn orders
+// Buffer size for the longest trace line, a "partition healed" event with two lists of nodes.
+enum { TRACE_TEXT_MAX = 10240 };
 
 // Writes a NUL-terminated line and returns its length.
 size_t trace_text_effect(char text[TRACE_TEXT_MAX], const struct effect *effect);
 
-// A record stores the first TRACE_TEXT_STORED bytes of a longer line, followed by a hash of the
-// whole line.
+// In a recording, a trace line longer than TRACE_TEXT_STORED bytes is truncated, and a hash of the
+// whole line is appended.
 enum {
     TRACE_TEXT_STORED = 400,
     TRACE_TEXT_EFFECTS_MAX = EFFECTS_MAX * (TRACE_TEXT_STORED + 24) + 1

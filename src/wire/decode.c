@@ -47,7 +47,7 @@ static enum drop skip_item(struct reader *r, int depth)
         return DROP_TOO_DEEP;
     }
     bool is_map = r->item.kind == TOKEN_MAP;
-    // Each element takes at least one byte, which bounds the loop.
+    // Reject a count that exceeds the remaining bytes, since each element takes at least one byte.
     if (r->item.number > (uint64_t)(r->end - r->at)) {
         return DROP_MALFORMED;
     }
@@ -105,7 +105,7 @@ enum drop codec_check_value(const uint8_t *bytes, size_t len)
 // Limit on the keys in a message, which bounds the search for duplicates.
 enum { KEYS_MAX = 64 };
 
-// The largest encoded preference (rule S3).
+// The largest number that encodes a member's leadership preference (rule S3).
 enum { PREFERENCE_MAX = UINT8_MAX };
 
 #if CORE_HAS_LEASE
@@ -272,7 +272,8 @@ static enum drop read_negated(struct reader *r, bool *is_false)
     return drop;
 }
 
-// Python nodes on Serf send the integer 0 instead of a boolean.
+// Reads the `force_in` flag. The integers 0 and 1 are accepted too, because Python peers on the
+// Serf transport send 0 instead of false.
 static enum drop read_force_in(struct reader *r, bool *truth)
 {
     const struct reader at = *r;
@@ -364,8 +365,8 @@ static enum drop read_data(struct reader *r, struct message *m)
     return drop;
 }
 
-// Reads a key that belongs to the side channel (GROUP/@). On the main channel, where `buffer` is
-// NULL, these keys are skipped as unknown, except `steady`.
+// Reads the value of a key that is used on the member list channel (GROUP/@). On the main channel,
+// where `buffer` is NULL, these keys are skipped as unknown, except `steady`.
 static enum drop read_view_channel_key(struct reader *r, enum key key,
                                        struct members_buffer *buffer, struct message *m)
 {
@@ -396,7 +397,7 @@ static enum drop read_prefer(struct reader *r, uint8_t *prefer)
     return drop;
 }
 
-// The number of nodes that use the parameters; 2 means two or more (rule V1).
+// Reads how many nodes use the sender's parameters; 2 means two or more (rule V1).
 static enum drop read_used(struct reader *r, enum params_usage *use)
 {
     int64_t integer = 0;
@@ -406,7 +407,8 @@ static enum drop read_used(struct reader *r, enum params_usage *use)
 }
 
 #if CORE_HAS_LEASE
-// Reads a lease key and skips any other key. In the main channel only `epoch` is known.
+// Reads the value of a lease-related key, and skips the value of any other key. On the main
+// channel, only `epoch` is read.
 static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_channel,
                                 struct message *m)
 {
@@ -587,8 +589,8 @@ static enum drop check_message(const struct message *m, key_set seen)
     return has_stray_number(m) ? DROP_MEMBERS : DROP_NONE;
 }
 
-// With `buffer`, accepts only messages of the side channel (GROUP/@); with NULL, only those of the
-// main channel.
+// Decodes and validates a packet. If `buffer` is given, only the message types of the member list
+// channel (GROUP/@) are accepted; if it is NULL, only those of the main channel.
 static enum drop decode(const uint8_t *bytes, size_t len, struct members_buffer *buffer,
                         struct message *message)
 {

@@ -16,7 +16,8 @@ static size_t remaining(const struct writer *w)
     return (size_t)(w->end - w->at);
 }
 
-// libcbor's encoders return 0 when the buffer is too small.
+// Advances past the bytes that a libcbor encoder has written. 0 means that the buffer was too
+// small.
 static void advance(struct writer *w, size_t written)
 {
     w->full |= written == 0;
@@ -116,7 +117,8 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
     }
 }
 
-// Writes `steady` or `away` for a status message; both keys mean something else in a member list.
+// Writes the value of the key `steady` or `away` in a status message. In a member list the same
+// keys have different values.
 static void write_vers_value(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {

@@ -49,21 +49,21 @@ enum key {
     KEY_COUNT
 };
 
-// How many message types and keys this build knows. Those of the lease come last in their enums, so
-// that a build can leave them out.
+// The number of message types and keys in this build. The lease types and keys come last in their
+// enums, so that a build without leases can omit them.
 enum {
     TYPES = CORE_HAS_LEASE ? MESSAGE_WAIT + 1 : MESSAGE_CLAIM,
     KEYS_NAMED = CORE_HAS_LEASE ? KEY_COUNT : KEY_EPOCH,
 };
 
-// The parameter version in a probe for Python nodes. It is older than any real version, which makes
-// them answer (rule J1).
+// The parameter version sent to discover Python peers. It is lower than any real version, so they
+// reply with their own parameters (rule J1).
 enum { VERSION_PROBE = -1 };
 
 extern const struct name schema_key_names[KEYS_NAMED];
 extern const struct name schema_type_names[TYPES];
-// The required keys of each type, in the order in which they are written before `t`. KEY_COUNT ends
-// each list.
+// The required keys of each message type, in the order in which they are written; the type key `t`
+// is written last. Each list ends with KEY_COUNT.
 extern const enum key *const schema_required_keys[TYPES];
 
 // Returns the length of `numbers` without trailing zeros; 0 for NULL.

@@ -15,7 +15,8 @@ struct writer {
     size_t remaining;
 };
 
-// libcbor's encoders return 0 if the buffer is full, which TRANSCODE_CBOR_MAX rules out.
+// Advances past the bytes that a libcbor encoder has written. No overflow check is needed, because
+// TRANSCODE_CBOR_MAX bytes are always enough.
 static void advance(struct writer *w, size_t written)
 {
     w->at += written;

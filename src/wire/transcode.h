@@ -8,13 +8,15 @@
 
 #include <stdbool.h>
 
-// Some items are a byte longer in CBOR.
+// Size of the output buffer. It exceeds the input limit because some items are one byte longer in
+// CBOR than in MessagePack.
 enum { TRANSCODE_CBOR_MAX = 2 * MESSAGE_MAX_BYTES };
 
 // Whether this build supports MessagePack. If not, the other functions must not be called.
 bool transcode_is_available(void);
 
-// Translates `bytes`, which must be exactly one MessagePack item, into TRANSCODE_CBOR_MAX bytes.
+// Converts `bytes`, which must be exactly one MessagePack item, to CBOR. The buffer `cbor` must
+// hold TRANSCODE_CBOR_MAX bytes.
 enum drop transcode_to_cbor(const uint8_t *bytes, size_t len, uint8_t *cbor, size_t *cbor_len);
 
 // Translates a locally encoded packet to MessagePack. Returns the length, or 0 if `size` is too

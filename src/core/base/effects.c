@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-// Encoding overhead in bytes: per message, excluding node, value and names, and per name.
+// CBOR encoding overhead in bytes: the fixed part of a message, and the header of each node name.
 enum { FRAME_BYTES = 36, NAME_HEAD_BYTES = 2 };
 
 static struct effect *emit(struct effects *fx, enum effect_type type)
@@ -64,7 +64,7 @@ void emit_ring(const struct engine *e, struct history *to, const struct ring *fr
 
 bool beacon_fits_packet(const struct engine *e, node_id predecessor)
 {
-    // This node's name appears twice: as sender and in the history.
+    // This node's name appears twice: as the sender, and in the list of recent leaders.
     size_t mine = 2 * (size_t)nodes_name(&e->nodes, SELF).len;
     size_t other = nodes_name(&e->nodes, predecessor).len;
     return FRAME_BYTES + e->self.value.len + mine + other + 2 * NAME_HEAD_BYTES <=

@@ -19,7 +19,8 @@ void emit_ack_request(struct effects *fx);
 // Converts a list of node ids to their names, which are borrowed from the node table.
 void emit_ring(const struct engine *e, struct history *to, const struct ring *from);
 
-// Whether this node's beacon still fits into a packet if it also names the previous turn holder.
+// Whether this node's turn announcement (beacon) has room for the previous leader's name within the
+// packet size limit.
 bool beacon_fits_packet(const struct engine *e, node_id predecessor);
 
 // Fills in a message's list of recent leaders with at most `limit` names from the turn order. The

@@ -7,7 +7,8 @@
 #include "core/engine.h"
 #include "ring.h"
 
-#define SELF ((node_id)0) // this node's id: the first in the table, and never evicted
+// The local node's id. Its entry is the first in the node table and is never evicted.
+#define SELF ((node_id)0)
 
 // A timestamp earlier than any real time. Subtracting it from the current time cannot overflow.
 #define LONG_AGO_NS (INT64_MIN / 4)
@@ -23,9 +24,10 @@ enum phase {
 
 enum turn_lease_state {
     TURN_LEASE_NONE,
-    // Has sent its beacon, and waits one gap (the maximum latency) for a competing beacon.
+    // This node has announced its turn as leader, and waits one maximum network latency in case
+    // another node has announced a turn too.
     TURN_LEASE_PENDING,
-    TURN_LEASE_TAGGED, // this node holds the turn
+    TURN_LEASE_TAGGED, // it is this node's turn as leader
     // This node is the current leader and has already announced its next turn (rule D2).
     TURN_LEASE_RENEWING,
 };
@@ -44,26 +46,29 @@ struct self {
 
 // State for detecting that the process was suspended, which shows as a late timer (rule J4).
 struct suspend_state {
-    int64_t armed_ns;         // the deadline set by the last step
-    int64_t quiet_until_ns;   // no scheduled message is sent before this time (rules J4, J5)
-    int64_t backlog_until_ns; // until this time, received messages may be old ones from the queue
+    int64_t armed_ns;       // when the engine's timer is supposed to fire next
+    int64_t quiet_until_ns; // no scheduled message is sent before this time (rules J4, J5)
+    // Messages read before this time may be outdated, because they queued up during a suspend.
+    int64_t backlog_until_ns;
 };
 
-// Joining (rule J1) and duplicate names (rule J5).
+// State for joining the group (rule J1) and for detecting another node with the same name
+// (rule J5).
 struct join {
     enum phase phase;
-    bool sent_init;         // this node has sent or scheduled its join message
-    bool sent_beacon;       // this node has sent a beacon since it last joined
-    bool waits_for_pythons; // the wait after joining was extended for slower Python peers
-    bool rival_starts;      // another node with the same name has started since this node joined
-    int init_echoes;        // how many of this node's `init` messages the transport may still echo
+    bool sent_init;   // this node has sent or scheduled its join message
+    bool sent_beacon; // this node has announced a turn as leader since it last joined
+    // The initial listening period has been extended, because Python peers reply slowly.
+    bool waits_for_pythons;
+    bool rival_starts; // another node with the same name has started since this node joined
+    int init_echoes;   // how many of this node's `init` messages the transport may still echo
     int64_t listen_start_ns;
     int64_t listen_end_ns;
-    // When to send this node's delayed join message. Another newcomer's message cancels it (rule
-    // M5).
+    // When to send this node's delayed join message. It is cancelled if another node sends a join
+    // message first (rule M5).
     int64_t init_ns;
     int64_t probe_ns; // when to send the message that discovers Python peers
-    int64_t rival_ns; // when another node with the same name last sent a beacon
+    int64_t rival_ns; // when another node with the same name last announced a turn as leader
 };
 
 // A copy of a beacon (the message that starts a turn as leader) that this node has sent.
@@ -77,28 +82,33 @@ struct sent_beacon {
 struct own_beacons {
     int64_t due_ns; // when the next beacon is due
     struct sent_beacon last, previous;
-    uint64_t contents; // hash of the last beacon, to recognize its echo (rule J5)
-    uint64_t slot;     // number of the turn that the last beacon started
-    bool alone;        // this node knew of no other possible leader at its last beacon (rule D2)
+    // Hash of the last beacon sent, used to recognize it if the transport echoes it back (rule J5).
+    uint64_t contents;
+    uint64_t slot; // number of the turn that the last beacon started
+    // No other node was known to be able to lead when the last beacon was sent (rule D2).
+    bool alone;
 };
 
-// Tracks how widely the current parameter set is used, which decides between conflicting sets (rule
-// V1).
+// Tracks how many nodes use the current group parameters. If two nodes disagree on the parameters,
+// the more widely used set wins (rule V1).
 struct params_sync {
-    uint32_t number;    // generation of the set: starts at 1, grows with each change
-    bool is_running;    // this node, or a node that shares the set, has taken a turn with it
-    bool is_shared;     // another node uses the same set
-    bool logged_locked; // a conflict with the locked set has been logged
+    uint32_t number; // counts parameter changes, starting at 1
+    bool is_running; // some node has already led the group with these parameters
+    bool is_shared;  // another node uses the same parameters
+    // The warning that a peer's parameters differ from the locked local ones has been logged.
+    bool logged_locked;
 };
 
 // Timers for the `vers` status messages, which announce this node and its parameters.
 struct vers_schedule {
     int64_t vers_ns;      // when to send this node's parameters (rule V1)
     int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
-    bool introduce;       // announce this node before its next beacon or history message (rule M1)
+    // Send a status message before this node next announces a turn or the turn order (rule M1).
+    bool introduce;
     bool resigns; // the next status message reports that this node resigned as leader (rule O2)
     int64_t last_vers_ns;
-    // When this node last announced that it is not ready or hands its turn over.
+    // When this node last announced that it cannot lead, or that it hands leadership to a
+    // successor.
     int64_t last_end_ns;
 };
 
@@ -115,22 +125,23 @@ struct reported_events {
 // order.
 struct head {
     int64_t heard_ns;
-    bool by_beacon;    // learned from the holder's own beacon, not from a history message
-    bool lone;         // the beacon named only its sender (rule P1)
-    bool in_time;      // the beacon was read promptly, not after a suspend
+    bool by_beacon;    // the leader announced this turn itself; false if another node reported it
+    bool lone;         // the turn's announcement listed no earlier leaders (rule P1)
+    bool in_time;      // the announcement was read promptly, not queued during a suspend
     bool again;        // the same node also held the previous turn
-    node_id follower;  // the node that has announced that it will cut this turn short (rule W2)
-    uint64_t contents; // hash of the beacon, to recognize a duplicate (rule F4)
+    node_id follower;  // the node that has announced an early takeover from this leader (rule W2)
+    uint64_t contents; // hash of the turn's announcement, to recognize a duplicate (rule F4)
     struct stored_value value;
 };
 
 struct turn {
     struct ring ring;
-    // The turn order before this turn, restored if the turn loses a collision (rule F2).
+    // Backup of the turn order, restored if the current leader loses against a node that announced
+    // its turn at the same time (rule F2).
     struct ring before;
     struct head head;
     uint64_t slot; // number of turns that this node has seen begin
-    // When another node's turn takes effect, one gap (the maximum latency) after its beacon.
+    // When another node starts to lead: one maximum network latency after it announced its turn.
     int64_t pending_end_ns;
 };
 
@@ -138,7 +149,9 @@ struct turn {
 struct ring_entry {
     node_id who;
     uint64_t turns_since;
-    bool seen; // observed directly; if false, `who` is a guess that other nodes may not share
+    // This node saw `who` join the rotation. If false, `who` is a guess, and other nodes may guess
+    // differently.
+    bool seen;
 };
 
 // State for choosing the next node that joins the leader rotation (rules E1, X1).
@@ -149,8 +162,8 @@ struct election_order {
     node_id expected; // the node that joins the leader rotation next, or NODE_ABSENT
     bool is_certain;  // `expected` is based on observation, not on a guess
     int64_t expected_by_ns;
-    // This node skips its chance to join the rotation. Groups with Python peers decide that at
-    // random (rule X1).
+    // This node has lost the random draw for joining the leader rotation in this turn. Only groups
+    // with Python peers use such a draw (rule X1).
     bool lost_draw;
 };
 
@@ -160,19 +173,21 @@ struct turn_lease {
     int64_t tag_end_ns, pending_end_ns;
     int64_t acked_ns; // send time of the last acknowledged packet (rule J3)
     int64_t sent_ns;  // time of the last send that needs an acknowledgement (rule J6)
-    bool is_late; // the last acknowledgement took longer than a gap (the maximum latency; rule J6)
+    bool is_late;     // the last acknowledgement took longer than the maximum latency (rule J6)
     int64_t request_ack_ns; // when to request an acknowledgement (rule J3)
     int64_t awake_ns;       // when a timer checks that this process is not suspended (rule Y1)
-    bool is_awake;          // the suspend check passed, so this node may finish its turn (rule Y1)
+    // The timer at `awake_ns` fired on time, so the process was not suspended and may finish its
+    // turn as leader (rule Y1).
+    bool is_awake;
     // This node may take over the rest of the previous turn without waiting (rule H2).
     bool may_inherit;
     bool is_successor; // the previous leader has named this node as successor (rule H2)
 };
 
-// The latest beacons of the two most recent other senders, which delay this node's next beacon
-// (rule W1).
+// The last two other nodes that announced a turn as leader, and when. This node must wait a minimum
+// time after them before it announces its own turn (rule W1).
 struct holdoff {
-    int64_t joined_ns; // when this node began to listen
+    int64_t joined_ns; // when this node joined the group and began to listen
     struct {
         node_id who;
         int64_t heard_ns;
@@ -188,12 +203,12 @@ struct handover {
 // A scheduled history message, which tells other nodes the turn order (rules J1, F3).
 struct hist_schedule {
     int64_t at_ns;
-    // Send the saved `ring`, which dates from before a network partition healed, instead of the
-    // current turn order (rule F3).
+    // If set, the message carries `ring`, the turn order saved before a network partition healed,
+    // instead of the current turn order (rule F3).
     bool old;
     struct ring ring;
     struct stored_value value;
-    int64_t sent_ns; // when this node last sent a history message about its own turn
+    int64_t sent_ns; // when this node, as leader, last sent the turn order
 };
 
 // --- Member lists ---------
@@ -203,7 +218,8 @@ struct view {
     int64_t number; // 0: no member list yet
     char publisher[NAME_MAX_BYTES];
     size_t publisher_len;
-    // Whether this list has been sent or received, and whether that message marked it as stable.
+    // Whether this member list has been sent or received, and whether that message declared the
+    // membership stable.
     bool announced, announced_settled;
     int64_t settled_ns;  // when another node last reported the member list as stable
     bool logged_no_view; // this node has logged why no member list can be built (rules S1, S3)
@@ -226,31 +242,31 @@ struct index {
     int64_t usable_ns;      // when all shard indexes of the previous member list have expired
     int64_t changed_ns;     // last change of the member list or the observed membership
     int64_t gave_up_ns;     // when this node gave up its last shard index
-    int64_t heard_ns;       // last message from any node
-    int64_t stale_until_ns; // messages read before this time may be a stale backlog
-    int64_t view_due_ns;    // deadline for the current turn's member list
+    int64_t heard_ns;       // when the last message from any node arrived
+    int64_t stale_until_ns; // messages read before this time may have been queued for long
+    int64_t view_due_ns;    // by when the current leader must have published its member list
     node_id view_of;        // the node that should publish the current turn's member list
     bool reported_settling;
 };
 
 // Timers for sending member lists (rule S1).
 struct view_timer {
-    int64_t sent_ns; // when this node last sent a member list
-    int64_t due_ns; // when to publish the member list next; set only while this node holds the turn
+    int64_t sent_ns;     // when this node last sent a member list
+    int64_t due_ns;      // when to publish the member list next; set only while this node leads
     int64_t response_ns; // when to answer an outdated member list with the current one
 };
 
 // Draining: members confirm that their old work has stopped before shard indexes are reassigned
 // (rule S4).
 struct drain {
-    bool was_settled;     // the current member list has been reported as settled
-    int64_t settled_view; // the last member list reported as settled
+    bool was_settled;     // the current member list has been declared stable
+    int64_t settled_view; // number of the last member list that was declared stable
     // A node outside the member list has yet to confirm that its work has stopped.
     bool awaits_unlisted;
     bool undrained;      // the application has not yet stopped the work for its last shard index
     bool has_stale_work; // the unfinished work was assigned under an earlier member list
     int64_t due_ns;      // when to confirm that the old work has stopped, or NEVER
-    int64_t sent_ns;     // when that confirmation (`drained`) was last sent
+    int64_t sent_ns;     // when this node last confirmed that its old work has stopped
 };
 
 // State for members that have announced a planned absence (rule S5).
@@ -267,26 +283,31 @@ enum lease_state {
     LEASE_STOPPING, // stepped down, but renews the lease until its service has stopped (rule L7)
 };
 
-// A claim or heartbeat that this node sent to extend its lease (rule L3).
+// A message (leadership claim or heartbeat) that this node has sent to obtain or extend its lease
+// (rule L3).
 struct renewal {
     int64_t sent_ns; // NEVER if this entry is unused
     int64_t end_ns;  // the new end of the lease, if this renewal takes effect
     int64_t seq, epoch;
     node_id deputy;
-    bool is_late; // sent late, so it counts only once the backup leader confirms it
+    // The heartbeat was sent so late that it extends the lease only if the backup leader confirms
+    // it.
+    bool is_late;
 };
 
 struct lease {
     enum lease_state state;
     int64_t seq;                // sequence number of the last lease message sent
-    int64_t epoch, first_epoch; // current epoch, and epoch at the start of the claim
-    int64_t claimed_ns;         // when the first claim was sent
-    // Whether the claim is forced because the leader is reported gone (rule L6), and whether the
-    // leader named this node as its successor (rule L5).
+    int64_t epoch, first_epoch; // the current fencing token, and the one used in the first claim
+    int64_t claimed_ns;         // when this node sent the first message of its leadership claim
+    // `is_forced`: this node claims leadership without waiting for the old leader's lease, because
+    // that leader is reported as gone (rule L6). `is_successor`: the old leader has handed over to
+    // this node (rule L5).
     bool is_forced, is_successor;
     int64_t sent_ns, send_ns; // when the last lease message was sent, and when the next is due
     struct renewal counted;   // the renewal that determines the current end of the lease
-    // The oldest and newest renewals that await acknowledgement. `newest` stays set afterwards.
+    // The oldest and the newest lease renewal that the transport has not yet acknowledged. `newest`
+    // keeps its value after the acknowledgement.
     struct renewal oldest, newest;
     node_id confirmed_by;  // the backup leader that last confirmed a heartbeat
     int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
@@ -305,55 +326,65 @@ struct lease_wait {
     int64_t seq, epoch; // sequence number and epoch of the last message about this lease
     int64_t end_ns;
     int64_t gone_ns; // when the process was reported as gone, or NEVER (rule L6)
-    bool is_leader;  // the process is a leader whose lease timeout is still to be handled
+    bool is_leader;  // the process is a leader, and is to be marked as failed at `end_ns`
 };
 
-// Number of other processes' leases that are tracked: enough for one leader and many simultaneous
-// claimants.
+// How many leases of other processes are tracked: enough for one leader and many nodes that claim
+// leadership at the same time.
 enum { LEASE_WAITS_MAX = 8 };
 
 struct lease_waits {
     struct lease_wait items[LEASE_WAITS_MAX];
     int64_t overflow_ns; // latest expiry among the entries that were evicted from the full array
-    int64_t resumed_ns;  // when the link last came up or the receive queue last overflowed
-    int64_t missed_length_ns; // assumed length of a lease that began while messages were missed
-    int64_t length_ns;        // length of the last lease that this node saw or held
-    node_id leader;           // sender of the last heartbeat; NODE_ABSENT: none, or this node
+    int64_t resumed_ns;  // when the transport last connected or the receive queue overflowed
+    // Assumed duration of a lease that another node may have taken while this node was not
+    // receiving messages.
+    int64_t missed_length_ns;
+    int64_t length_ns; // length of the last lease that this node saw or held
+    node_id leader;    // sender of the last heartbeat; NODE_ABSENT: none, or this node
     uint64_t leader_nonce;
     int64_t leader_epoch;
-    node_id deputy;  // the node that the leader has named to take over first
-    node_id resumer; // the leader before a link outage, which gets priority afterwards (rule L9)
+    node_id deputy; // the node that the leader has named to take over first
+    // The node that led before the connection was lost. It may reclaim leadership first after
+    // reconnecting (rule L9).
+    node_id resumer;
 };
 
 struct standby {
-    int64_t blocked_ns;    // the last time at which this node was not allowed to claim leadership
-    int64_t spread_ns;     // random part of the delay before claiming; NEVER until chosen (rule M5)
-    int64_t timer_ns;      // when a timer last fired, which shows that the receive queue was empty
-    int64_t inherit_by_ns; // deadline for claiming as the named successor (rule L5)
+    int64_t blocked_ns; // the last time at which this node was not allowed to claim leadership
+    // Random part of the delay before claiming leadership; NEVER until it is chosen (rule M5).
+    int64_t spread_ns;
+    // When a timer last fired. Timers fire only while the receive queue is empty, so no unread
+    // message is older.
+    int64_t timer_ns;
+    // Until when this node may take over at once as the named successor (rule L5).
+    int64_t inherit_by_ns;
     int64_t wake_ns, offer_ns, relay_ns;
     int64_t response_seq, response_epoch; // sequence number and epoch of the message being answered
     bool owes_response;
 };
 
-// The fencing token (rule L8).
+// State for choosing epochs: fencing tokens that increase with each new leader (rule L8).
 struct epoch {
     int64_t highest; // highest epoch of any leader, whether seen directly or reported by others
     int64_t of_heartbeats; // highest epoch in the heartbeats that this node received or sent
-    int64_t claimed;       // highest epoch in any lease message, including claims that lost
+    int64_t claimed;       // highest epoch in any lease message, including failed leadership claims
     int64_t clock_offset_us;
 };
 
-// State for groups with nodes of older releases, in which the turn holder nominates the steady
-// leader in its member list (rules O1 to O3).
+// State for compatibility with older releases, which have no leases. There the rotating leader
+// nominates the long-term ("steady") leader in the member lists that it publishes (rules O1 to O3).
 struct legacy_steady {
     bool all_use_lease; // all members run a release that supports leases
     int64_t vers_ns;    // when a node of an older release last sent its status
     node_id named;      // the leader that the turn holder last nominated, or NODE_ABSENT
-    bool is_sure; // this node is the nominated leader, and reordered messages cannot change that
+    // This node is the nominated leader, and enough time has passed to rule out that a newer
+    // nomination was overtaken in transit.
+    bool is_sure;
     int64_t since_ns;      // when the current nomination was first received
     int64_t last_named_ns; // when the current nomination was last received
     int64_t other_ns;      // when a nomination of a different node was last received
-    int64_t report_ns;     // when to report a node of an older release as the leader
+    int64_t report_ns;     // when to emit the event that a node of an older release is the leader
     int64_t limit_ns;      // this node's lease must not extend beyond this time (rule O2)
     int64_t waits_end_ns;  // no node of an older release leads after this time (rule O3)
 };

@@ -49,8 +49,8 @@ int64_t steady_until_ns(const struct engine *e)
     return e->lease.state == LEASE_LEADING ? lease_until_ns(e) : 0;
 }
 
-// Returns this node's lease duration. With older releases in the group it is capped, because they
-// wait at most 2 * (cycle + maximum latency) for a silent leader (rule O2).
+// Returns this node's lease duration. It is capped if the group includes older releases, because
+// those replace a silent leader after 2 * (cycle + maximum latency) (rule O2).
 int64_t lease_length_ns(const struct engine *e)
 {
     int64_t length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);

@@ -5,21 +5,22 @@
 
 #include "engine_state.h"
 
-// Whether this node renews a lease: as the steady leader, or while its service stops (rule L7).
+// Whether this node holds the leader's lease: either it leads, or it has stepped down and is
+// waiting for its service to stop (rule L7).
 bool holds_lease(const struct engine *e);
 
 // Whether this node must keep reporting itself as ready although it has stepped down. Otherwise a
 // peer of an older release would take over while the service here is still stopping (rule L7).
 bool lease_hides_unready(const struct engine *e);
 
-// The highest epoch of any heartbeat that this node knows of; 0 if none.
+// The highest epoch (fencing token) that any leader is known to have used; 0 if none.
 int64_t highest_epoch(const struct engine *e);
 
 // Whether the lease state refers to the node, which must then stay in the node table.
 bool lease_refers_to(const struct engine *e, node_id id);
 
-// The end of this node's lease, or the time when the keepalive (rule J3) expires if that comes
-// first.
+// When this node's lease ends: at its regular expiry, or earlier if the connection's keepalive
+// times out first (rule J3).
 int64_t lease_until_ns(const struct engine *e);
 
 // Like lease_until_ns(), but 0 unless this node is the steady leader.

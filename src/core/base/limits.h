@@ -23,17 +23,19 @@
 #define CORE_NAME_MAX 64 // maximum length of a node name, in bytes
 #endif
 #ifndef CORE_EFFECTS_MAX
-// Capacity of the output array of one engine step. 8 suffices without member lists and log notes.
+// Maximum number of outputs (messages, events, log entries) of one engine step. 8 is enough for a
+// build without member lists and logging.
 #define CORE_EFFECTS_MAX 26
 #endif
 #ifndef CORE_HAS_LEASE
-#define CORE_HAS_LEASE 1 // 0 leaves the steady leader's state and messages out
+// Define as 0 to build without the lease-based (steady) leader.
+#define CORE_HAS_LEASE 1
 #endif
 #ifndef CORE_HAS_PRESENCE
 #define CORE_HAS_PRESENCE true // whether a transport may list the present members when it connects
 #endif
 #ifndef CORE_HAS_NOTES
-#define CORE_HAS_NOTES true // emit protocol decisions for the log
+#define CORE_HAS_NOTES true // whether the engine reports its decisions for logging
 #endif
 
 #endif

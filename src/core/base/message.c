@@ -19,7 +19,8 @@ void message_clear(struct message *m)
     m->members = (struct members){0};
 }
 
-// These texts are keys in the HTTP API and appear in records, so they must not change.
+// Do not change these texts: the HTTP API uses them as keys, and flight recorder files contain
+// them.
 static const char *const drop_texts[DROP_COUNT] = {
     [DROP_NONE] = "none",
     [DROP_TOO_LONG] = "longer than 4096 bytes",

@@ -16,7 +16,7 @@ enum {
     MEMBERS_MAX = CORE_MEMBERS_MAX,
 };
 
-// The highest nonce: a double represents all integers up to this value exactly.
+// The highest process id (nonce). A double represents all integers up to this value exactly.
 #define NONCE_MAX ((UINT64_C(1) << 53) - 1)
 
 // The highest member list number.
@@ -27,15 +27,15 @@ enum message_type {
     MESSAGE_VERS,
     MESSAGE_PING,
     MESSAGE_HIST,
-    // The following types travel on a separate channel, because a Python node would exit on
-    // receiving them.
+    // The following types are sent on a separate channel, because peers that run the Python
+    // implementation exit on an unknown message type.
     MESSAGE_VIEW,    // the member list (rule S1)
     MESSAGE_DRAINED, // confirms that the sender's old work has stopped (rule S4)
     MESSAGE_TELL,    // application data, not handled by the engine (rule S6)
     MESSAGE_CLAIM,   // the sender wants to lead (rule L2)
     MESSAGE_BEAT,    // the leader's heartbeat (rule L3)
     MESSAGE_RELEASE, // the sender gives up its lease or claim, or answers the leader
-    MESSAGE_WAIT,    // tells newcomers how long the lease of the leader `node` still runs (rule L1)
+    MESSAGE_WAIT,    // tells joining nodes how much longer the leader's lease lasts (rule L1)
 };
 
 // Whether the message type travels on the group's second channel, GROUP/@, which Python nodes do
@@ -57,14 +57,16 @@ static inline bool message_is_lease_type(enum message_type type)
 // latency bound, rounded up.
 enum { LEASE_MAX_MS = 200000000 };
 
-// Fields specific to `claim`, `beat`, `release` and `wait`.
+// Fields that only the lease messages have (`claim`, `beat`, `release` and `wait`).
 struct lease_fields {
     int64_t seq;     // grows with each lease message of a process
     int64_t heard;   // in a response: the sequence number of the message that it answers, or 0
-    uint32_t for_ms; // lease duration; a release has one only if it names a successor
-    bool forced;  // in a claim: the leader is reported as gone, so its lease is ignored (rule L6)
+    uint32_t for_ms; // lease duration; in a `release` message, set only if it names a successor
+    // In a claim: the sender does not wait for the old leader's lease to expire, because that
+    // leader is reported as gone (rule L6).
+    bool forced;
     bool confirm; // in a heartbeat: the backup leader (`deputy`) must acknowledge it
-    bool offer;   // in a release: the sender asks the leader to hand over (rule L5)
+    bool offer;   // in a `release` message: the sender asks the leader to hand over to it (rule L5)
     struct name deputy; // in a heartbeat: the backup leader, which takes over first; may be empty
 };
 
@@ -73,8 +75,8 @@ struct history {
     struct name names[HISTORY_MAX]; // newest first
 };
 
-// How much a node wants to be first in the member list and to be the steady leader (rule S3).
-// `never` overrides the other fields.
+// A node's priority for becoming the steady leader and for being first in the member list
+// (rule S3). `never` overrides the other fields.
 struct preference {
     uint8_t prefer; // 0 to PREFER_MAX
     bool never;
@@ -87,17 +89,17 @@ enum { PREFER_MAX = 100 };
 struct members {
     size_t count;
     const struct name *names;
-    const uint32_t *wishes; // encoded preferences (rule S3)
+    const uint32_t *wishes; // each member's leadership preference, as a number (rule S3)
     // Per member: 1 if the member has yet to confirm that its old work has stopped (rule S4). An
     // extra first element covers all nodes outside the member list.
     const uint32_t *waits;
-    const uint32_t *away_s; // seconds left of each member's announced absence (rule S5)
+    const uint32_t *away_s; // each member's remaining planned absence, in seconds (rule S5)
 };
 
 enum { AWAY_MAX_S = 604800 }; // a week
 
-// Protocol versions: version 3 made the turn provably safe, and version 4 added leases. A node that
-// sends no version is treated as the oldest.
+// Protocol versions. Version 3 added the rules that provably keep two leaders' turns from
+// overlapping, and version 4 added leases. A node that sends no version is treated as the oldest.
 enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_CURRENT = RULES_LEASE, RULES_MAX = 1000000 };
 
 // How many nodes use a parameter set (rule V1). Older releases do not send this information, and
@@ -118,22 +120,26 @@ struct members_buffer {
 
 struct message {
     enum message_type type;
-    // The sender's name. Unset in a history message; in a member list, the node that created the
-    // list.
+    // The sender's name. In a member list this is the node that created the list, and a history
+    // message leaves it unset.
     struct name node;
     // The sender's group parameters. This and the following fields belong to status messages,
     // unless noted.
     struct params params;
     enum params_usage use; // how many nodes use `params`
-    // Random id of the sending process, 1 to NONCE_MAX, or 0; also in `tell` and lease messages.
+    // Random id of the sending process, from 1 to NONCE_MAX, or 0 if absent. Application and lease
+    // messages carry it too.
     uint64_t nonce;
     bool unready; // the sender cannot lead now
-    bool asks;    // a discovery probe: its outdated version 0 makes Python peers reply (rule J1)
+    // The message is a probe that discovers Python peers: its outdated parameter version makes them
+    // reply (rule J1).
+    bool asks;
     bool left;    // the sender leaves the group
     bool resigns; // the sender has ended its role as steady leader (rule O2)
-    // The successor for the turn (rule H2) or, in a release, for the lease (rule L5).
+    // The node that the sender hands over to: the turn in a status message (rule H2), or the lease
+    // in a `release` message (rule L5).
     struct name heir;
-    struct name follows;    // the turn holder whose turn the sender ends early, or none (rule W2)
+    struct name follows; // the leader that the sender is about to replace early, if any (rule W2)
     struct preference wish; // the sender's leadership preference
     uint32_t away_s;        // seconds for which the sender may be absent, or 0 (rule S5)
     // The sender's protocol version, or 0. In a member list: the version that all possible leaders
@@ -145,7 +151,8 @@ struct message {
     // the sender has stopped its work.
     int64_t view;
     bool settled; // the member list is stable, so members may take their shard indexes
-    // The member list has been stable before, so members may have work from it (rule S4).
+    // The member list is not stable now but was earlier, so members may still be doing work that it
+    // assigned (rule S4).
     bool shared;
     uint32_t turn;          // the sender's position in the member list if it holds the turn, else 0
     uint32_t steady;        // the steady leader's position in the member list, or 0 (rule O1)
@@ -153,8 +160,8 @@ struct message {
     const uint8_t *data;    // payload of an application (`tell`) message
     size_t data_len;
 #if CORE_HAS_LEASE
-    // The fencing token, or 0 (rule L8). Lease messages carry the sender's own; status messages and
-    // member lists carry the highest known.
+    // The epoch (fencing token), or 0 (rule L8). Lease messages carry the sender's own epoch;
+    // status messages and member lists carry the highest epoch that the sender knows.
     int64_t epoch;
     struct lease_fields lease; // set only in lease messages
 #endif
@@ -185,7 +192,7 @@ enum drop {
     // The member list is empty, has over 512 names or a duplicate, or has more per-member numbers
     // than names.
     DROP_MEMBERS,
-    DROP_LOCKED,         // new parameters, but the local set is locked
+    DROP_LOCKED,         // the message has other group parameters, but the local ones are locked
     DROP_OWN_NAME,       // from another node with this node's name
     DROP_OVERRUN,        // the receive queue overflowed
     DROP_ENCRYPTED,      // the packet is encrypted, but this node has no key

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <string.h>
 
-// PROTOCOL.md, Terms: a node's name is 1 to 64 bytes of UTF-8.
+// A node's name is 1 to 64 bytes of UTF-8 (see "Terms" in PROTOCOL.md).
 enum { NAME_MAX_BYTES = CORE_NAME_MAX };
 
 // A borrowed name, not necessarily NUL-terminated. Length 0 means "no node".
@@ -23,7 +23,7 @@ struct name {
 
 struct name name_of(const char *text); // borrows a NUL-terminated string
 
-// UTF-8, no control characters, none of "/+#", 1 to 64 bytes.
+// Whether the name is 1 to 64 bytes of UTF-8, without control characters, '/', '+' or '#'.
 bool name_is_valid(struct name name);
 int name_compare(struct name a, struct name b); // bytewise: <0, 0, >0
 
@@ -32,7 +32,7 @@ inline bool name_is_none(struct name name)
     return name.len == 0;
 }
 
-// Comparing the last byte first distinguishes most names in a fleet without calling memcmp().
+// Compares the last byte first, as a fast path: host names often differ only in a trailing digit.
 inline bool name_equal(struct name a, struct name b)
 {
     return a.len == b.len && (a.len == 0 || (a.text[a.len - 1] == b.text[a.len - 1] &&

@@ -66,8 +66,8 @@ static inline uint32_t find_position(const struct nodes *nodes, uint64_t hash, s
     return high;
 }
 
-// Fast path: the sender of a message is looked up several times in a row, and is the most recently
-// seen node.
+// Checks the most recently seen node before searching, because a message's sender is looked up
+// several times in a row.
 node_id nodes_find(const struct nodes *nodes, struct name name)
 {
     if (nodes->newest != NODE_ABSENT && name_equal(nodes_name(nodes, nodes->newest), name)) {

@@ -16,8 +16,8 @@ typedef uint32_t node_id;
 
 enum readiness { READY_UNKNOWN, READY_YES, READY_NO };
 
-// Whether a peer's software version supports leases (rule O1). SUPPORT_DOUBTFUL is inferred from a
-// member list that does not promise support. SUPPORT_NO and SUPPORT_YES are certain.
+// Whether a peer's software version supports leases (rule O1). SUPPORT_DOUBTFUL means that the peer
+// is in a member list that may include older releases. SUPPORT_NO and SUPPORT_YES are certain.
 enum lease_support { SUPPORT_UNKNOWN, SUPPORT_DOUBTFUL, SUPPORT_NO, SUPPORT_YES };
 
 enum { VIEWLESS_MAX = 3 };
@@ -41,17 +41,18 @@ struct node {
         uint64_t incarnation; // id of the node's current process, or 0 if unknown (rule H1)
         int64_t gone_ns;
         int64_t last_message_ns; // time of the node's last own message
-        bool is_actord;          // known to be an actord node
+        bool is_actord;          // known to run actord, not the Python implementation
         bool heard;              // the node's current process has sent a message
         bool is_legacy; // runs an actord release with a protocol version before RULES_SAFE_TURN
         bool gone;      // has left or was reported as gone, and has been silent since (rule H1)
         bool
-            // The node is marked as gone only because its lease timed out, so it stays in the
-            // leader rotation.
+            // The node is marked as gone only because its leader lease timed out. Such a node keeps
+            // its place in the leader rotation.
             stays_in_rotation;
         bool has_left; // has announced its own departure
         bool present;  // reported as present by the transport (rule H1)
-        // Whether the node is a member, and ever was, as reported in events.
+        // `member`: the last membership event for this node was a join. `was_member`: the node has
+        // joined at some time.
         bool member, was_member;
         // The node's lease timed out, and no lease message or member list has come from it since
         // (rule L1).
@@ -59,34 +60,37 @@ struct node {
     };
     PART(order) struct {
         uint64_t known_slot; // number of the turn in which the node's first message arrived
-        uint64_t sent_slot;  // number of the turn that the node's last beacon started
+        uint64_t sent_slot;  // number of the last turn that the node announced as leader
         uint8_t missed;      // how many turns the node has missed since its last message
     };
     PART(beacon_recv) struct {
         int64_t joined_ns; // time of the node's last `init` join message
-        // Evidence for detecting a node that can send but not receive (rule F6). `beacon_ns` is the
-        // time of the node's last beacon, or 0. `vers_sent_ns` is when the local node, while ready,
-        // last sent its status before that beacon. `is_early` means that the beacon came ahead of
-        // schedule.
+        // These fields help to detect a node that can send but not receive (rule F6). `beacon_ns`:
+        // when the node last announced a turn as leader, or 0. `vers_sent_ns`: when the local node
+        // last announced itself as able to lead before that. `is_early`: the node announced its
+        // turn ahead of schedule, as if it were alone.
         int64_t beacon_ns, vers_sent_ns;
         bool is_early;
-        int64_t send_only_ns; // when the node last proved unable to receive, or 0 (rule F6)
+        // When the node last showed that it receives no messages, or 0 (rule F6).
+        int64_t send_only_ns;
     };
     PART(params_sync) struct {
         uint32_t
-            // The generation of the local parameter set that this peer was last seen to share (rule
-            // V1).
+            // The value of `params_sync.number` when this peer was last seen to use the same
+            // parameters as the local node (rule V1).
             params_number;
     };
     // The node is in a planned absence (rule S5). The field is placed here to fill padding.
     PART(absence) bool is_away;
     PART(history) struct {
-        int64_t hist_ns; // when a history message about this node's turn was last received or sent
+        // When a message that reports this node as leader was last sent or received.
+        int64_t hist_ns;
     };
     PART(ranks) struct {
         uint16_t rank; // position in the current member list, from 1; 0 if not listed (rule S1)
         bool seen;     // counts as present when a member list is built or checked
-        bool excluded; // missing from a received member list, and silent since
+        // A received member list omitted this node, and the node has sent nothing since.
+        bool excluded;
     };
     PART(index) struct {
         // Number of consecutive turns in which the node published no member list; at most
@@ -97,7 +101,7 @@ struct node {
         struct preference wish; // last received preference (rule S3)
     };
     PART(absence) struct {
-        int64_t back_by_ns; // when the node has announced that it will be back, or 0 (rule S5)
+        int64_t back_by_ns; // the announced end of the node's planned absence, or 0 (rule S5)
     };
 #if CORE_HAS_LEASE
     PART(legacy_steady) struct {
@@ -111,19 +115,21 @@ struct node {
     PART(drain) struct {
         // Number of the last member list for which the node has stopped its work (rule S4).
         int64_t drained_view;
-        // Number of the last member list that may have given the node work, or 0 (rule S4).
+        // Number of the last member list under which the node may have been assigned work, or 0
+        // (rule S4).
         int64_t owned_view;
     };
 };
 
 struct nodes {
     struct node *entries;
-    // Node ids sorted by (hash, name), for look-ups and for choosing the next newcomer (rule E1).
+    // Node ids sorted by (hash, name). Used for binary search, and to choose the next node that
+    // joins the leader rotation (rule E1).
     node_id *order;
     uint32_t allocated; // number of entries that have memory
     uint32_t capacity;
     uint32_t count;
-    node_id used; // entries ever used; freed entries are on the `free` list
+    node_id used; // highest id ever assigned, plus 1; freed ids are on the `free` list
     node_id free;
     node_id oldest, newest;
 };
@@ -132,8 +138,8 @@ struct nodes {
 // added.
 size_t nodes_bytes(uint32_t allocated);
 
-// `memory` must be aligned for any type and outlive the table. To grow beyond `allocated`, up to
-// `capacity`, call nodes_relocate() first.
+// Initializes an empty table. `memory` must be aligned for any type and outlive the table. It holds
+// `allocated` entries; call nodes_relocate() to grow the table, up to `capacity` entries.
 void nodes_init(struct nodes *nodes, void *memory, uint32_t allocated, uint32_t capacity);
 
 // Copies the table to new memory. The old memory is no longer used.
@@ -146,9 +152,9 @@ node_id nodes_find(const struct nodes *nodes, struct name name);
 node_id nodes_add(struct nodes *nodes, struct name name, int64_t now_ns);
 void nodes_remove(struct nodes *nodes, node_id id);
 
-// Restore a table in zeroed memory. Call nodes_restore() for each node, oldest first, with an id
-// below `used`; it returns false if the id or name is taken. Then call nodes_rebuild_free_list() to
-// rebuild the free list.
+// These two functions restore a saved table into zeroed memory. Call nodes_restore() for each node,
+// oldest first, with an id below `used`; it returns false if the id or name is taken. Then call
+// nodes_rebuild_free_list() once.
 bool nodes_restore(struct nodes *nodes, node_id id, struct name name);
 void nodes_rebuild_free_list(struct nodes *nodes);
 
@@ -162,7 +168,8 @@ inline struct node *nodes_get(const struct nodes *nodes, node_id id)
     return &nodes->entries[id];
 }
 
-struct name nodes_name(const struct nodes *nodes, node_id id); // NUL-terminated
+// The returned name is NUL-terminated.
+struct name nodes_name(const struct nodes *nodes, node_id id);
 
 // Returns the node's position in `order`.
 uint32_t nodes_sorted_position(const struct nodes *nodes, node_id id);

@@ -53,12 +53,13 @@ int params_float_bytes(double seconds)
         return 8;
     }
     int exponent;
-    double mantissa = ldexp(frexp(seconds, &exponent), 11); // 11 bits, with the leading one
+    double mantissa = ldexp(frexp(seconds, &exponent), 11); // a half float has 11 significant bits
     bool half = exponent >= -13 && exponent <= 16 && mantissa == floor(mantissa);
     return half ? 2 : 4;
 }
 
-// Compares in the order of the CBOR encodings: a longer float has the higher first byte.
+// Compares two durations by the bytes of their CBOR encodings, where a longer float sorts after a
+// shorter one.
 static int compare_seconds(int64_t a_ns, int64_t b_ns)
 {
     double a = (double)a_ns / (double)NS_PER_S, b = (double)b_ns / (double)NS_PER_S;
@@ -66,7 +67,8 @@ static int compare_seconds(int64_t a_ns, int64_t b_ns)
     return order != 0 ? order : compare(a_ns, b_ns);
 }
 
-// In CBOR, negative integers have the higher first byte. The only negative value allowed is -1.
+// Compares two `nodes` settings by the bytes of their CBOR encodings, where -1 (the only negative
+// value allowed) sorts after all positive numbers.
 static int compare_nodes(int32_t a, int32_t b)
 {
     return compare(a < 0 ? INT32_MAX : a, b < 0 ? INT32_MAX : b);
@@ -90,8 +92,8 @@ int params_compare(const struct params *a, const struct params *b)
 
 int params_ring_size(const struct params *p)
 {
-    // The turn order needs at least two entries, because a beacon also names the previous turn
-    // holder.
+    // The turn order needs at least two entries, because each new leader also announces who led
+    // before it.
     return p->nodes < 0 ? RING_MAX : p->nodes < 2 ? 2 : p->nodes;
 }
 
@@ -128,8 +130,8 @@ int64_t failover_bound_notified_turn_ns(const struct params *params)
     return 3 * params->gap_ns + params_slack_ns(params);
 }
 
-// The first candidate claims as soon as it is notified. A competing claim, sent before that claim
-// was received, adds one round trip.
+// The bound assumes that the best candidate claims leadership as soon as it is notified. It allows
+// one more round trip in case another node claims leadership at the same time.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns)
 {
     int64_t claim_ns = latency_ns + params->gap_ns / 4;
@@ -137,8 +139,8 @@ int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// The bound assumes no designated backup: candidates first wait for the silent leader's lease to
-// expire.
+// The bound covers the worst case, in which no backup leader was named and all candidates wait
+// until the silent leader's lease has expired.
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
     return lease_ns + failover_bound_killed_ns(params, latency_ns);

@@ -11,14 +11,14 @@
 
 enum { RING_MAX = CORE_RING_MAX }; // maximum number of nodes in the leader rotation
 
-// A new shared parameter also needs the codec (wire/), record/record_input.c, checkpoint.c, a
-// setter in lib/config/actor_config.c and a row in daemon/config/options.c. A setting of one node
-// belongs in struct engine_config instead.
+// The parameters that all nodes of a group share. When adding one, also update the codec (wire/),
+// record/record_input.c, checkpoint.c, the setters in lib/config/actor_config.c and the table in
+// daemon/config/options.c. Per-node settings belong in struct engine_config instead.
 struct params {
     int64_t version; // 0 to 2^53
     int64_t cycle_ns;
     int64_t gap_ns;
-    int32_t nodes; // size of the turn order; -1 means RING_MAX
+    int32_t nodes; // number of nodes in the leader rotation; -1 means RING_MAX
     int32_t splits;
     int32_t n_hosts;
     bool force_in;
@@ -36,9 +36,10 @@ int params_compare(const struct params *a, const struct params *b);
 // Size in bytes (2, 4 or 8) of the shortest CBOR float that represents `seconds` exactly.
 int params_float_bytes(double seconds);
 
-int params_ring_size(const struct params *params); // 2 to RING_MAX
+int params_ring_size(const struct params *params); // returns 2 to RING_MAX
 
-// Safety margin for late timers and clock drift: a turn ends this long before its cycle does.
+// Returns the safety margin for late timers and clock drift. A leader stops this long before the
+// nominal end of its turn.
 int64_t params_slack_ns(const struct params *params);
 
 // Clamps a requested lease to the range from 2 * gap to 2 * (cycle + gap), where gap is the maximum
@@ -48,15 +49,15 @@ int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
 // The heartbeat interval of a leader with this lease (rule L3).
 int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns);
 
-// Upper bounds on failover time, assuming latencies of at most one gap and no packet loss. The
-// simulator checks its runs against the same bounds.
+// The following functions give upper bounds on the failover time, assuming that no packet is lost
+// or exceeds the maximum latency. The simulator checks its runs against these bounds.
 
 // The longest time from the start of one turn to the start of the next, with latencies of at most
 // `latency_ns` (invariant I2).
 int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns);
 
-// The longest time from a turn holder's death to the next turn, if the other nodes are notified at
-// once (invariant I15).
+// The longest time from the death of the rotating leader until the next one leads, if the other
+// nodes are notified of the death at once (invariant I15).
 int64_t failover_bound_notified_turn_ns(const struct params *params);
 
 // The longest time from the end of a steady leader to the start of its successor (invariant I19).

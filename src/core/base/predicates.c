@@ -111,12 +111,12 @@ int64_t random_up_to_ns(const struct engine *e, int64_t most_ns)
     return (int64_t)((double)most_ns * (bits / 4294967296.0));
 }
 
-// Random delays grow by one gap (the maximum latency) for every LARGE_GROUP nodes, counting at most
-// COUNTED_NODES_MAX nodes (rule M5).
+// Random delays grow by one maximum latency for every LARGE_GROUP nodes in the group, to spread the
+// load. At most COUNTED_NODES_MAX nodes are counted (rule M5).
 enum { LARGE_GROUP = 32, COUNTED_NODES_MAX = 1024 };
 
-// Counts the other nodes. Names known only from other nodes' beacons do not count, because forged
-// names could otherwise inflate the delays and silence this node.
+// Counts the other live nodes, up to `most`. Nodes that were only mentioned by others are not
+// counted, because forged names could otherwise inflate the random delays and silence this node.
 static int count_others(const struct engine *e, bool left_out_only, int most)
 {
     int count = 0;
@@ -163,7 +163,8 @@ uint64_t message_content_hash(const struct message *m)
     return hash;
 }
 
-// Python peers send no process id. They relay parameters under the original sender's name.
+// A status message without a process id (nonce) comes from a Python peer. Its sender name is
+// unreliable, because those peers forward parameters under the original sender's name.
 bool is_python_params(const struct message *m)
 {
     return m->type == MESSAGE_VERS && m->nonce == 0;

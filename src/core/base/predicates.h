@@ -5,17 +5,18 @@
 
 #include "engine_state.h"
 
-// Whether this node can lead: it is enabled and has a value.
+// Whether this node can lead: it is enabled, and the application has given it a tie-breaking value.
 bool is_ready(const struct engine *e);
 
-// Whether the link is up and this node has not stopped.
+// Whether the transport is connected and this node has not stopped.
 bool is_linked(const struct engine *e);
 
-// Whether the message is a Python node's status message, which has no nonce and carries only
-// parameters (rule M1).
+// Whether the message is a status message from a Python peer. Such a message has no process id and
+// carries only the group parameters (rule M1).
 bool is_python_params(const struct message *m);
 
-// Whether the node is gone for a reason other than a lease timeout (rule H1).
+// Whether the node no longer gets turns as leader because it is gone (rule H1). A node that is
+// marked as gone only because its lease timed out still gets turns.
 bool is_out_of_rotation(const struct node *node);
 
 bool head_is_me(const struct engine *e);
@@ -29,38 +30,41 @@ bool holds_tag(const struct engine *e);
 // for competing announcements.
 bool turn_is_pending(const struct engine *e);
 
-// Whether an acknowledgement from the link is outstanding (rule J6).
+// Whether the transport has yet to acknowledge the last packet sent (rule J6).
 bool link_ack_is_outstanding(const struct engine *e);
 
-// Whether the outstanding or the last acknowledgement took longer than a gap (the maximum latency;
-// rule J6).
+// Whether the connection is slow: the last acknowledgement took longer than the maximum latency, or
+// the awaited one is that late already (rule J6).
 bool link_is_slow(const struct engine *e);
 
-// Whether the last acknowledgement is older than the keepalive (rule J3).
+// Whether the keepalive has timed out: the transport has acknowledged no recent packet (rule J3).
 bool ack_is_stale(const struct engine *e);
 
 // The turn holder's tie-breaking value, or null if that node cannot lead (rule P1). The turn order
 // must not be empty.
 struct value head_value(const struct engine *e);
 
-// The longest regular wait for the next beacon: one cycle plus 2.5 times the maximum latency. Every
-// scheduled candidate has had its chance by then.
+// The longest normal interval between two turn announcements (beacons): one cycle plus 2.5 times
+// the maximum latency. By then every scheduled candidate should have sent its own.
 int64_t cycle_max_ns(const struct engine *e);
 
-// The time after a beacon in which another beacon counts as colliding with it: 2.125 times the
-// maximum latency (rules F2, Y1). Two latencies suffice; the rest allows for clock error.
+// Two turn announcements (beacons) count as simultaneous if they are less than this time apart:
+// 2.125 times the maximum latency (rules F2, Y1). Twice the latency would suffice; the rest allows
+// for clock error.
 int64_t collision_window_ns(const struct engine *e);
 
-// How long a node waits after another node's beacon before it sends its own: 2.25 times the maximum
-// latency (rule W1). That outlasts the collision window despite clock error.
+// How long a node must wait after another node's turn announcement (beacon) before it sends its
+// own: 2.25 times the maximum latency (rule W1). This exceeds collision_window_ns() even with clock
+// error.
 int64_t collision_holdoff_ns(const struct engine *e);
 
-// The earliest time, counted from the start of a turn, at which the next leader's beacon is on
-// schedule (rule Y1). Includes half of the safety margin for clock error.
+// How long after the start of a turn the next leader may announce itself without being early
+// (rule Y1). Half of the safety margin is subtracted to allow for clock error.
 int64_t on_schedule_ns(const struct engine *e);
 
-// Delay before answering a broadcast, staggered so that nodes do not all answer at once: gap * (1 -
-// 1/2^position), by position in the turn order (rules J1, F3, V1).
+// Returns this node's delay before answering a broadcast, so that nodes do not all answer at once.
+// The delay grows from 0 towards the maximum latency with the node's position in the turn order:
+// gap * (1 - 1/2^position) (rules J1, F3, V1).
 int64_t stagger_ns(const struct engine *e, int position);
 
 // A random time from 0 to `most_ns`.
@@ -72,8 +76,8 @@ bool group_is_large(const struct engine *e);
 // A random delay of up to one gap (the maximum latency), or longer in a large group (rule M5).
 int64_t random_delay_ns(const struct engine *e);
 
-// The time window over which nodes that the member list omits announce themselves. It grows with
-// their number, to avoid a burst of messages (rule M5).
+// Nodes that are missing from the member list announce themselves at random times within this
+// period. It grows with their number, to avoid a burst of messages (rule M5).
 int64_t left_out_span_ns(const struct engine *e);
 
 // Hash of a message's value and history, for detecting duplicates (rules F4, J5).
@@ -91,7 +95,7 @@ inline int64_t later(int64_t a_ns, int64_t b_ns)
 
 void store_value(struct stored_value *to, struct value from);
 
-// The result borrows from `value`.
+// Returns a view of the stored value, without copying its bytes.
 struct value stored_value(const struct stored_value *value);
 
 #endif

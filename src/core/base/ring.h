@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The turn order ("ring"): the most recent beacon senders, newest first. The first node, the
-// "head", is the current turn holder.
+// The turn order ("ring"): the nodes that have led most recently, newest first. The first node (the
+// "head") is the current leader.
 #ifndef CORE_BASE_RING_H
 #define CORE_BASE_RING_H
 

@@ -21,7 +21,8 @@ enum { SIMPLE_FALSE = 20, SIMPLE_TRUE, SIMPLE_NULL, FLOAT_HALF = 25, FLOAT_SINGL
 // Value types in ascending order (rule P1).
 enum type { TYPE_NULL, TYPE_FALSE, TYPE_TRUE, TYPE_NUMBER, TYPE_BYTES, TYPE_TEXT, TYPE_ARRAY };
 
-// Malformed bytes count as null, so the order is total for any input.
+// Decodes the header of a CBOR item. Malformed input is treated as null, so that any two values can
+// be compared.
 static inline struct item read_item(const uint8_t *at, const uint8_t *end)
 {
     struct item item = {MAJOR_SIMPLE, SIMPLE_NULL, 0, end, end};
@@ -225,7 +226,7 @@ static int compare(const uint8_t *a, const uint8_t *a_end, const uint8_t *b, con
     return 0;
 }
 
-// An empty value reads as null, and its pointer may be NULL.
+// Replaces an empty value, whose pointer may be NULL, with an encoded CBOR null.
 static struct value readable(struct value value)
 {
     static const uint8_t null = 0xf6;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The values that nodes attach to their beacons, and their order, which decides collisions (rule
-// P1).
+// Tie-breaking values and their ordering. If two nodes announce a turn as leader at the same time,
+// the one with the higher value wins (rule P1).
 #ifndef CORE_BASE_VALUE_H
 #define CORE_BASE_VALUE_H
 
@@ -10,11 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// Limits on a value's encoded size and array nesting (rule M2). The message's map adds one level.
+// Limits on a value's encoded size and on its array nesting depth (rule M2). The depth is one less
+// than the limit for a message, whose outer map takes one level.
 enum { VALUE_MAX_BYTES = CORE_VALUE_MAX, VALUE_MAX_DEPTH = 7 };
 
-// A borrowed CBOR item (RFC 8949) that a codec has checked: definite lengths, no tags, no maps,
-// finite numbers, UTF-8 text. Length 0 reads as null.
+// A node's tie-breaking value: a pointer to one validated CBOR item (RFC 8949), not owned. The item
+// has definite lengths, finite numbers, UTF-8 text, and no tags or maps. Length 0 means null.
 struct value {
     const uint8_t *cbor;
     size_t len;
@@ -22,7 +23,7 @@ struct value {
 
 #define VALUE_NULL ((struct value){NULL, 0})
 
-bool value_is_null(struct value value); // a null value means "not ready"
+bool value_is_null(struct value value); // a node with a null value cannot lead
 
 // A total order; returns <0, 0 or >0 (rule P1). null < false < true < numbers < byte strings < text
 // < arrays. Numbers compare by numeric value whatever their encoding, arrays element by element.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Builds and schedules `vers` messages, which describe this node and its parameters (rules M1, V1).
+// Builds and schedules status messages (type `vers`), which describe this node and its group
+// parameters (rules M1, V1).
 #ifndef CORE_BASE_VERS_H
 #define CORE_BASE_VERS_H
 
@@ -10,19 +11,22 @@ void vers_init(struct engine *e);
 // Sends this node's status message now, and cancels any scheduled one.
 void vers_send(struct engine *e, struct effects *fx);
 
-// Sends the leave message (rule J2). `successor`, if set, takes over the turn (rule H2).
+// Announces that this node leaves the group (rule J2). `successor`, if set, takes over as leader
+// (rule H2).
 void vers_send_leave(struct engine *e, struct name successor, struct effects *fx);
 
-// Names the successor for the turn (rule H2).
+// Announces which node takes over this node's turn as leader (rule H2).
 void vers_send_successor(struct engine *e, struct name successor, struct effects *fx);
 
-// Announces that this node's next beacon will end the current turn early (rule W2).
+// Announces that this node is about to take over before the current leader's turn is over
+// (rule W2).
 void vers_send_follows(struct engine *e, struct effects *fx);
 
 // Announces as soon as possible that this node is no longer the steady leader (rule O2).
 void vers_schedule_resignation(struct engine *e);
 
-// Sends a status message with an outdated version, which makes Python nodes answer (rule J1).
+// Discovers Python peers: sends a status message with an outdated parameter version, which they
+// answer with their own parameters (rule J1).
 void vers_send_probe(struct engine *e, struct effects *fx);
 
 // Schedules a `vers` status message with this node's parameters, unless one is due earlier (rule
@@ -33,27 +37,29 @@ void vers_schedule_params(struct engine *e, int64_t at_ns);
 // answered.
 void vers_cancel_params(struct engine *e);
 
-// Announces this node to a newcomer, just before its next beacon or history message (rule M1). A
-// node that is in the turn order but not ready, or has itself just joined, does so within a gap
-// (the maximum latency) instead.
+// Schedules a status message so that a node that has just joined learns of this one (rule M1). The
+// message normally goes out just before this node next announces a turn or the turn order. It goes
+// out after a short random delay if this node has just joined too, or is in the turn order but
+// cannot lead.
 void vers_introduce_to_newcomer(struct engine *e);
 
 // Schedules a status message that announces this node, after a random delay (rule M5).
 void vers_introduce_soon(struct engine *e);
 
-// Schedules a status message for peers that may not know this node or may have forgotten it.
-// Rate-limited to one per two maximum latencies.
+// Schedules a status message for peers that may not know this node or may have forgotten it. Does
+// nothing if one was sent within twice the maximum latency.
 void vers_introduce_again(struct engine *e);
 
-// Schedules an announcement of this node after a member list has omitted it, at most once in 2 gaps
-// (maximum latencies). The delay grows with the number of omitted nodes (rule M5).
+// Schedules a status message because a member list has omitted this node. The random delay grows
+// with the number of omitted nodes (rule M5). Does nothing if a status message was sent within
+// twice the maximum latency.
 void vers_introduce_if_unlisted(struct engine *e);
 
-// Schedules a status message for a leader that believes it is alone. That leader would otherwise
-// keep renewing its turn (rule D2).
+// Announces this node to a leader that believes it is alone in the group. That leader would
+// otherwise keep renewing its turn (rule D2).
 void vers_introduce_to_lone_head(struct engine *e);
 
-// Cancels all scheduled `vers` messages.
+// Cancels all scheduled status messages.
 void vers_cancel_all(struct engine *e);
 
 // Sends the scheduled `vers` status message if it is due.

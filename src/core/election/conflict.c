@@ -24,11 +24,11 @@ static int64_t since_head_ns(const struct engine *e)
     return e->now_ns - e->turn.head.heard_ns;
 }
 
-// --- Which of two beacons is better (rule P1) ----------------------------------------------------
+// --- Which of two turn announcements wins (rule P1) ----------------------------------------------
 
 struct beacon {
     struct value value;
-    bool lone; // the beacon names only its sender
+    bool lone; // the beacon lists no earlier leaders
     struct name sender;
 };
 
@@ -37,7 +37,8 @@ static struct beacon beacon_of(const struct message *m)
     return (struct beacon){m->value, m->history.count == 1, m->history.names[0]};
 }
 
-// Returns >0 if a is better. The result depends only on the two beacons, so all receivers agree.
+// Returns >0 if announcement `a` wins against `b`. The result depends only on their contents, so
+// all receivers choose the same winner.
 static int compare_beacons(const struct beacon *a, const struct beacon *b)
 {
     bool has_value = !value_is_null(a->value);
@@ -51,9 +52,10 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
     return order != 0 ? order : name_compare(b->sender, a->sender);
 }
 
-// Whether two beacons compete for the same turn, because the second was sent before its sender
-// could have received the first. A beacon that names the first sender as its predecessor does not
-// compete if it is on schedule or an announced takeover (rule W2); older releases announce none.
+// Whether two turn announcements (beacons) conflict, because the second may have been sent before
+// the first was received. They do not conflict if the second names the first sender as its
+// predecessor, and either is on schedule or follows a takeover message (rule W2). Older releases
+// send no takeover message, so the predecessor's name is enough for them.
 static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
                      bool names_sender, int64_t next_ns)
 {
@@ -64,16 +66,17 @@ static bool collides(const struct engine *e, const struct received_turn *h, int6
 }
 
 // Whether the sender is a Python peer that has rejected the current leader: it led the previous
-// turn, has had time to learn of the new one, and still sends a beacon. Such a peer never backs
-// down (rule X1).
+// turn, has had time to learn of the new leader, and still announces a turn of its own. Such a peer
+// never steps down (rule X1).
 static bool has_refused_head(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
 }
 
-// Whether the beacon is from a newly started Python peer, which lists only itself (rule X1). Python
-// peers rank it by value and name alone, so this node must too, or two leaders would result.
+// Whether the announcement is from a newly started Python peer, which lists no earlier leaders
+// (rule X1). Python peers resolve a conflict with it by value and name alone. This node must do the
+// same, or there would be two leaders.
 static bool is_lone_python(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->history.count == 1;
@@ -89,7 +92,7 @@ static bool is_better(const struct engine *e, struct beacon beacon, const struct
 
 // --- Whether this node yields its turn (rule Y1) -------------------------------------------------
 
-// Whether the received beacon competes with the one that this node sent, and loses (rule F2).
+// Whether this node's turn announcement `sent` conflicts with the received one and wins (rule F2).
 static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
                         const struct received_turn *h)
 {
@@ -99,9 +102,9 @@ static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
     return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
 }
 
-// Decides whether this node steps down for another node's beacon. During a renewal, the current
-// turn and the pending one are decided separately; losing the pending turn ends both. A turn
-// inherited in a hand-over (rule H2) always ends.
+// Decides whether this node steps down because another node has announced a turn. If this node
+// leads and has already announced its next turn, the two turns are checked separately, and losing
+// the next turn ends both. A turn that was taken over in a hand-over always ends (rule H2).
 static void decide_yield(const struct engine *e, const struct received_turn *h,
                          struct conflict_result *result)
 {
@@ -152,8 +155,9 @@ static bool is_merge(const struct engine *e, const struct received_turn *h)
     return h->sender != second;
 }
 
-// Whether the received beacon competes with the current leader's. For a third node, latency can
-// make a regular next turn appear up to two latencies early, so the limit allows for that.
+// Whether the received turn announcement conflicts with the current leader's. To a node other than
+// the leader, network delays can make a regular next turn appear early, so that node accepts it
+// from twice the maximum latency before the end of the cycle.
 static bool collides_with_head(const struct engine *e, const struct received_turn *h)
 {
     int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
@@ -167,8 +171,9 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
-    // If either turn is known only second-hand, it is unknown whether its beacon listed other
-    // nodes. That criterion is then left out of the comparison.
+    // Normally an announcement that lists earlier leaders beats one that does not. Skip that
+    // comparison if either turn was only reported by a third node, because the original list is
+    // then unknown.
     bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon;
     bool is_lone = head.lone && !nodes_get(&e->nodes, id)->is_actord && h->before != id;
     if (is_indirect || is_lone) {
@@ -177,15 +182,16 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
     return is_better(e, head, h);
 }
 
-// Whether a newly started Python peer loses against the current leader, which then sends it the
-// turn order.
+// Whether the sender is a newly started Python peer whose announcement loses against the current
+// leader's. The leader then tells that peer the turn order.
 static bool is_worse_python(const struct engine *e, const struct received_turn *h)
 {
     return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
 }
 
-// Whether to ignore a beacon because its sender cannot lead (rule F1). Such a beacon is accepted
-// only if nobody leads, or if it follows the current turn and this node has no turn pending.
+// Whether to ignore a turn announcement because its sender cannot lead (rule F1). It is accepted
+// only if nobody leads, or if it names the current leader as predecessor and this node has not just
+// announced a turn itself.
 static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
     bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
@@ -202,10 +208,10 @@ static bool is_early(const struct engine *e, const struct received_turn *h)
            e->now_ns - node->beacon_ns < e->params.cycle_ns - e->params.gap_ns / 2;
 }
 
-// Whether the sender can send but not receive (rule F6). It keeps renewing as if it were alone
-// (rule D2), although this node has announced itself. Announcements from before the last reconnect
-// are no evidence, because the sender may have restarted since. Neither is a beacon that may be a
-// duplicate.
+// Whether the sender can send but not receive (rule F6): it keeps renewing its turn as if it were
+// alone (rule D2), although this node has announced itself. This node's announcements from before
+// its last reconnect do not count, because the sender may have restarted since. A beacon that may
+// be a network duplicate does not count either.
 static bool is_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -218,9 +224,10 @@ static bool is_send_only(const struct engine *e, const struct received_turn *h)
     return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
 }
 
-// Whether a node that could not receive still acts as if it were alone: it lists no other node and
-// renews early (rule F6). A leader with peers would wait cycle + 2.7 maximum latencies; the lower
-// threshold tolerates a sender on a busy host.
+// Whether a node that was found unable to receive still behaves as if it were alone: it lists no
+// other leaders and renews its turn early (rule F6). A leader that knows of peers would wait one
+// cycle plus 2.7 times the maximum latency. The threshold here is lower, to tolerate timing errors
+// on a busy host.
 static bool is_still_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -275,8 +282,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     }
     if (!is_head) {
         result.type = classify_new_sender(e, h, &result);
-        // If another node got the turn, cancel this node's pending one. This also covers the case
-        // that neither node has a value and so neither can lead.
+        // If another node got the turn, cancel the turn that this node has announced. This applies
+        // even if neither node is able to lead.
         bool is_moved = result.type == CONFLICT_NEXT_TURN || result.type == CONFLICT_MERGE ||
                         result.type == CONFLICT_COLLISION_LOST;
         result.yields |= is_moved && turn_is_pending(e);
@@ -286,8 +293,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     return result;
 }
 
-// Whether a peer's history message shows that this node's pending turn has lost to a competing
-// beacon that never arrived here (rule F5).
+// Whether a peer's report of who leads shows that this node's announced turn has lost to a
+// competing announcement that this node never received (rule F5).
 static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
 {
     bool follows_the_same =

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "delay.h"
 
-// When each candidate sends its beacon: offsets from the end of the cycle, in thousandths of the
-// maximum latency (rule D1). Each node starts its timer when it receives the last beacon, so the
-// second candidate must wait two latencies longer than the first to rule out a collision.
+// When each candidate announces its turn, in thousandths of the maximum latency after the end of
+// the cycle (rule D1). Nodes start their timers when they receive the previous announcement, up to
+// one latency apart. The second candidate therefore waits at least two latencies longer than the
+// first, so that they never both send.
 static const int offsets[] = {0, 1500, 2000, 2250, 2350};
-// Send offsets for groups with Python peers. They avoid 875 to 1000, when a Python peer sends.
+// The same offsets for groups with Python peers. They avoid the range from 875 to 1000, in which
+// Python peers send.
 static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
 
 enum {
@@ -14,11 +16,12 @@ enum {
     FALLBACK = 2400,
     FALLBACK_SPREAD = 200,
     REPEAT_TURN = 2700,
-    // Deadlines after which the first candidate counts as having missed its turn. They fall after
-    // its beacon should have arrived, and before the second candidate's can.
+    // Offsets after which the first candidate counts as having missed its turn: later than its
+    // announcement should arrive, but before the second candidate's can.
     MISSED_TURN = 250,
     MISSED_TURN_PYTHON = 1000,
-    NOT_READY = 4600, // extra delay of a node that cannot lead: two latencies after all other nodes
+    // Extra delay of a node that cannot lead, so that it sends two latencies after all other nodes.
+    NOT_READY = 4600,
 };
 
 static int64_t after_cycle(const struct params *params, int64_t thousandths)

@@ -8,7 +8,9 @@
 
 struct delay_position {
     uint32_t position; // position among the candidates for the next turn, from 0
-    bool head_yields;  // the turn holder runs actord, so its turn ends before the cycle does
+    // The current leader runs actord, which ends its turn earlier than the Python implementation
+    // does.
+    bool head_yields;
     // A Python peer is among the candidates, so use delays that cannot collide with its messages.
     bool python_in_order;
 };
@@ -16,22 +18,23 @@ struct delay_position {
 // Delay of a node that is a scheduled candidate for the next turn.
 int64_t delay_in_order(const struct params *params, const struct delay_position *order);
 
-// Delay of a node that has no position in the election order. `spread` is a uniformly distributed
-// number that supplies jitter. `ring_is_alive`, set while two or more nodes in the turn order are
-// believed alive, adds one cycle.
+// Delay of a node that is not scheduled for the next turn, and leads only if all scheduled nodes
+// fail. `spread` is a uniformly distributed number that supplies jitter. `ring_is_alive` means that
+// at least two nodes in the leader rotation seem alive, and adds one cycle.
 int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_is_alive);
 
-// Delay of the last beacon's sender, for the case that no other node takes over.
+// Delay after which the current leader announces another turn, if no other node has taken over.
 int64_t delay_repeat_turn(const struct params *params);
 
 // Delay before a node that is alone sends its next beacon: short enough that the new turn takes
 // effect before the old one ends (rule D2).
 int64_t delay_renewal(const struct params *params);
 
-// Extends `delay_ns` for a node that is not ready, so that all ready nodes send first.
+// Extends `delay_ns` for a node that cannot lead, so that all nodes that can lead get their chance
+// first.
 int64_t delay_not_ready(const struct params *params, int64_t delay_ns);
 
-// Delay after which the node at position 0 counts as having missed its turn (rule E1).
+// Time after which the first candidate for the next turn counts as having missed it (rule E1).
 int64_t delay_missed_turn(const struct params *params, bool head_is_actord);
 
 #endif

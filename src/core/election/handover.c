@@ -11,8 +11,9 @@ void handover_init(struct engine *e)
     e->handover.successor = NODE_ABSENT;
 }
 
-// Candidates take over one gap (the maximum latency) apart, which leaves time for a message and the
-// next presence notification to arrive (rule H2).
+// Returns the takeover delay of a candidate that has `positions` others ahead of it. Candidates are
+// spaced one maximum latency apart, so that each learns in time whether the previous one has taken
+// over or is gone too (rule H2).
 static int64_t position_delay_ns(const struct engine *e, int positions)
 {
     return positions * e->params.gap_ns;
@@ -84,25 +85,25 @@ struct name handover_successor(const struct engine *e)
     return is_actord ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
 
-// Taking over without a wait is safe if the current leader has no rival. Any rival would have sent
-// a beacon that this node received.
+// Skipping the wait is safe if this node received the leader's own announcement promptly, and no
+// competing announcement from any other node.
 bool handover_may_inherit(const struct engine *e)
 {
     return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
            e->turn.head.in_time && holdoff_only_head_sent(e);
 }
 
-// When the first candidate may send its beacon. It waits a gap (the maximum latency) after the turn
-// holder's beacon, so that all nodes have received that one.
+// When the first candidate may announce its takeover: at least one maximum latency after the old
+// leader's announcement, so that all nodes have received that announcement first.
 static int64_t first_due_ns(const struct engine *e)
 {
     int64_t delivered_ns = e->turn.head.heard_ns + e->params.gap_ns;
     return e->handover.since_ns > delivered_ns ? e->handover.since_ns : delivered_ns;
 }
 
-// Whether it is too late in the turn for an early takeover. A holder that ignores takeover
-// announcements may mistake a late beacon for the regular next turn, and go on leading. The regular
-// schedule applies in that case.
+// Whether it is too late in the turn to take over early from a Python peer or an older release.
+// Those ignore takeover messages, so they could mistake this node's announcement for the regular
+// next turn and keep leading. This node then waits for its regular turn instead.
 static bool is_too_late(const struct engine *e)
 {
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
@@ -112,8 +113,8 @@ static bool is_too_late(const struct engine *e)
     return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
 
-// Candidate number k takes over after k maximum latencies (rule H2). Nodes without a number follow
-// the last candidate, spread over one more latency.
+// The candidate at position k takes over after k times the maximum latency (rule H2). All other
+// nodes follow the last candidate, at times spread over one more latency.
 int64_t handover_due_ns(const struct engine *e, uint64_t spread)
 {
     if (e->handover.since_ns == NEVER || !is_ready(e) || head_is_me(e) || is_too_late(e)) {

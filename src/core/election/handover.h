@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Early hand-over of the turn (rule H2): the current turn holder is gone, or has announced the end
-// of its turn.
+// Lets the next node take over before the current leader's turn is over, because that leader is
+// gone or has stepped down (rule H2).
 #ifndef CORE_ELECTION_HANDOVER_H
 #define CORE_ELECTION_HANDOVER_H
 
@@ -23,11 +23,13 @@ bool handover_received(struct engine *e, const struct message *m);
 // The successor that this node names when it stops as turn holder, or NAME_NONE.
 struct name handover_successor(const struct engine *e);
 
-// Whether this node could safely take over the rest of the current leader's turn in a hand-over.
+// Whether this node could safely start leading at once after a hand-over, without waiting for
+// competing announcements.
 bool handover_may_inherit(const struct engine *e);
 bool handover_may_go_to(const struct engine *e, struct name successor);
 
-// When the hand-over lets this node send its beacon; NEVER if only the regular schedule applies.
+// When this node may announce its turn early because of a hand-over; NEVER if only the regular
+// schedule applies.
 int64_t handover_due_ns(const struct engine *e, uint64_t spread);
 
 #endif

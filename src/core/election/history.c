@@ -34,9 +34,9 @@ void history_schedule_for_newcomer(struct engine *e, int position)
     if (e->hist.at_ns != NEVER) {
         return;
     }
-    // Limit responses to one per maximum latency, but delay them rather than drop them: the
-    // newcomer may have missed an earlier one. The leader counts only its own responses, so it
-    // always answers.
+    // Send at most one reply per maximum latency. A reply that comes too soon is delayed, not
+    // dropped, because the joining node may have missed the earlier one. The leader is not held
+    // back by other nodes' replies, so it always answers.
     int64_t at_ns = e->now_ns + stagger_ns(e, position);
     int64_t hist_ns =
         head_is_me(e) ? e->hist.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
@@ -78,7 +78,8 @@ void history_send_due(struct engine *e, struct effects *fx)
         send_hist(e, &e->hist.ring, stored_value(&e->hist.value), fx);
     } else {
         if (e->vers.introduce) {
-            vers_send(e, fx); // introduce this node to the newcomer first (rule M1)
+            // First send this node's status, so the joining node knows it (rule M1).
+            vers_send(e, fx);
         }
         send_hist(e, &e->turn.ring, head_value(e), fx);
     }
@@ -93,8 +94,8 @@ void history_received(struct engine *e, const struct message *m)
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
     const struct ring *ring = e->hist.old ? &e->hist.ring : &e->turn.ring;
-    // Another node's history message cancels the scheduled one. Only the turn holder still answers
-    // a newcomer, who may have missed the other message.
+    // Cancel the scheduled message, because another node has just sent the same information. The
+    // leader still sends its reply to a joining node, which may have missed the other message.
     bool keeps = !e->hist.old && head_is_me(e);
     if (e->hist.at_ns != NEVER && ring_at(ring, 0) == head && !keeps) {
         history_cancel(e);

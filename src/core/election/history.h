@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Sends history (`hist`) messages, which carry the turn order: to a newcomer (rule J1), to the
-// other side of a healed partition (rule F3), and after winning a collision (rule F2). The group
-// sends at most one about the same turn holder in 2 gaps (maximum latencies); answers to newcomers
-// are limited to one per gap.
+// Sends history (`hist`) messages, which tell other nodes the turn order. They are sent when a node
+// joins (rule J1), when a network partition heals (rule F3), and when this node wins against a
+// simultaneous turn announcement (rule F2). The group sends at most one about the same leader in
+// twice the maximum latency, except that replies to joining nodes may be one latency apart.
 #ifndef CORE_ELECTION_HISTORY_H
 #define CORE_ELECTION_HISTORY_H
 

@@ -15,8 +15,8 @@ void holdoff_start(struct engine *e)
     e->holdoff.joined_ns = e->now_ns;
 }
 
-// A beacon without a value never makes its sender the leader, so it does not delay this node's
-// beacon.
+// Records another node's turn announcement (beacon), which delays this node's own. An announcement
+// with a null value is ignored, because its sender cannot become leader.
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h)
 {
     bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
@@ -36,16 +36,17 @@ static int64_t other_beacon_ns(const struct engine *e, node_id except)
     return e->holdoff.last.who == except ? e->holdoff.before.heard_ns : e->holdoff.last.heard_ns;
 }
 
-// Beacons more than two maximum latencies older than the leader's are ignored, because their
-// senders have stepped down by now.
+// Other nodes' announcements are ignored if they precede the leader's by more than twice the
+// maximum latency, because their senders have stepped down by now.
 bool holdoff_only_head_sent(const struct engine *e)
 {
     return other_beacon_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
 
-// Returns until when to hold back for a possible second Python leader (rule X1). Python peers that
-// start together can split into two rotations, so a beacon that lost here may have won elsewhere.
-// This node's turn starts only after that rival turn has ended.
+// Returns until when this node must wait because a second Python peer may be leading (rule X1).
+// Python peers that start at the same time can form two separate rotations, so a peer that lost the
+// election here may have won it in the other rotation. The wait lasts until that peer's turn is
+// over.
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
     int64_t after_ns = e->holdoff.last.heard_ns - e->turn.head.heard_ns;
@@ -57,9 +58,9 @@ static int64_t python_rival_ns(const struct engine *e, node_id head)
                         : LONG_AGO_NS;
 }
 
-// Returns the earliest time at which this node may send a beacon without colliding with a recent
-// one. The current leader's beacon is exempt if this node's beacon has room to name it as
-// predecessor.
+// Returns the earliest time at which this node may announce a turn without conflicting with a
+// recent announcement. The current leader's announcement causes no wait, provided that this node's
+// packet has room to name that leader as its predecessor.
 int64_t holdoff_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The minimum wait (hold-off) before this node may send a beacon (rule W1). Delays that depend on
-// the current turn are in order.h (rule D1) and handover.h (rule H2).
+// Computes the minimum time that this node must wait before it announces a turn as leader
+// (rule W1). The delays that depend on the order of the candidates are in order.h (rule D1) and
+// handover.h (rule H2).
 #ifndef CORE_ELECTION_HOLDOFF_H
 #define CORE_ELECTION_HOLDOFF_H
 
@@ -13,8 +14,8 @@ void holdoff_start(struct engine *e);
 
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h);
 
-// Whether the current leader is unchallenged: no other node has announced a turn since two maximum
-// latencies before the leader did (rule H2).
+// Whether the current leader has no rival: no other node announced a turn after the leader did, or
+// within twice the maximum latency before (rule H2).
 bool holdoff_only_head_sent(const struct engine *e);
 int64_t holdoff_end_ns(const struct engine *e);
 

@@ -4,12 +4,12 @@
 #include "core/base/predicates.h"
 #include "delay.h"
 
-// Python peers join the leader rotation at random times (rule X1). One that has had no turn for
-// this many full rounds is scheduled like any other newcomer.
+// Python peers normally join the leader rotation at random times (rule X1). If one has had no turn
+// for this many full rotations, it is queued for joining like an actord node.
 enum { PYTHON_WAITS_RINGS = 4 };
 
-// Number of candidates for the next turn that have distinct send times. Nodes further back all send
-// at about the same time.
+// The first ORDER_POSITIONS candidates for the next turn each have their own time to announce it.
+// All later candidates send at about the same time.
 enum { ORDER_POSITIONS = 5 };
 
 // Without presence notifications, a node counts as gone after it has missed this many turns.
@@ -38,8 +38,8 @@ static bool ring_has_leader(const struct engine *e)
     return false;
 }
 
-// Whether the turn order has no room for a newcomer. There is always room if none of its nodes can
-// lead.
+// Whether the leader rotation has no room for another node. There is always room if none of its
+// nodes can lead.
 static bool ring_is_full(const struct engine *e)
 {
     return e->turn.ring.count >= (uint32_t)params_ring_size(&e->params) && ring_has_leader(e);
@@ -62,8 +62,9 @@ static bool is_candidate(const struct engine *e, node_id id)
     return node->is_actord || e->turn.slot - node->sent_slot > PYTHON_WAITS_RINGS * ring_size;
 }
 
-// Chooses the next node to enter the turn order (rule E1). Candidates are sorted in a circle by
-// (hash, name); the search starts after the node that entered last and passes over `skip` of them.
+// Chooses the next node that joins the leader rotation (rule E1). The search goes through the nodes
+// in (hash, name) order, wrapping around. It starts after the node that joined last, and skips the
+// first `skip` candidates.
 static node_id candidate_after_entry(const struct engine *e, uint64_t skip)
 {
     uint32_t count = e->nodes.count;
@@ -115,8 +116,8 @@ static bool wins_random_entry(const struct engine *e)
     return e->config.draw(e->config.draw_context) % (uint32_t)candidates < tickets;
 }
 
-// Returns for how many turns the leader rotation has been accepting a newcomer. Negative while a
-// full rotation is still closed after admitting the last one.
+// Returns for how many turns the leader rotation has been open to a new node. A full rotation stays
+// closed for one round after each admission; the result is negative during that time.
 static int64_t turns_open(const struct engine *e)
 {
     int64_t turns = (int64_t)e->order.entry.turns_since;
@@ -192,8 +193,8 @@ void order_expect_nobody(struct engine *e)
     e->order.expected = NODE_ABSENT;
 }
 
-// Moves the newcomer queue past a node that missed its turns, as if it had joined the rotation
-// (rule E1). This keeps the next candidate the same on all nodes.
+// Advances the queue of nodes waiting to join the leader rotation past a node that has missed its
+// turns, as if that node had joined (rule E1). All nodes then agree on the next candidate.
 static void skip_silent(struct engine *e, node_id silent)
 {
     bool entered_now = e->order.entry.turns_since == 0;
@@ -203,8 +204,9 @@ static void skip_silent(struct engine *e, node_id silent)
     }
 }
 
-// Counts a missed turn of the expected newcomer. A Python peer's count is reset so that it is tried
-// again later (rule X1); it could never get a turn otherwise, because actord nodes send sooner.
+// Counts a missed turn of the node that was due to join the leader rotation. A Python peer's count
+// is reset at the limit, so that it is scheduled again later (rule X1). Otherwise it would never
+// get a turn, because actord nodes announce theirs sooner.
 node_id order_count_miss(struct engine *e)
 {
     if (!e->order.is_certain || e->order.expected == NODE_ABSENT ||
@@ -223,8 +225,9 @@ node_id order_count_miss(struct engine *e)
     return NODE_ABSENT;
 }
 
-// Whether at least two nodes in the turn order can lead. False if the current turn holder cannot
-// lead, because such a node sends only when no other node does.
+// Whether at least two nodes in the leader rotation can lead. Always false if the current turn
+// belongs to a node that cannot lead, because such a node gets a turn only when all others have
+// failed.
 static bool two_live_on_ring(const struct engine *e)
 {
     int live = 0;
@@ -237,8 +240,8 @@ static bool two_live_on_ring(const struct engine *e)
     return live >= 2;
 }
 
-// Returns how many newcomers are queued between the next one and this node, or -1 if this node is
-// not near the front of the queue.
+// Returns how many nodes are between the first one and this node in the queue for joining the
+// leader rotation, or -1 if this node is not near the front of that queue.
 static int count_behind_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
@@ -256,9 +259,10 @@ static bool expects_leader(const struct engine *e)
     return e->order.expected != NODE_ABSENT && order_can_lead(e, e->order.expected);
 }
 
-// Counts the nodes that may send a beacon before `id`: the expected newcomer, then the turn order
-// from its end, without the current holder. Counts all of them if `id` is not in the turn order.
-// Nodes that cannot lead are skipped, unless none can.
+// Counts the candidates for the next turn that come before `id`. The node that is due to join the
+// rotation is first, followed by the rotation's members, least recent leader first, without the
+// current leader. If `id` is not in the rotation, all of them are counted. Nodes that cannot lead
+// are skipped, unless none can lead.
 static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 {
     int position = expects_leader(e);
@@ -271,9 +275,9 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
     return position;
 }
 
-// This node's position among the candidates for the next turn, or -1. The expected newcomer comes
-// first, then the turn order. With `last_turn`, when all of those may be dead, further newcomers
-// follow.
+// Returns this node's position among the candidates for the next turn, or -1. The node that is due
+// to join the rotation comes first, then the rotation's members. `last_turn` means that all of
+// those may be dead, and appends further nodes that are waiting to join.
 static int position_in_order(const struct engine *e, bool last_turn)
 {
     if (e->order.expected == SELF) {
@@ -307,7 +311,8 @@ static int count_ring_positions(const struct engine *e)
     return positions;
 }
 
-// Whether the named successor would send before this node even without the hand-over.
+// Whether the leader's named successor would come before this node in the regular order of
+// candidates anyway.
 static bool successor_is_ahead(const struct engine *e, int position)
 {
     bool is_on_ring;
@@ -315,12 +320,12 @@ static bool successor_is_ahead(const struct engine *e, int position)
            (count_ahead(e, e->handover.successor, &is_on_ring) < position && is_on_ring);
 }
 
-// Only nodes that can lead count, and the turn holder's named successor comes first.
+// Nodes that cannot lead get no position. A successor that the leader has named gets position 0.
 int order_handover_position(const struct engine *e, int *positions)
 {
     node_id successor = e->handover.successor;
     bool has_successor = successor != NODE_ABSENT && order_can_lead(e, successor);
-    // The count includes the newcomers that are next in line.
+    // The total includes the first few nodes that are waiting to join the leader rotation.
     *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
     if (has_successor && successor == SELF) {
         return 0;

@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-// Limit on `recover` events per gap (the maximum latency), so that a flood of unknown nodes does
-// not flood the application.
+// Rate limit for "partition healed" (`recover`) events, per maximum-latency interval. It keeps a
+// flood of messages from unknown nodes from flooding the application.
 enum { RECOVERS_MAX = 8 };
 
 void turn_events_init(struct engine *e)
@@ -15,8 +15,9 @@ void turn_events_init(struct engine *e)
     e->reported.recover_ns = LONG_AGO_NS;
 }
 
-// Whether the same `slot` event was already reported, as happens when a collision is decided one
-// way and then reversed (invariant I5).
+// Whether the event for this turn and turn order has already been emitted; also records it as
+// emitted. A duplicate could arise when several nodes announce a turn at once and the winner
+// changes back (invariant I5).
 static bool slot_is_reported(struct engine *e)
 {
     uint64_t hash = hash_mix(e->turn.slot);
@@ -41,8 +42,8 @@ void turn_events_slot(struct engine *e, bool is_led, struct effects *fx)
     event->members = e->nodes.count;
 }
 
-// Reports the ready nodes in the turn order, from which an application without a value can fetch
-// data.
+// Emits a `good-node` event with the nodes in the leader rotation that are able to lead, if they
+// have changed. An application that is not yet initialized can fetch its data from them.
 static void report_good_nodes(struct engine *e, struct effects *fx)
 {
     struct ring good = {0};

@@ -8,11 +8,13 @@
 
 void turn_events_init(struct engine *e);
 
-// Emits the `slot` event when the current turn takes effect, unless it would repeat the last one.
+// Emits the "new turn" (`slot`) event when the current turn starts, unless it would duplicate the
+// previous event.
 void turn_events_slot(struct engine *e, bool is_led, struct effects *fx);
 
-// When another node's turn takes effect, emits the events that name the leader (`ping`) and the
-// turn (`slot`). A node without a value also reports which nodes are ready (`good-node`).
+// Emits the events for the start of another node's turn: `ping`, which names the leader, and
+// `slot`, which describes the turn. If this node has no tie-breaking value yet, also emits
+// `good-node`, which lists the nodes that can lead.
 void turn_events_other_leader(struct engine *e, struct effects *fx);
 
 // Emits the `recover` event for a healed partition. `local` is this side's turn order, and `m`

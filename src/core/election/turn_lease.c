@@ -29,23 +29,25 @@ static void set_state(struct engine *e, enum turn_lease_state state)
     }
 }
 
-// Whether the transport has acknowledged this node's beacon or a later packet (rule J3). An older
-// acknowledgement may predate a link failure.
+// Whether the transport has acknowledged this node's turn announcement or a later packet (rule J3).
+// The acknowledgement of an earlier packet is not enough, because the connection may have failed
+// since.
 static bool beacon_is_acked(const struct engine *e)
 {
     return e->config.lease_ns == 0 || e->turn_lease.acked_ns >= e->turn.head.heard_ns;
 }
 
-// Whether no further acknowledgement is needed: the turn ends within the keepalive, and this node
-// holds no steady lease.
+// Whether this node needs no further acknowledgement: its turn ends before the keepalive would time
+// out, and it does not hold the steady leader's lease.
 static bool keepalive_suffices(const struct engine *e)
 {
     return e->turn_lease.state == TURN_LEASE_TAGGED && !holds_lease(e) &&
            e->turn_lease.tag_end_ns <= e->turn_lease.acked_ns + e->config.lease_ns;
 }
 
-// When to request the next acknowledgement: late, because each request wakes a small device several
-// times, but with a gap (the maximum latency) left for the response.
+// When to request the next keepalive acknowledgement. The request is made as late as possible,
+// because each one wakes a small device several times, but normally leaves at least the maximum
+// latency for the response.
 static int64_t next_ack_request_ns(const struct engine *e)
 {
     int64_t lease_ns = e->config.lease_ns;
@@ -87,7 +89,8 @@ int64_t turn_lease_probe_ns(const struct engine *e)
                                         : e->now_ns;
 }
 
-// Probes whether the link has recovered (rule J6). No other node receives the response.
+// Requests an acknowledgement to test whether a slow connection has recovered (rule J6). This adds
+// no traffic for other nodes.
 static void probe_slow_link(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= turn_lease_probe_ns(e)) {
@@ -97,8 +100,8 @@ static void probe_slow_link(struct engine *e, struct effects *fx)
     }
 }
 
-// Requests acknowledgements while this node leads in either role, to check that its messages still
-// get through (rule J3).
+// Requests keepalive acknowledgements while this node is the rotating or the steady leader, to
+// check that its messages still get through (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
     probe_slow_link(e, fx);
@@ -150,8 +153,9 @@ static int64_t turn_end_ns(const struct engine *e)
     return e->turn.head.heard_ns + e->params.cycle_ns - params_slack_ns(&e->params);
 }
 
-// When to check that this process is not suspended: half a gap (the maximum latency) before the
-// regular next beacon may arrive, which leaves room for a late timer (rule Y1).
+// When to check that this process is not suspended: half of the maximum latency before the next
+// leader's announcement can arrive on schedule. That margin allows the timer to be slightly late
+// (rule Y1).
 static int64_t awake_ns(const struct engine *e)
 {
     return e->beacons.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
@@ -176,8 +180,8 @@ bool turn_lease_may_inherit(const struct engine *e)
            !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_acked(e);
 }
 
-// The inherited turn overlaps this node's own next turn slightly, so that a late timer does not
-// interrupt its leadership.
+// Starts leading at once after a hand-over. This interim leadership lasts slightly past the start
+// of this node's own turn, so that a late timer does not interrupt it.
 void turn_lease_inherit(struct engine *e, struct effects *fx)
 {
     if (turn_lease_may_inherit(e) && e->now_ns >= e->suspend.quiet_until_ns) {
@@ -216,8 +220,8 @@ bool turn_lease_resolve(struct engine *e, struct effects *fx)
     return tagged;
 }
 
-// Ends only the running turn. If a renewal is under way and succeeds later, it is reported as a new
-// turn.
+// Ends only the current turn. If this node has already announced its next turn and gets it, that is
+// reported as a new turn rather than a renewal.
 void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     bool is_pending = turn_is_pending(e);
@@ -272,8 +276,9 @@ void turn_lease_lose(struct engine *e, struct name by, struct effects *fx)
     set_state(e, TURN_LEASE_NONE);
 }
 
-// Steps down when another node announces a takeover. This node may still be leading if the
-// takeover's beacon arrived first and looked like a regular change of turn (rule Y1).
+// Steps down because another node has announced an early takeover. This node can still be leading
+// at this point if that node's turn announcement arrived first and looked like a regular change of
+// leader (rule Y1).
 void turn_lease_superseded(struct engine *e, struct effects *fx)
 {
     if (holds_tag(e)) {
@@ -294,7 +299,8 @@ void turn_lease_forget_pending(struct engine *e, struct effects *fx)
     }
 }
 
-// Shortens the running turn to the new cycle, which the other nodes measure from the same beacon.
+// Shortens the current turn after the cycle length was reduced, because the other nodes now expect
+// the turn to end sooner.
 void turn_lease_shorten(struct engine *e)
 {
     if (holds_tag(e)) {

@@ -17,7 +17,7 @@ void turn_lease_await_ack(struct engine *e);
 // has recovered (rule J6).
 bool turn_lease_acked(struct engine *e, int64_t sent_ns);
 
-// When to probe a slow link; NEVER if the link is not slow (rule J6).
+// When to test whether a slow connection has recovered; NEVER if it is not slow (rule J6).
 int64_t turn_lease_probe_ns(const struct engine *e);
 
 // Starts the wait for competing leaders after this node has announced its turn. Must not be called
@@ -29,26 +29,28 @@ void turn_lease_become_successor(struct engine *e);
 
 bool turn_lease_may_inherit(const struct engine *e);
 
-// Starts leading early after a hand-over, once the transport has acknowledged this node's beacon.
+// Lets the named successor start leading without the usual wait, once the transport has
+// acknowledged its turn announcement.
 void turn_lease_inherit(struct engine *e, struct effects *fx);
 
 // Ends this node's turn if its time is up or the keepalive has expired.
 void turn_lease_expire(struct engine *e, struct effects *fx);
 
-// Decides this node's pending turn once the wait for competing leaders is over. Returns true if the
-// node starts or continues to lead.
+// Starts or abandons the turn that this node has announced, once the wait for competing
+// announcements is over. Returns true if the node starts or continues to lead.
 bool turn_lease_resolve(struct engine *e, struct effects *fx);
 
 // Requests an acknowledgement from the link if one is due (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx);
 
-// Records whether the suspend-check timer fired on time; call at each timer (rule Y1). If it was
-// late, the process may have been suspended and replaced as leader, so it must step down as soon as
-// another node announces a turn.
+// Records whether the timer that checks for a suspended process fired on time. Call for each timer
+// input (rule Y1). After a late timer another node may already lead, so this node must step down as
+// soon as any other node announces a turn.
 void turn_lease_note_awake(struct engine *e);
 void turn_lease_give_up(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Ends this node's current turn as leader, without cancelling a pending renewal (rule D2).
+// Ends this node's current turn as leader. A next turn that it has already announced is not
+// cancelled (rule D2).
 void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Gives up this node's turn because the node `by` has won a leadership conflict.
@@ -64,7 +66,8 @@ void turn_lease_forget_pending(struct engine *e, struct effects *fx);
 // Shortens the turn if the cycle has become shorter (rule V1).
 void turn_lease_shorten(struct engine *e);
 
-// When the keepalive expires; NEVER if there is none or this node does not lead (rule J3).
+// When this node must stop leading unless another acknowledgement arrives; NEVER if the transport
+// has no keepalive or this node does not lead (rule J3).
 int64_t turn_lease_keepalive_end_ns(const struct engine *e);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "core/base/predicates.h"
 
-// A node that the transport lists but that has never sent anything is no candidate: it may have
-// started disabled (rule J1).
+// A node is not a candidate if the transport reports it as present but it has never sent a message,
+// because it may have been started in listen-only mode (rule J1).
 bool is_lease_candidate(const struct engine *e, node_id id)
 {
     if (id == SELF) {
@@ -57,8 +57,8 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// Minimum number of turns for which a missed member list is remembered. That is long enough to
-// count four misses from one side of a channel that is split in two.
+// A member's failure to publish a member list is remembered for at least this many turns. If the
+// channel is split in two, that is long enough to observe four such failures from the other side.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
@@ -67,12 +67,13 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
            e->now_ns - node->last_message_ns <= periods * cycle_max_ns(e);
 }
 
-// Whether a live member published no member list in its last `turns` turns, or all members together
-// missed more than VIEWLESS_MAX. One miss is enough for a leader whose lease timed out here,
-// because its beacons arrive and its heartbeats do not.
+// Whether too many member lists are missing: a live member published none in its last `turns`
+// turns, or all members together missed more than VIEWLESS_MAX. For a leader whose lease has timed
+// out, one missing list is enough, because its turn announcements arrive while its heartbeats do
+// not.
 //
-// A member that has stopped taking turns can no longer clear its count, so the count expires: after
-// one round of all turns, or after one turn for a single miss.
+// A member that no longer takes turns cannot reset its count of missing lists, so the count
+// expires: after one full rotation, or after one turn if only one list was missing.
 static bool has_missed_views(const struct engine *e, int turns)
 {
     int64_t round = params_ring_size(&e->params) + 1;
@@ -94,16 +95,17 @@ static bool has_missed_views(const struct engine *e, int turns)
     return has_missed || total > VIEWLESS_MAX;
 }
 
-// A single missing member list normally proves nothing: its publisher may have died, and failover
-// must not wait. Before the first steady leader, however, nothing shows that the channel works, so
-// one miss then blocks claims for a turn.
+// One missing member list normally does not block leadership claims, because its publisher may
+// simply have died and failover must not be delayed. Until the first heartbeat has been seen,
+// however, nothing proves that the channel works, so one missing list then blocks claims for one
+// turn.
 bool partition_is_likely(const struct engine *e)
 {
     return has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
-// Ending the leader's role takes more than two missed member lists in a row, because at 5 % packet
-// loss that happens about once an hour.
+// The leader steps down only after three member lists in a row are missing. At 5 % packet loss, two
+// in a row go missing about once an hour.
 bool partition_is_certain(const struct engine *e)
 {
     return has_missed_views(e, VIEWLESS_MAX);

@@ -8,17 +8,17 @@
 // Whether the member can lead, as far as this node knows. `id` may be NODE_ABSENT.
 bool is_lease_candidate(const struct engine *e, node_id id);
 
-// The best candidate other than this node: the highest `prefer`, then the lowest position in the
-// member list. NODE_ABSENT if there is none.
+// Returns the best leader candidate other than this node, or NODE_ABSENT. The highest `prefer`
+// setting wins; in a tie, the node that is earlier in the member list.
 node_id best_other_candidate(const struct engine *e);
 
 // Returns this node's place in the failover order: the number of candidates that may claim
 // leadership before it. The designated backup comes first; the previous leader is not counted.
 uint32_t candidate_rank(const struct engine *e);
 
-// Whether member lists and lease messages seem to be blocked although turn messages, which use
-// another channel, still arrive (rule S2). If that is likely, this node must not claim leadership;
-// if it is certain, the leader must step down.
+// These functions detect a partial network failure, in which turn announcements still arrive but
+// the channel for member lists and lease messages is blocked (rule S2). If that is likely, this
+// node must not claim leadership. If it is certain, the leader must step down.
 bool partition_is_likely(const struct engine *e);
 bool partition_is_certain(const struct engine *e);
 

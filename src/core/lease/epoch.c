@@ -3,7 +3,8 @@
 
 #include "core/base/predicates.h"
 
-// Two partitions that claim in the same microsecond get the same epoch with probability
+// A random number below EPOCH_SPREAD is added to each new epoch. If nodes in two network partitions
+// claim leadership in the same microsecond, their epochs are equal only with probability
 // 1/EPOCH_SPREAD.
 enum { EPOCH_SPREAD = 1024 };
 
@@ -17,8 +18,8 @@ void epoch_raise(struct engine *e, int64_t epoch)
     e->epoch.highest = later(e->epoch.highest, epoch);
 }
 
-// Only heartbeats raise the highest known epoch. Otherwise a failed claim would force the leader to
-// take a new epoch.
+// Records the epoch of a lease message. Only heartbeats raise `highest`, which the leader must stay
+// above; otherwise every failed leadership claim would force the leader to take a new epoch.
 void epoch_seen(struct engine *e, const struct message *m)
 {
     e->epoch.claimed = later(e->epoch.claimed, m->epoch);

@@ -70,8 +70,9 @@ static int64_t end_ns(const struct engine *e)
     return earlier(e->now_ns + length_ns - length_ns / 50, legacy_steady_limit_ns(e));
 }
 
-// Of the unacknowledged renewals, only the oldest and the newest are tracked. The oldest is
-// acknowledged first, so the lease advances however many are in flight.
+// Records a lease renewal that has just been sent. Only the oldest and the newest unacknowledged
+// renewal are stored. The oldest is acknowledged first, so the lease keeps being extended however
+// many renewals are in flight.
 static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 {
     struct lease *lease = &e->lease;
@@ -99,8 +100,8 @@ static node_id choose_deputy(const struct engine *e)
     return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
-// Whether a heartbeat sent now might reach the backup leader only after it has begun to take over.
-// The backup waits one maximum latency less than other nodes (rule L3).
+// Whether a heartbeat sent now might arrive only after the backup leader has begun to take over.
+// The backup leader takes over one maximum latency sooner than any other node would (rule L3).
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
@@ -181,7 +182,7 @@ static void report(struct engine *e, struct effects *fx)
     event->epoch = lease->reported_epoch = lease->counted.epoch;
 }
 
-// --- Beginning ---------------------------------------------------------------------------------
+// --- Becoming the leader -------------------------------------------------------------------------
 
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 {
@@ -193,7 +194,8 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
                        lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
     lease->is_successor = is_successor;
     lease->claimed_ns = e->now_ns;
-    lease->counted.end_ns = end_ns(e); // the first claim must take effect within one lease period
+    // The claim is abandoned unless it is acknowledged within one lease duration.
+    lease->counted.end_ns = end_ns(e);
     emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
     send_claim(e, fx);
 }
@@ -215,7 +217,7 @@ static void begin(struct engine *e)
     lease_waits_lead(e);
 }
 
-// --- Ending ------------------------------------------------------------------------------------
+// --- Stepping down -------------------------------------------------------------------------------
 
 static void report_end(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
@@ -301,8 +303,9 @@ void lease_expire(struct engine *e, struct effects *fx)
 
 // --- Hand-over ---------------------------------------------------------------------------------
 
-// The successor must confirm first, which shows that it is alive before the service stops.
-// Confirming also empties its receive queue, which it needs in order to lead at once (rule L5).
+// Asks the successor to confirm before this node steps down, so that the service is not stopped for
+// a successor that is dead. To confirm, the successor must also empty its receive queue, which
+// allows it to lead at once afterwards (rule L5).
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
@@ -375,8 +378,9 @@ void lease_params_changed(struct engine *e)
 
 // --- Time --------------------------------------------------------------------------------------
 
-// Gives up the claim or lease if its preconditions no longer hold. That includes a claimant that
-// was suspended, because a newcomer may have missed its claim.
+// Gives up this node's lease, or its claim to leadership, if it is no longer entitled to it. A
+// claim is also dropped if the process was suspended, because a node that joined meanwhile has not
+// seen the claim.
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
@@ -396,7 +400,7 @@ static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     if (highest_epoch(e) > lease->epoch) {
-        // Another leader has used a higher epoch, so move above it (rule L8).
+        // Another leader has used a higher epoch, so switch to one that is higher still (rule L8).
         lease->epoch = epoch_next(e);
         lease->send_ns = e->now_ns;
     }
@@ -436,7 +440,8 @@ int64_t lease_due_ns(const struct engine *e)
         return NEVER;
     }
     if (!legacy_steady_allows_lease(e)) {
-        return e->now_ns; // due at once: this node must give up the lease, as it is not the nominee
+        // Due at once: this node is no longer the nominated leader and must give up the lease.
+        return e->now_ns;
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {

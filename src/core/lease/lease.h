@@ -20,25 +20,29 @@ void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *f
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 void lease_retain(struct engine *e, bool retains, struct effects *fx);
 
-// Hands the role to a candidate once it confirms (rule L5).
+// Starts handing leadership to `successor`. This node steps down once the successor has confirmed
+// (rule L5).
 void lease_hand_over(struct engine *e, node_id successor);
 
 // Emits a `release` message, which followers use to answer the leader. The caller may fill in more
 // fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
-// Reacts to a lease message of another process, and to an `init` join message (rule L4).
+// Handles another process's lease message while this node leads or claims leadership (rule L4).
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx);
+// Makes this node send a heartbeat soon if it is the leader, for example to answer a join message.
 void lease_schedule_heartbeat(struct engine *e);
 
 // Call when the group's parameters have changed (rule V1).
 void lease_params_changed(struct engine *e);
 
-// Ends a lease that has run out, and a hand-over that the successor has not confirmed.
+// Gives up this node's lease if it has expired, and cancels a hand-over that the successor has not
+// confirmed in time.
 void lease_expire(struct engine *e, struct effects *fx);
 
-// Sends due claims and heartbeats, applies renewals and reports them. Leadership begins only at a
-// timer, when all queued messages have been read.
+// Sends leadership claims and heartbeats that are due, extends the lease for those that were
+// acknowledged, and emits the events. Leadership starts only if `is_timer` is set, because all
+// queued messages have been read then.
 void lease_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t lease_due_ns(const struct engine *e);
 

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-// Stands in for the process id of a named successor, which is not known.
+// Placeholder for the process id of a leader's named successor, whose real id is not known.
 enum { SUCCESSOR_NONCE = 0 };
 
 static struct lease_wait no_wait(node_id who, uint64_t nonce)
@@ -24,7 +24,7 @@ void lease_waits_init(struct engine *e)
     waits->leader = waits->deputy = waits->resumer = NODE_ABSENT;
 }
 
-// --- The table ---------------------------------------------------------------------------------
+// --- The table of other processes' leases --------------------------------------------------------
 
 static void end_wait(struct engine *e, struct lease_wait *wait)
 {
@@ -32,8 +32,9 @@ static void end_wait(struct engine *e, struct lease_wait *wait)
     wait->is_leader = false;
 }
 
-// When the table is full, the lease that expires first is evicted. This node still waits for its
-// expiry, but a release can no longer shorten that wait.
+// Finds or adds the entry for a process's lease. If the table is full, the lease that expires first
+// is evicted. This node still waits until that lease expires, but no longer notices if it is
+// released early.
 static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t nonce)
 {
     struct lease_wait *first = e->lease_waits.items;
@@ -49,8 +50,8 @@ static struct lease_wait *find_or_add(struct engine *e, node_id who, uint64_t no
     return first;
 }
 
-// The announced lease duration is capped, so that one forged message cannot block the group for
-// days.
+// Returns the lease duration given in a message. It is capped, so that one forged message cannot
+// leave the group without a leader for days.
 static int64_t span_ns(const struct engine *e, const struct message *m, int64_t extra_ns)
 {
     return earlier(m->lease.for_ms * NS_PER_MS, params_lease_ns(&e->params, 0) + extra_ns);
@@ -81,7 +82,8 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     wait->is_leader = m->type == MESSAGE_BEAT;
     e->lease_waits.length_ns = length_ns;
     if (e->now_ns - e->params.gap_ns > wait->gone_ns) {
-        // the sender is alive: it sent this after being reported gone (rule H1)
+        // The sender is alive after all: it sent this message after it was reported as gone
+        // (rule H1).
         wait->gone_ns = NEVER;
     }
 }
@@ -106,8 +108,8 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
     return true;
 }
 
-// A heartbeat identifies the leader, so the wait for a lease that may have been missed while
-// disconnected is cut short.
+// Records the heartbeat's sender as the leader. Since the leader is now known, this also shortens
+// the precautionary wait that follows a reconnect.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -129,7 +131,7 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release)
 {
     if (e->epoch.of_heartbeats > release->epoch) {
-        return; // the successor's heartbeat arrived before this release
+        return; // outdated message: the successor has already sent a heartbeat as leader
     }
     e->lease_waits.deputy = successor;
     if (successor == SELF) {
@@ -168,10 +170,10 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
     }
 }
 
-// --- The link ----------------------------------------------------------------------------------
+// --- Disconnects and reconnects ------------------------------------------------------------------
 
-// A lease may have begun while messages were missed. It is assumed to be as long as the last known
-// lease, but at most the keepalive (rule J3).
+// Another node may have taken the lease while this node was not receiving. That lease is assumed to
+// be as long as the last known one, but no longer than the keepalive timeout (rule J3).
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -180,9 +182,10 @@ void lease_waits_resume(struct engine *e)
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
 }
 
-// Whether the last leader may have been lost only through a broker outage, and so may resume (rule
-// L9). A broker that shuts down may report the leader as gone just before it disconnects this node.
-// With a broker that hangs, the leader's lease expires first.
+// Whether the last leader may have disappeared only because the broker failed, in which case it
+// gets priority after reconnecting (rule L9). That is still possible if it was reported as gone
+// just now, because a broker that shuts down may report that before it disconnects this node. If
+// the broker hangs instead, the leader's lease expires before the disconnect.
 static bool leader_may_resume(const struct engine *e)
 {
     node_id leader = e->lease_waits.leader;
@@ -191,8 +194,8 @@ static bool leader_may_resume(const struct engine *e)
            (!node->gone || e->now_ns - node->gone_ns < e->params.gap_ns);
 }
 
-// Forgets the leader when this node's link goes down, so that its silence is not taken for a
-// failure. The waits for other nodes' leases keep running.
+// Forgets the leader when this node disconnects, so that the missing heartbeats are not mistaken
+// for a failure of the leader. This node still waits for other nodes' leases to expire.
 void lease_waits_link_down(struct engine *e, bool was_leader)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -259,8 +262,9 @@ int64_t lease_waits_timeout_ns(const struct engine *e)
     return at_ns;
 }
 
-// Whether the link has delivered anything since `since_ns`. If not, and the link uses
-// acknowledgements, this node may itself be the disconnected one.
+// Whether any message or acknowledgement has arrived since `since_ns`. If not, the fault may be in
+// this node's own connection rather than at the leader. Always true for a transport without
+// acknowledgements.
 static bool link_has_worked(const struct engine *e, int64_t since_ns)
 {
     int64_t worked_ns = later(e->turn_lease.acked_ns, e->index.heard_ns);

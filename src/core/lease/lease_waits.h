@@ -15,19 +15,20 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
 // Records the sender of a heartbeat as the leader. Returns true if the leader or its epoch is new.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat);
 
-// Starts a wait that gives the old leader's named successor time to take over. The old leader waits
-// too (rule L5).
+// Blocks this node's leadership claims for a while, so that the successor named by the old leader
+// can take over. The old leader calls this too (rule L5).
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);
 
 // Call when this node has become the leader.
 void lease_waits_lead(struct engine *e);
 
-// Records that this node's own lease has expired. If a broker hangs, that happens before the link
-// is reported as down (rule L9).
+// Records that this node's own lease has expired, so that it may reclaim leadership first after an
+// outage. If the broker hangs, the lease expires before the connection is reported as down
+// (rule L9).
 void lease_waits_lapse(struct engine *e);
 
-// A presence notification reports the process as gone (rule L6). `incarnation` may be 0: any
-// process.
+// Records that the transport has reported a process as gone (rule L6). An `incarnation` of 0
+// matches any process of that node.
 void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation);
 
 // Starts a precautionary wait after a reconnect or a receive queue overflow, because another node
@@ -36,8 +37,8 @@ void lease_waits_resume(struct engine *e);
 
 void lease_waits_link_down(struct engine *e, bool was_leader);
 
-// When the last lease of another process expires. A forced claim ignores processes that are
-// reported as gone.
+// When all leases of other processes will have expired. If `is_forced` is set, processes that are
+// reported as gone are ignored.
 int64_t lease_waits_end_ns(const struct engine *e, bool is_forced);
 
 // When the last lease of another process expires, not counting the current leader's.
@@ -46,11 +47,12 @@ int64_t lease_waits_others_end_ns(const struct engine *e);
 // The entry for the current leader's unexpired lease, or NULL.
 const struct lease_wait *lease_waits_leader(const struct engine *e);
 
-// When the next leader's lease times out; NEVER if no leader is awaited.
+// The earliest time at which a known leader's lease expires; NEVER if there is no such lease.
 int64_t lease_waits_timeout_ns(const struct engine *e);
 
-// Handles one lease timeout. Returns the leader if it has also been silent for a gap (the maximum
-// latency) while this node's link worked, else NODE_ABSENT.
+// Processes one expired lease of another leader. Returns that leader if it should be marked as
+// failed, which requires that it has been silent for the maximum latency while this node's
+// connection worked. Otherwise returns NODE_ABSENT.
 node_id lease_waits_take_timed_out(struct engine *e);
 
 #endif

@@ -17,8 +17,9 @@ void legacy_steady_init(struct engine *e)
     legacy->limit_ns = legacy->waits_end_ns = LONG_AGO_NS;
 }
 
-// Assumes, after a disconnect, that an older release may have joined, until a member list shows
-// otherwise. The previous leader does not assume so, to be able to resume quickly (rule L9).
+// After a disconnect, assumes that a node of an older release may have joined, until a member list
+// shows otherwise. The previous leader skips this precaution, so that it can resume leading quickly
+// (rule L9).
 void legacy_steady_link_down(struct engine *e)
 {
     e->legacy.all_use_lease &= e->lease_waits.resumer == SELF;
@@ -26,9 +27,9 @@ void legacy_steady_link_down(struct engine *e)
     e->legacy.report_ns = NEVER;
 }
 
-// Stops the previous leader from resuming quickly after an outage if the group kept running without
-// it, because an older release may lead by now (rule L9). A claim in progress continues: it began
-// after two maximum latencies of silence.
+// Cancels the previous leader's fast return to leadership after an outage, because the group has
+// kept running and a node of an older release may lead by now (rule L9). A claim that has already
+// started continues, since nothing was received for twice the maximum latency before it.
 void legacy_steady_turn_received(struct engine *e)
 {
     if (e->legacy.named == NODE_ABSENT && e->lease_waits.resumer == SELF &&
@@ -43,8 +44,8 @@ static int64_t legacy_lease_ns(const struct engine *e)
     return 2 * (e->params.cycle_ns + e->params.gap_ns);
 }
 
-// Whether the transport reports presence. Without presence, only a leader's messages show that it
-// is alive.
+// Whether the transport reports which nodes are connected. If it does not, only a leader's own
+// messages show that the leader is alive.
 static bool has_presence(const struct engine *e)
 {
     uint32_t position = 0;
@@ -81,15 +82,16 @@ static void adopt_support(struct engine *e, const struct message *view, bool all
     }
 }
 
-// Whether to trust a member list's claim that all members support leases. Not if an older release
-// appeared within two maximum latencies, since the list's sender may not know of it yet.
+// Whether to trust a member list that says that all members support leases. It is not trusted for
+// twice the maximum latency after a node of an older release has appeared, because the list's
+// sender may not know of that node yet.
 static bool may_trust_rules(const struct engine *e)
 {
     return e->now_ns - e->legacy.vers_ns >= 2 * e->params.gap_ns;
 }
 
-// Switches to compatibility mode because a node of an older release has joined, and limits the
-// current lease to the time for which that node will wait.
+// Switches to compatibility mode because a node of an older release has joined. The current lease
+// is capped so that it ends before that node could start to lead.
 static void become_mixed(struct engine *e)
 {
     if (e->legacy.all_use_lease) {
@@ -129,8 +131,9 @@ void legacy_steady_may_lead(struct engine *e, node_id id)
     }
 }
 
-// Whether a node of an older release has stopped leading. Even if its resignation was lost, any
-// message from it two maximum latencies after its replacement shows that it knows and has stopped.
+// Whether a node of an older release has stopped leading. Its resignation message may be lost, so
+// any message counts that arrives twice the maximum latency after another node was nominated. By
+// then the node has seen that nomination and stepped down.
 static bool has_ended(const struct engine *e, node_id id, const struct node *node)
 {
     bool has_read_name =
@@ -139,9 +142,9 @@ static bool has_ended(const struct engine *e, node_id id, const struct node *nod
            node->ready == READY_NO || has_read_name;
 }
 
-// Returns when a leader of an older release has certainly stopped. If it is reported as gone, the
-// `takeover` setting decides. Without presence notifications, its lease is counted from its last
-// message, because it answers every nomination.
+// Returns when a leader of an older release has certainly stopped leading. If it is reported as
+// gone, the `takeover` setting determines the wait. If the transport does not report presence, the
+// time is measured from the leader's last message, because a live leader answers every nomination.
 static int64_t role_end_ns(const struct engine *e, const struct node *node, bool uses_presence)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -191,8 +194,9 @@ static bool may_be_named(const struct engine *e, node_id id)
     return may_lead && nodes_get(&e->nodes, id)->rank > 0 && !is_silent(e, id);
 }
 
-// Chooses the leader to name in the member list. Older releases obey that nomination, so it changes
-// only when necessary. If the group has none, the lease holder is named, in case one joins.
+// Chooses the leader to nominate in the member list. Older releases obey the nomination, so it
+// changes only when necessary. If all members support leases, the lease holder is nominated, in
+// case a node of an older release joins later.
 static node_id choose_name(const struct engine *e)
 {
     node_id leader = holds_lease(e)                  ? SELF
@@ -218,8 +222,8 @@ bool legacy_steady_name_is_outdated(const struct engine *e)
     return group_is_mixed(e) && choose_name(e) != e->legacy.named;
 }
 
-// The nomination is repeated, because a node of an older release ignores nominations for 2 gaps
-// (maximum latencies) after it starts.
+// Returns when to repeat the leader nomination. The repeat is needed because a node of an older
+// release ignores nominations for twice the maximum latency after it starts.
 int64_t legacy_steady_repeat_ns(const struct engine *e)
 {
     if (!group_is_mixed(e) || e->legacy.named == NODE_ABSENT) {
@@ -233,9 +237,10 @@ int64_t legacy_steady_repeat_ns(const struct engine *e)
 
 // --- The most recently nominated leader (rule O2) ------------------------------------------------
 
-// Extends the time for which this node may lead, after it was nominated again. The extension starts
-// earlier than now if the nomination may have been queued (rule J4), or if peers without presence
-// notifications count from this node's last message.
+// Extends the time for which this node may lead, after it was nominated again. The new period
+// normally starts now. It is backdated if the nomination may have waited in a queue (rule J4), or
+// if the transport does not report presence, because peers then measure it from this node's last
+// message.
 static void extend_limit(struct engine *e)
 {
     int64_t last_message_ns = later(e->beacons.last.at_ns, e->vers.last_vers_ns);
@@ -247,8 +252,9 @@ static void extend_limit(struct engine *e)
         later(e->legacy.limit_ns, named_ns + legacy_lease_ns(e) - params_slack_ns(&e->params));
 }
 
-// Tells older releases that this node no longer leads. If it was nominated only just now, the
-// resignation could overtake the nomination, so it is sent again after the next member list.
+// Tells nodes of older releases that this node no longer leads. If it was nominated only just now,
+// the resignation might reach them before the nomination does, so it is repeated after the next
+// member list.
 static void resign(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
@@ -276,8 +282,8 @@ static void change_name(struct engine *e, node_id who)
     legacy->report_ns = is_legacy && group_is_mixed(e) ? e->now_ns + e->params.gap_ns : NEVER;
 }
 
-// Records which node was nominated as leader. This node trusts its own nomination only if no other
-// arrived within one maximum latency, because messages may be reordered.
+// Records which node was nominated as leader. If it is this node, the nomination is trusted only if
+// no different one arrived within the maximum latency, because messages may be reordered.
 static void adopt_name(struct engine *e, node_id who)
 {
     struct legacy_steady *legacy = &e->legacy;
@@ -307,8 +313,8 @@ void legacy_steady_complete_view(struct engine *e, struct message *view)
     adopt_name(e, who);
 }
 
-// Answers this node's nomination as leader with a status message. Without presence notifications,
-// peers need that sign of life before this node may extend its leadership.
+// Answers this node's nomination as leader with a status message. If the transport does not report
+// presence, that message tells the peers that this node is alive, which it must do to keep leading.
 static void respond_to_naming(struct engine *e, node_id turn_leader, struct effects *fx)
 {
     bool is_reported = turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->present;
@@ -317,7 +323,8 @@ static void respond_to_naming(struct engine *e, node_id turn_leader, struct effe
         return;
     }
     if (e->now_ns < e->suspend.quiet_until_ns || link_is_slow(e)) {
-        // Send later: this node just woke up, or its link is slow (rules J4, J6).
+        // Send later, because the process was just suspended or the connection is slow
+        // (rules J4, J6).
         vers_introduce_soon(e);
     } else {
         vers_send(e, fx);
@@ -329,8 +336,9 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
     return rank > 0 ? nodes_find(&e->nodes, view->members.names[rank - 1]) : NODE_UNKNOWN;
 }
 
-// A member list that is not sent by the turn holder is a hand-over between older releases. This
-// node only notes that the nominee may be leading.
+// Handles the leader nomination in a received member list. If the sender does not hold the turn,
+// the list is a hand-over between nodes of older releases; this node then only records that the
+// nominated node may be leading.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Compatibility with older releases (protocol version 3 and earlier), which have no leases. There
-// the turn holder nominates the steady leader in its member lists (rules O1 to O3). This file can
-// go when support for those releases ends.
+// Compatibility with older releases (protocol version 3 and earlier), which have no leases. In
+// those releases the rotating leader nominates the long-term ("steady") leader in the member lists
+// that it publishes (rules O1 to O3). Remove this file when they are no longer supported.
 #ifndef CORE_LEASE_LEGACY_STEADY_H
 #define CORE_LEASE_LEGACY_STEADY_H
 
@@ -9,7 +9,8 @@
 
 void legacy_steady_init(struct engine *e);
 void legacy_steady_link_down(struct engine *e);
-void legacy_steady_turn_received(struct engine *e); // call when a message about a turn arrives
+// Call when a message arrives that says whose turn it is.
+void legacy_steady_turn_received(struct engine *e);
 
 // Updates what is known about the sender's lease support, from a join, status or lease message.
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m);
@@ -23,16 +24,17 @@ void legacy_steady_view_received(struct engine *e, const struct message *view, b
 // publishes.
 void legacy_steady_complete_view(struct engine *e, struct message *view);
 
-// Notes that a node may be leading, even if its nomination was not received. `id` may be
-// NODE_ABSENT or NODE_UNKNOWN.
+// Records that a node may be the steady leader, even if this node has not seen it nominated. Does
+// nothing for NODE_ABSENT and NODE_UNKNOWN.
 void legacy_steady_may_lead(struct engine *e, node_id id);
 
 // Whether, in a group with nodes of older releases, this node would nominate a different steady
 // leader than the last member list did.
 bool legacy_steady_name_is_outdated(const struct engine *e);
 
-// When to resend the nomination of a new leader, or NEVER. The nominee trusts a nomination only if
-// no different one arrived within the last maximum latency.
+// When to repeat the nomination of a new leader, or NEVER. The repeat is needed because the
+// nominated node ignores a nomination that arrives within the maximum latency after a different
+// one.
 int64_t legacy_steady_repeat_ns(const struct engine *e);
 
 // Whether this node may start a claim for leadership, and whether it may keep its claim or lease.
@@ -47,8 +49,8 @@ int64_t legacy_steady_limit_ns(const struct engine *e);
 // When all nominated nodes of older releases have certainly stopped leading (rule O3).
 int64_t legacy_steady_wait_end_ns(const struct engine *e);
 
-// Reports a node of an older release as the steady leader, one gap (the maximum latency) after its
-// nomination.
+// Emits the event that a node of an older release is the steady leader, one maximum latency after
+// that node was nominated.
 void legacy_steady_due(struct engine *e, struct effects *fx);
 
 #endif

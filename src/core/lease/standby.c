@@ -11,8 +11,8 @@
 
 #include <stddef.h>
 
-// After the best candidate, this many more claim leadership at fixed times; the rest use random
-// delays (rule L2).
+// The candidates ranked 0 to RANKS_IN_ORDER claim leadership at fixed, staggered times. All others
+// use random delays (rule L2).
 enum { RANKS_IN_ORDER = 4 };
 
 void standby_link_down(struct engine *e)
@@ -38,8 +38,9 @@ static bool is_eligible(const struct engine *e)
            legacy_steady_allows_claim(e) && !partition_is_likely(e);
 }
 
-// After an outage the previous leader gets two gaps (maximum latencies) to reconnect and claim
-// first (rule L9).
+// Returns the earliest time at which this node may claim leadership. After a connection outage,
+// other nodes wait an extra two maximum latencies, so that the previous leader can reconnect and
+// claim first (rule L9).
 static int64_t earliest_claim_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
@@ -52,8 +53,8 @@ static int64_t earliest_claim_ns(const struct engine *e)
     return at_ns;
 }
 
-// Records the last time at which claiming was impossible. Candidates count their delays from then,
-// so they keep their order.
+// Records the last time at which this node was not allowed to claim leadership. Each candidate's
+// delay is measured from that time, so that candidates still claim in order of rank.
 void standby_note_blocked(struct engine *e)
 {
     if (e->lease.state != LEASE_IDLE || earliest_claim_ns(e) > e->now_ns || !is_eligible(e)) {
@@ -67,9 +68,9 @@ static bool may_inherit(const struct engine *e)
            lease_free_ns(e, false) <= e->now_ns;
 }
 
-// When this node should claim leadership. After a suspend it reads its backlog first (rule J4), and
-// on a slow link it waits so as to add no load (rule J6). A claim that lost is not retried before
-// its regular repeat interval.
+// Returns when this node should claim leadership. The claim is postponed after a suspend until
+// queued messages are read (rule J4), and on a slow connection to avoid adding load (rule J6). A
+// failed claim is not retried before the normal repeat interval has passed.
 static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -88,8 +89,8 @@ static uint32_t rank_of_claim(const struct engine *e)
     return group_is_mixed(e) ? 0 : candidate_rank(e);
 }
 
-// Candidates without a fixed claim time choose a random delay once all fixed times have passed
-// (rule M5).
+// Claims leadership if the time has come. A low-ranked candidate first waits until all
+// better-ranked ones have had their chance, and then for a random delay (rule M5).
 static void claim_due(struct engine *e, struct effects *fx)
 {
     struct standby *standby = &e->standby;
@@ -124,9 +125,9 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.wish.prefer > nodes_get(&e->nodes, leader)->wish.prefer;
 }
 
-// Handles the leader's heartbeat as a follower. The backup leader also sets an immediate timer,
-// whose firing proves that its receive queue was empty and a later hand-over message is fresh (rule
-// L5).
+// Handles the leader's heartbeat as a follower. If this node is the backup leader, it also starts a
+// zero-length timer. Timers fire only when the receive queue is empty, so this limits how long a
+// later hand-over message can have been queued (rule L5).
 static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
@@ -145,9 +146,10 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     }
 }
 
-// Handles the leader's hand-over to this node (rule L5). The node may lead at once only while the
-// other nodes still wait for it. That deadline is counted from the last time the receive queue was
-// empty, because the message may have been queued since then.
+// Handles the leader's hand-over to this node (rule L5). The other nodes hold back their claims for
+// a limited time, and only within that time may this node lead at once. The time is measured from
+// when the receive queue was last empty, because the hand-over message may have been queued since
+// then.
 static void handle_succession(struct engine *e, const struct message *release)
 {
     struct standby *standby = &e->standby;
@@ -176,11 +178,11 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
     }
 }
 
-// --- L1: informing newcomers ---------
+// --- Telling joining nodes about the lease (rule L1) ---------------------------------------------
 
-// Tells a newcomer about the leader's lease, unless the leader answers first. That is needed only
-// for a lease above 2 gaps (maximum latencies), which the newcomer's own initial wait does not
-// cover.
+// Schedules a message that tells a joining node about the leader's lease, in case the leader does
+// not answer itself. This is needed only for a lease longer than twice the maximum latency; a
+// joining node always waits long enough for a shorter one.
 void standby_init_received(struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;

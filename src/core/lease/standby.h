@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The duties of a node that neither leads nor claims: deciding when to claim (rule L2), answering
-// the leader (rules L3, L5), and telling newcomers about a long lease (rule L1).
+// The duties of a follower: deciding when to claim leadership (rule L2), answering the leader
+// (rules L3, L5), and telling joining nodes about the leader's lease (rule L1).
 #ifndef CORE_LEASE_STANDBY_H
 #define CORE_LEASE_STANDBY_H
 
@@ -16,8 +16,8 @@ void standby_note_blocked(struct engine *e);
 void standby_received(struct engine *e, node_id sender, const struct message *m);
 void standby_init_received(struct engine *e);
 
-// Sends a follower's due responses and claims. Call only from a timer, when the receive queue is
-// empty.
+// Sends this follower's replies and leadership claims that are due. Call only for a timer input,
+// because the receive queue is empty then.
 void standby_due(struct engine *e, struct effects *fx);
 int64_t standby_due_ns(const struct engine *e);
 

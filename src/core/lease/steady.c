@@ -48,8 +48,9 @@ void steady_params_changed(struct engine *e)
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// Marks the sender as alive, unless the message is a delayed one from an earlier process, or a
-// `wait` that another node relays on its behalf.
+// Marks the message's sender as alive. Skipped for a delayed message from an earlier process with
+// the same name, and for a `wait` message, which carries the leader's name but is sent by another
+// node.
 static void note_sender(struct engine *e, node_id sender, const struct message *m,
                         struct effects *fx)
 {
@@ -71,8 +72,9 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
     }
 }
 
-// Whether to ignore a heartbeat because its sender cannot receive and must not block the other
-// nodes (rule F6). A heartbeat that names a backup leader shows that the sender does receive.
+// Whether to ignore a heartbeat because its sender can send but not receive; such a leader must not
+// keep the other nodes from electing one (rule F6). A heartbeat that names a backup leader is
+// accepted, because it shows that the sender knows of other nodes.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&
@@ -125,8 +127,9 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
 
 // --- Other inputs ------------------------------------------------------------------------------
 
-// When a process is reported as gone, restarts this node's claim as a forced one if that shortens
-// the wait (rule L6).
+// Handles a report that a process is gone. If this node is claiming leadership and still waiting
+// for that process's lease to expire, it restarts the claim as a forced one, which skips that wait
+// (rule L6).
 static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);
@@ -141,7 +144,8 @@ static void note_gone(struct engine *e, const struct peer *peer, struct effects 
     }
 }
 
-// The leader takes a new epoch when it learns of a higher one (rule L8).
+// Records an epoch that future epochs must exceed. A follower broadcasts it, so that the leader
+// learns of it and switches to a higher one (rule L8).
 static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
 {
     bool is_higher = epoch > highest_epoch(e);
@@ -202,7 +206,8 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
         failure_detector_timed_out(e, silent, fx);
-        // The leader's outage explains its missing member lists (rule L2).
+        // The leader has failed, so its missing member lists do not indicate a network partition
+        // (rule L2).
         index_forget_misses(e, silent);
     }
 }

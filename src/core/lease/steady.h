@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The steady leader's entry points: passes the engine's inputs to the lease (lease.h), the waits
-// for other leases (lease_waits.h) and the duties of a node on standby (standby.h).
+// Entry points for electing the long-term ("steady") leader. They forward the engine's inputs to
+// the modules for this node's lease (lease.h), other nodes' leases (lease_waits.h) and follower
+// duties (standby.h).
 #ifndef CORE_LEASE_STEADY_H
 #define CORE_LEASE_STEADY_H
 
@@ -9,10 +10,12 @@
 void steady_init(struct engine *e);
 void steady_link_up(struct engine *e);
 
-// Ends the claim or the role, after the engine's phase has changed.
+// Gives up this node's leadership, or its claim to it, on disconnecting. Call after updating
+// `e->join.phase`.
 void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Ends the claim, or hands the role over: this node is disabled, has no value, or stops.
+// Withdraws this node's leadership claim, or hands its leadership over. Call when the node is
+// disabled, loses its tie-breaking value or shuts down.
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Applies the steady leader's rules to a received message. Call after all other handlers.
@@ -24,7 +27,7 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
 // Call when the group's parameters have changed (rule V1).
 void steady_params_changed(struct engine *e);
 
-// Called before each input: ends an expired lease or hand-over.
+// Gives up an expired lease and cancels a hand-over that has timed out. Call before each input.
 void steady_expire(struct engine *e, struct effects *fx);
 
 // Runs the steady leader's due timers. Called after each input.

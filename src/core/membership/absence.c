@@ -48,9 +48,10 @@ void absence_ends(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->is_away = false;
 }
 
-// Adopts a member's announced absence from a member list, if nothing is known here about that
-// member. An absence that has just expired here stays expired, although other nodes may count a
-// little longer. Otherwise the member would never drop out of the list.
+// Records a member's planned absence from a member list, unless this node already knows that the
+// member is present or absent. An absence that has just expired locally is not restarted, although
+// other nodes' timers may run slightly longer. Otherwise the nodes would keep extending it for each
+// other forever.
 static void adopt_entry(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Announced absence (rule S5): a member that leaves keeps its rank in the member list until its
-// announced return time.
+// Planned absence (rule S5): a member can announce that it will be away, for example for a restart.
+// It then keeps its position in the member list until the announced time has passed.
 #ifndef CORE_MEMBERSHIP_ABSENCE_H
 #define CORE_MEMBERSHIP_ABSENCE_H
 
@@ -8,7 +8,7 @@
 
 void absence_init(struct engine *e);
 
-// Sets how long from now this node may be absent; 0 withdraws the announcement.
+// Announces that this node may be absent for the next `span_ns`; 0 cancels the announcement.
 void absence_announce(struct engine *e, int64_t span_ns);
 
 // Records the absence that a node has announced; 0 means none.
@@ -20,11 +20,12 @@ bool absence_begins(struct engine *e, node_id id);
 // Call when a message from the node arrives again.
 void absence_ends(struct engine *e, node_id id);
 
-// Adopts the absences listed in a received member list.
+// Records the other members' planned absences from a received member list.
 void absence_adopt(struct engine *e, const struct members *members, struct effects *fx);
 
-// Writes each member's remaining absence in rank order and returns `seconds`, or NULL if no member
-// is absent. Times are rounded down so that they do not grow as nodes relay them.
+// Writes each member's remaining absence time to `seconds`, in list order. Returns `seconds`, or
+// NULL if no member is absent. Times are rounded down, so that they do not grow as nodes pass them
+// on.
 const uint32_t *absence_list_remaining(const struct engine *e, uint32_t seconds[MEMBERS_MAX]);
 int64_t absence_due_ns(const struct engine *e);
 

@@ -17,7 +17,8 @@ void drain_cancel(struct engine *e)
 
 // --- Confirmations awaited from members ----------------------------------------------------------
 
-// Once a member list is stable, only its members can have work assigned.
+// Records that the member list is stable. From then on only its members can have work, so all
+// records of work from earlier lists are cleared.
 void drain_settled(struct engine *e)
 {
     if (e->drain.was_settled) {
@@ -31,8 +32,9 @@ void drain_settled(struct engine *e)
     }
 }
 
-// Marks the members of a stable list as possibly still working. Also called when an outdated list
-// arrives, which shows that a network partition has healed.
+// If the current member list was stable, records that its members may still be doing work that it
+// assigned. Called before the list is replaced, and when an outdated list arrives, which shows that
+// a network partition has healed.
 void drain_new_view(struct engine *e)
 {
     for (uint32_t i = 0; i < e->ranks.count && e->drain.was_settled; i++) {
@@ -59,9 +61,9 @@ static bool has_share(const struct node *node)
     return node->drained_view < node->owned_view;
 }
 
-// Whether the node has yet to confirm that its old work has stopped. A reachable member must
-// confirm every earlier member list, because one may have taken effect without this node's
-// knowledge. Other nodes are awaited only for work that is known here.
+// Whether the node has yet to confirm that its old work has stopped. A reachable member must always
+// confirm, because it may have work from a member list that this node never saw. Any other node
+// must confirm only if it is known to have had work.
 static bool is_waited_for(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -127,7 +129,8 @@ bool drain_received(struct engine *e, const struct message *m)
     return id != NODE_UNKNOWN && id != SELF && note_drained(e, id, m->view);
 }
 
-// A node stops its work before it sends a leave message (rule J2).
+// A leave message counts as confirmation that the sender's work has stopped, because a node stops
+// its work before it leaves (rule J2).
 bool drain_left(struct engine *e, node_id id)
 {
     return note_drained(e, id, e->view.number);
@@ -150,7 +153,8 @@ void drain_mark_undrained(struct engine *e)
     e->drain.due_ns = NEVER;
 }
 
-// Ignored while this node has a shard index, because it then still has work assigned.
+// Records that the application has stopped its work. The call is ignored while this node has a
+// shard index, because the node then still has work assigned.
 bool drain_done(struct engine *e)
 {
     if (e->index.end_ns != NEVER || !e->drain.undrained) {
@@ -161,7 +165,9 @@ bool drain_done(struct engine *e)
     return true;
 }
 
-// The confirmation is sent after a random delay, so that the members do not all respond at once.
+// Records which members have yet to confirm that their old work has stopped. If this node is among
+// them and has no such work, it confirms after a random delay, so that the members do not all
+// respond at once.
 void drain_adopt(struct engine *e, const struct members *members)
 {
     uint16_t rank = nodes_get(&e->nodes, SELF)->rank;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Draining (rule S4): before a new member list settles, the members that had a share of the work in
-// the previous list get time to confirm that they have stopped. A `drained` message covers all
-// lists up to its number.
+// Draining (rule S4): before work is reassigned under a new member list, the members get time to
+// confirm that they have stopped their old work. A confirmation (`drained` message) carries a list
+// number, and covers all lists up to that number.
 #ifndef CORE_MEMBERSHIP_DRAIN_H
 #define CORE_MEMBERSHIP_DRAIN_H
 
@@ -23,7 +23,8 @@ void drain_forget(struct engine *e, node_id id);
 // before.
 bool drain_received(struct engine *e, const struct message *m);
 
-// Treats a leave message as a confirmation (rule J2). Returns the same as drain_received().
+// Treats a leave message as confirmation that the sender's work has stopped (rule J2). Returns the
+// same as drain_received().
 bool drain_left(struct engine *e, node_id id);
 
 // Call when a node returns, because it may again have work under the current member list.
@@ -32,8 +33,9 @@ void drain_returned(struct engine *e, node_id id);
 // Whether any node has yet to confirm that its old work has stopped.
 bool drain_is_awaited(const struct engine *e);
 
-// Lists who has yet to confirm that its old work has stopped: one flag for all nodes outside the
-// member list, then one per member. Returns `waits`, or NULL if nobody is awaited.
+// Writes flags for the nodes that have yet to confirm that their old work has stopped: one flag for
+// all nodes outside the member list, then one per member. Returns `waits`, or NULL if all have
+// confirmed.
 const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX + 1]);
 
 // --- This node's confirmation ---
@@ -48,8 +50,8 @@ void drain_mark_undrained(struct engine *e);
 // outstanding.
 bool drain_done(struct engine *e);
 
-// Adopts from the current member list which members have yet to confirm that their old work has
-// stopped. Schedules this node's confirmation if it is among them.
+// Reads from a received member list which members have yet to confirm that their old work has
+// stopped. Schedules this node's confirmation if it is one of them.
 void drain_adopt(struct engine *e, const struct members *members);
 
 // Cancels the scheduled `drained` message.

@@ -122,8 +122,8 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
     ranks_update_and_invalidate(e, id, fx);
 }
 
-// A node that returns after more than 2 gaps (maximum latencies) may come from a healed partition,
-// so the turn holder sends it the turn order (rule H3).
+// If a node returns after being gone for more than twice the maximum latency, the leader sends it
+// the turn order, because the node may have been in another network partition (rule H3).
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
@@ -146,7 +146,8 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
     mark_alive(e, id, fx);
 }
 
-// Logs a node of an older release once, and again if the node upgrades and then downgrades.
+// Logs a warning the first time a node is seen to run an older release, and again if it is upgraded
+// and later downgraded.
 static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -158,9 +159,9 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
     node->is_actord = true;
 }
 
-// A message that arrives within a gap (the maximum latency) after its sender was reported as gone
-// was already in flight, unless it is an `init` join message or comes from another process (rule
-// H1). Any other message shows that the sender is alive.
+// Marks the sender of a message as alive (rule H1). The exception is a message that arrives within
+// the maximum latency after its sender was reported as gone, since it may have been sent before. A
+// join message, or a message from a new process, always counts.
 static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -197,7 +198,7 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
     } else if (m->type == MESSAGE_VERS && m->unready) {
         node->ready = READY_NO;
     } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->is_actord)) {
-        node->ready = READY_UNKNOWN; // restarted, or became ready
+        node->ready = READY_UNKNOWN; // the node has restarted, or can lead again
     } // a join message may arrive after the same node's status message, and must not override it
 }
 
@@ -219,17 +220,17 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
     note_gone(e, id, MEMBER_EXPIRED, fx);
 }
 
-// Marks a silent node as gone. No message of it can be in flight, so its next one shows that it is
-// alive (rule H1).
+// Marks a node as gone because it has been silent for too long. The time is backdated, so that the
+// node's next message marks it as alive again instead of being taken for a delayed one (rule H1).
 static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 {
     mark_gone(e, id, MEMBER_EXPIRED, fx);
     nodes_get(&e->nodes, id)->gone_ns = e->now_ns - e->params.gap_ns;
 }
 
-// A leader whose lease timed out keeps its place in the turn order. It may only be frozen, while
-// its applications still rely on the end time that they were given. Also, the lease may have timed
-// out at only some members, which would then disagree on the order.
+// Marks a leader whose lease has timed out as gone, but leaves it in the leader rotation. It may
+// only be frozen, and its applications may still rely on the promised end of its turn. Also, other
+// members may not have seen the timeout, and would then disagree on the turn order.
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -247,9 +248,10 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     }
 }
 
-// Expires silent members while this node is the only one that takes turns. Missed turns (rule E1)
-// cannot reveal dead members then, because this node always renews first. A live member that can
-// lead would have sent something (rule D2).
+// Marks long-silent members as gone while this node is the only one that takes turns as leader.
+// Dead members are normally detected by their missed turns (rule E1), but a lone leader renews its
+// turn before anyone can miss one. A live member that is able to lead would have sent a message by
+// now (rule D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
     if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
@@ -269,8 +271,8 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
     const struct node *node = nodes_get(&e->nodes, id);
-    // Some brokers redeliver the presence record of a dead node, so there the record counts only if
-    // the node has sent something since it was reported as gone (rule H4).
+    // Some brokers keep reporting a dead node as present. With those, the report is trusted only if
+    // the node has sent a message since it was last reported as gone (rule H4).
     bool is_known = node->present && (!e->config.lingers || node->last_message_ns > node->gone_ns);
     if (!is_known && !absence_begins(e, id)) {
         leave_member(e, id, MEMBER_EXPIRED, fx);
@@ -286,12 +288,14 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
         return;
     }
     if (id == e->order.expected && id != SELF) {
-        // Stop waiting for this long-silent node to join the rotation. A leader that is alone
-        // renews too early to ever count a missed turn.
+        // Stop expecting this long-silent node to join the leader rotation. Otherwise a lone leader
+        // would expect it forever, because that leader renews its turn before the node can miss
+        // one.
         order_expect_nobody(e);
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
-        failure_detector_silent(e, id, fx); // may begin an announced absence
+        // Starts the node's planned absence, if it announced one.
+        failure_detector_silent(e, id, fx);
     }
     node_cache_evict_stale(e, id);
 }
@@ -309,8 +313,8 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
         return;
     }
     if (gives_up && m->type == MESSAGE_VERS && m->unready) {
-        // The leader reports that it is no longer ready, so it has already ended its turn (rule
-        // J2).
+        // The leader reports that it can no longer lead, so its turn has ended and another node may
+        // take over (rule J2).
         handover_start(e, true);
     }
     note_alive(e, id, m, fx);

@@ -52,7 +52,7 @@ int64_t index_settle_ns(const struct engine *e)
     return later(e->config.settle_ns, least_ns);
 }
 
-// How long a shard index lasts without confirmation.
+// How long a shard index stays valid unless another stable member list renews it.
 static int64_t index_lifetime_ns(const struct engine *e)
 {
     return e->params.cycle_ns + e->params.gap_ns * 7 / 2;
@@ -77,7 +77,7 @@ void index_link_up(struct engine *e, struct effects *fx)
 {
     e->index.heard_ns = e->now_ns;
     e->index.usable_ns =
-        e->now_ns + index_lifetime_ns(e); // a partition may have healed while the link was down
+        e->now_ns + index_lifetime_ns(e); // a partition may have healed during the disconnect
     index_invalidate(e, fx);
     if (e->config.has_roster && !e->index.reported_settling) {
         report_settling(e, fx);
@@ -99,20 +99,22 @@ void index_expire(struct engine *e, struct effects *fx)
 }
 
 // --- The member list expected from each turn -----------------------------------------------------
-// Each turn must bring a member list, because beacons alone do not prove full connectivity. A
-// network path may drop only large packets, and a bridge may forward only one channel. Beacons then
-// reach both sides, while each side has its own lists.
+// Each leader must publish a member list during its turn, and a missing list is treated as a
+// network fault. Turn announcements alone do not prove full connectivity: a network path may drop
+// only large packets, and a bridge may forward only one channel. Announcements then reach both
+// sides, while each side has its own member lists.
 
-// How long to wait for a turn's member list. The holder publishes it when its turn takes effect,
-// which in older releases may be 3 gaps (maximum latencies) after its beacon.
+// How long to wait for a new leader's member list. The leader publishes the list when its turn
+// starts, which in older releases can be three times the maximum latency after it announced the
+// turn.
 static int64_t view_wait_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 2 + 2 * params_slack_ns(&e->params);
 }
 
-// Counts a turn that brought no member list, unless its holder is a Python node or cannot lead;
-// those publish none. The check is made this late because a node may be recognized as actord only
-// after its turn has begun.
+// Records that a leader published no member list during its turn. Python peers and nodes that
+// cannot lead are exempt, because they never publish one. The exemption is checked only now,
+// because the leader's implementation may be unknown when its turn begins.
 static void miss_view(struct engine *e, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, e->index.view_of);
@@ -129,8 +131,8 @@ static void miss_view(struct engine *e, struct effects *fx)
     index_invalidate(e, fx);
 }
 
-// One missing member list may be due to a leader that died or was suspended. Two in a row indicate
-// a partitioned channel.
+// Reports a partition if a member has failed to publish its member list in two turns in a row. A
+// single failure may only mean that the member died or was suspended.
 bool index_channel_is_partitioned(const struct engine *e)
 {
     bool is_partitioned = false;
@@ -173,8 +175,9 @@ void index_forget_misses(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->viewless = 0;
 }
 
-// Credits a received member list to its sender, which may be the previous turn's leader. Older
-// releases do not identify the sender, so the current leader is assumed.
+// Records that the sender has published its member list. The sender may be the previous turn's
+// leader. Older releases do not identify the sender, so their lists are attributed to the current
+// leader.
 void index_view_received(struct engine *e, const struct message *m)
 {
     bool is_due = e->index.view_due_ns != NEVER;
@@ -190,7 +193,8 @@ void index_view_received(struct engine *e, const struct message *m)
     }
 }
 
-// A missing member list is not counted during a hand-over, because the old leader has stopped.
+// Handles the timeout for the leader's member list. During a hand-over the missing list is not
+// counted as a fault, because the old leader has already stopped.
 void index_view_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
@@ -202,8 +206,9 @@ void index_view_due(struct engine *e, struct effects *fx)
 
 // --- Received messages ---------------------------------------------------------------------------
 
-// Messages that follow a long silence may be stale: a stalled link delivers its backlog at once,
-// and so does the queue of a process that was suspended unnoticed.
+// Records that a message has arrived. After a long silence, the next messages are treated as
+// possibly outdated, because they may have been queued by a stalled connection or during an
+// undetected suspend.
 void index_note_traffic(struct engine *e)
 {
     int64_t alive_ns = e->config.lease_ns > 0 ? e->turn_lease.acked_ns : e->beacons.last.at_ns;
@@ -226,8 +231,8 @@ bool index_may_be_stale(const struct engine *e)
     return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns;
 }
 
-// Renews the shard index after a suspend. The member list may have waited in the queue, so the
-// renewal counts from the last beacon that was read on time.
+// Renews the shard index after a suspend. The member list may have waited in the queue, so the new
+// lifetime is measured from the last turn announcement that was read promptly, not from now.
 static void renew_after_waking(struct engine *e)
 {
     const struct head *head = &e->turn.head;

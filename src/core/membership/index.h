@@ -12,22 +12,23 @@ void index_link_up(struct engine *e, struct effects *fx);
 // Call for every received message, to detect a backlog after a long silence.
 void index_note_traffic(struct engine *e);
 
-// Starts waiting for the member list that the new turn should bring.
+// Starts the timeout within which the new turn's leader must publish a member list.
 void index_turn_begins(struct engine *e, struct effects *fx);
 
-// Resets the count of the node's turns that brought no member list.
+// Resets the count of turns in which the node failed to publish a member list.
 void index_forget_misses(struct engine *e, node_id id);
 
 void index_view_received(struct engine *e, const struct message *m);
 
-// Counts a missed member list if the wait has timed out.
+// Records that the current leader has failed to publish a member list, if the timeout for that has
+// passed.
 void index_view_due(struct engine *e, struct effects *fx);
 
-// Stops waiting for the turn's member list.
+// Stops waiting for the current leader to publish its member list.
 void index_cancel_view_wait(struct engine *e);
 
-// Whether the side channel (GROUP/@) seems partitioned: a member's beacons arrive, but its member
-// lists do not.
+// Whether the channel for member lists (GROUP/@) seems to be partitioned: a member's turn
+// announcements arrive on the main channel, but its member lists do not arrive.
 bool index_channel_is_partitioned(const struct engine *e);
 
 // Gives up the shard index and restarts the wait for stable membership. Call when the members
@@ -48,14 +49,14 @@ void index_await_old_indexes(struct engine *e);
 // stable.
 void index_acquire(struct engine *e, struct effects *fx);
 
-// How long membership must stay unchanged for a member list to settle (rule S1).
+// How long membership must stay unchanged before the member list counts as stable (rule S1).
 int64_t index_settle_ns(const struct engine *e);
 
 // Whether the member list contains exactly the members that this node knows to be present.
 bool view_matches_members(const struct engine *e);
 struct name view_publisher(const struct engine *e);
 
-// The names in the current member list; the result borrows from `e` and `fx`.
+// Returns the names in the current member list. The result points into `e` and `fx`.
 struct members view_names(const struct engine *e, struct effects *fx);
 
 // Appends an event with the member list's number, publisher and members.

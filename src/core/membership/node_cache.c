@@ -5,8 +5,9 @@
 #include "core/base/predicates.h"
 #include "ranks.h"
 
-// Upper limit on the number of turns for which an unseen node is remembered (rule H4). Below it, a
-// node is kept for 2 * N * `nodes` turns, within which each of N nodes leads once (invariant I11).
+// Upper limit on the number of turns for which a silent node is remembered (rule H4). The normal
+// period is 2 * N * (rotation size) turns for N known nodes, which is long enough for every node to
+// lead once (invariant I11).
 enum { FORGET_TURNS_MAX = 1000000 };
 
 void node_cache_init(struct engine *e, void *memory, uint32_t allocated, struct name self)

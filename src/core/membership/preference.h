@@ -19,7 +19,8 @@ const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[M
 bool preference_is_set(const struct node *node);
 
 // Returns the position in `ids` of the node that should be first in the member list, or `count` if
-// no node is eligible. If `is_led` is set, ids[0] is first at present.
+// no node is eligible. `is_led` means that ids[0] is first in the current list, and keeps that
+// place unless it is preempted.
 uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uint32_t count,
                                  bool is_led);
 

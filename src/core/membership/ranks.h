@@ -5,16 +5,17 @@
 
 #include "core/base/engine_state.h"
 
-// Returns the memory size in bytes for a member list's ranks. A received list may add as many nodes
-// as the node table holds; if the table is full, some of them are evicted at once.
+// Returns the size in bytes of the array of member ids. The array has up to twice as many entries
+// as the node table, because a received member list may name a whole table's worth of new nodes,
+// which evict others.
 size_t ranks_bytes(uint32_t allocated);
 void ranks_init(struct engine *e, void *memory);
 void ranks_relocate(struct engine *e, void *memory);
 
-// Starts a member list of `count` members, with all ranks unassigned.
+// Starts a new member list with `count` empty positions.
 void ranks_begin(struct engine *e, uint32_t count);
 
-// Assigns a rank, counted from 1.
+// Puts a node at position `rank` of the member list, counted from 1.
 void ranks_assign(struct engine *e, node_id id, uint32_t rank);
 
 // Re-evaluates whether a node counts as a member. Returns true if that has changed.
@@ -33,7 +34,7 @@ void ranks_exclude_unlisted(struct engine *e);
 // is alive.
 void ranks_readmit(struct engine *e, node_id id);
 
-// Removes a node from the ranks before its eviction from the node table.
+// Removes a node from the member list. Call before evicting it from the node table.
 void ranks_forget(struct engine *e, node_id id);
 
 #endif

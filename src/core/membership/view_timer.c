@@ -31,8 +31,8 @@ void view_timer_untagged(struct engine *e)
     e->view_timer.due_ns = NEVER;
 }
 
-// The turn holder needs no answer timer, because it publishes anyway. Nodes outside the turn order
-// may be numerous, so they add a random delay (rule M5).
+// The leader schedules no reply, because it publishes the member list anyway. Nodes outside the
+// leader rotation add a random delay, because there may be many of them (rule M5).
 void view_timer_schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);

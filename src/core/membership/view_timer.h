@@ -7,23 +7,26 @@
 
 void view_timer_init(struct engine *e);
 
-// Schedules a publication, at most one per gap (the maximum latency), if this node holds the turn.
+// Schedules sending the member list if it is this node's turn as leader. Consecutive lists are at
+// least one maximum latency apart.
 void view_timer_publish_soon(struct engine *e);
 
-// Sets the publication time; NEVER cancels the publication.
+// Sets when the member list is next sent; NEVER cancels the sending.
 void view_timer_publish_at(struct engine *e, int64_t at_ns);
 
-// Schedules an immediate publication when a turn begins or is renewed.
+// Schedules sending the member list at once. Call when this node's turn as leader begins or is
+// renewed.
 void view_timer_tagged(struct engine *e);
 
-// Cancels the publication when this node has no turn.
+// Cancels sending the member list. Call when this node's turn as leader is over.
 void view_timer_untagged(struct engine *e);
 
-// Schedules sending the current member list to a node that sent an outdated one. The delay differs
-// per node, and the rate is limited to one per two maximum latencies.
+// Schedules sending the current member list in reply to an outdated one. Each node uses a different
+// delay, and replies at most once in twice the maximum latency.
 void view_timer_schedule_response(struct engine *e);
 
-// Cancels the answer, as when another node has sent the current member list.
+// Cancels the scheduled reply to an outdated member list, for example because another node has
+// already replied.
 void view_timer_cancel_response(struct engine *e);
 
 // Notes that the member list has been sent.
