@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Administrative requests to the leader: changes of a member's role and of the command version.
+// Sends administrative requests to the leader: to change a member's role, or to enable a newer
+// version of the custom objects' commands.
 #include "strict_internal.h"
 
 static void complete_request(struct admin_request *admin, int result)

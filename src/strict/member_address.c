@@ -33,8 +33,9 @@ static void add_ip(struct hello *to, int max, const char *ip, const char *port, 
     }
 }
 
-// Advertises the node's own announced address first, and then the host's other addresses. Loopback
-// serves peers on this host; on other hosts that dial fails or finds the wrong member.
+// Lists the addresses to advertise: the node's main address, the host's other addresses, and then
+// 127.0.0.1. The loopback address is for peers on this host; a peer on another host that tries it
+// fails to connect, or rejects the member that it finds there.
 static void add_host_addresses(struct hello *to, const char *announced, const char *port,
                                bool has_ipv6)
 {
@@ -49,7 +50,7 @@ static void add_host_addresses(struct hello *to, const char *announced, const ch
     json_decref(about);
 }
 
-// A configured address without a port gets the port of the listener.
+// Advertises the configured address. If the address has no port, the listener's port is appended.
 static void add_configured(struct hello *to, const char *address, const char *port)
 {
     struct mesh_target target;

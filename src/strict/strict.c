@@ -42,8 +42,8 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     case FRAME_RPC_RESPONSE:
         return leader_rpc_receive_response(&s->rpc, body, len);
     case FRAME_BOOTSTRAP_VOTE:
-        // A bootstrap vote needs no action: nodes of release 0.2.0 count the votes, and then add
-        // this node.
+        // Ignore this vote to form a cluster. Nodes of release 0.2.0 send and count such votes,
+        // start the cluster themselves, and then add this node.
         return len == 8;
     case FRAME_BOOTSTRAP_REPORT:
         return bootstrap_driver_receive_report(&s->membership, from, body, len);
@@ -56,8 +56,8 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     }
 }
 
-// A killed process closes its connections, so Raft takes a disconnect as a sign that the peer is
-// gone.
+// Handles a connection that has opened or closed. A closed connection is reported to Raft as a sign
+// that the peer is down, because the connections of a killed process close at once.
 static void on_connected(void *context, uint64_t id, uint64_t cluster, bool is_up)
 {
     struct actor_strict *s = context;
@@ -176,7 +176,7 @@ static void init_membership(struct actor_strict *s)
     bootstrap_driver_init(&s->membership);
 }
 
-// Initializes the modules that depend on the member.
+// Initializes the modules that use the replica, which must already be open.
 static void init_modules(struct actor_strict *s)
 {
     int64_t response_timeout_ns = 2 * s->config.election_ns;
@@ -207,7 +207,8 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
         return ACTOR_EIO;
     }
     init_modules(s);
-    // Raft elects the leader from now on, so the ordinary election engine only listens.
+    // Disable the election of ordinary (non-strict) groups for this actor, because Raft elects the
+    // leader from now on.
     actor_disable(actor);
     actor->election_ops = &strict_election_ops;
     actor->election_context = s;
@@ -245,9 +246,9 @@ static void abort_requests(struct actor_strict *s)
     }
 }
 
-// Completes all requests, ends the role and frees the modules that depend on the member. If locks
-// are held, the session stays open and the locks expire with their TTL, because the work that they
-// protect may continue briefly.
+// Shuts the member down: aborts pending requests, ends its leadership and frees the modules. If
+// locks are held, the session is left open so that they expire after their TTL instead of being
+// released, because the work that they protect may continue briefly.
 static void leave(struct actor_strict *s)
 {
     bool holds_locks = locks_stop(&s->locks);

@@ -20,7 +20,8 @@ static void poll_solo(struct actor_strict *s)
 {
     if (s->wants_solo && replica_force_new_cluster(s->replica)) {
         s->wants_solo = false;
-        strict_end_role(s, "lease"); // any leadership belonged to the old cluster
+        // If this member led the old cluster, report that its leadership has ended.
+        strict_end_role(s, "lease");
     }
 }
 

@@ -117,7 +117,7 @@ int actor_explain_bad_call(const char *object, const char *operation, bool is_re
 // --- Blocking calls ------------------------------------------------------------------------------
 
 struct waiting {
-    int fd; // an eventfd that signals completion; -1: this thread runs the loop
+    int fd; // an eventfd that signals completion; -1: the waiting thread runs the event loop itself
     bool is_done;
     int result;
     uint8_t *to;
@@ -185,7 +185,7 @@ int actor_call_wait(struct actor_strict *s, const char *object, const char *oper
     if (index != NULL) {
         *index = waiting.index;
     }
-    // ACTOR_EINVAL must not be returned: it has the same value as ACTOR_NO_LEADER, which invites a
-    // retry.
+    // Report an invalid call as ACTOR_BAD. ACTOR_EINVAL has the same value as ACTOR_NO_LEADER, so
+    // the caller would retry the call.
     return error == ACTOR_OK ? waiting.result : error == ACTOR_EINVAL ? ACTOR_BAD : ACTOR_BUSY;
 }

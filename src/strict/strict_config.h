@@ -15,8 +15,8 @@ struct custom_object {
 
 struct actor_strict_config {
     char store[STRICT_PATH_MAX]; // path of the store file; "": none
-    // If set, the next actor_strict_new(), and only that one, must delete the store, and restore
-    // `backup` if it is set.
+    // If true, the next actor_strict_new() deletes the store, or replaces it with `backup` if that
+    // is set. It also clears this flag, so the reset happens only once.
     bool is_reset;
     char backup[STRICT_PATH_MAX]; // path of the backup to restore; "": none
     // The endpoint to listen on, and the address to advertise; "": the default.

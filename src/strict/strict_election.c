@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
-// Implements a group's election interface with Raft: the lease, hand-over and disabling.
+// Implements a group's leadership operations with Raft: querying the lease, handing over
+// leadership, and disabling this node as a leader.
 #include "strict_internal.h"
 
-// Carries out a requested hand-over of leadership. While the application retains the lease to
-// finish its work (rule L7), this member remains the Raft leader.
+// Transfers leadership if a hand-over was requested or this node is disabled. If the application
+// has asked to keep the lease until its work has stopped (rule L7), the transfer waits until the
+// application releases the lease.
 void strict_poll_handover(struct actor_strict *s)
 {
     int64_t end_ns = raft_lease_until_ns(replica_raft(s->replica));

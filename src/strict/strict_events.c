@@ -28,8 +28,9 @@ void strict_emit(struct actor_strict *s, struct actor_event event)
 
 // --- This member's role --------------------------------------------------------------------------
 
-// Emits the leadership events. In a strict group, the Raft leader has both kinds of leadership of
-// an ordinary group: the turn and the steady role.
+// Tells the application that this member leads until `until_ns`. An ordinary group has two kinds of
+// leader, a rotating one (TAG and RENEW events) and a long-term one (STEADY events). The Raft
+// leader acts as both, so both events are emitted.
 static void emit_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
 {
     strict_emit(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,
@@ -70,8 +71,8 @@ void strict_emit_stopping(struct actor_strict *s, int64_t until_ns)
     strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = until_ns});
 }
 
-// Starts or extends this member's leadership as the application sees it. Raft may elect a member
-// whose actor is disabled; the application gets no events for that term.
+// Tells the application that this member's leadership has started or was extended. Raft may also
+// elect a member that the application has disabled; no events are emitted in that case.
 static void extend_role(struct actor_strict *s, int64_t until_ns)
 {
     bool is_new = !s->is_tagged;
@@ -111,9 +112,10 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
     return name;
 }
 
-// Emits the `ping` event that names the leader. The event is held back if the leader's connection
-// has ended, or if only its id is known, since either would look like a failover. A leader of
-// release 0.2.0 may connect before the hello with its name has arrived.
+// Emits the `ping` event, which tells the application who leads. The event is postponed while the
+// leader is disconnected or only its id is known, because the application would mistake either for
+// a change of leader. The name can be unknown if a leader of release 0.2.0 connects before its
+// announcement arrives.
 static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
     if (!membership_has_leader(&s->membership)) {
@@ -162,7 +164,8 @@ static void follow_leader(struct actor_strict *s, uint64_t id)
     }
 }
 
-// Emits `strict-ready`, `strict-lost` and the periodic `ping`.
+// Emits the events that report on the leader: `strict-ready` when the group first has a leader,
+// `strict-lost` after four election timeouts without one, and the periodic `ping` that names it.
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns)
 {
     const struct raft *raft = replica_raft(s->replica);
@@ -213,7 +216,8 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
         membership_on_removed(&s->membership);
         return;
     case RAFT_INSTALL_SNAPSHOT:
-        // Entries covered by the snapshot produce no responses here, so ask again.
+        // Resend the pending calls: a call that the snapshot already includes is never applied on
+        // this member, so its response would not arrive otherwise.
         calls_resend_all(&s->calls);
         return;
     case RAFT_SEND:

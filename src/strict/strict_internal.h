@@ -32,7 +32,7 @@ struct actor_strict {
     struct reads reads;
     struct locks locks;
     struct membership membership;
-    // The node's announcement from which the advertised endpoints were last derived.
+    // A copy of the JSON text with this node's IP addresses, used to detect when they change.
     char *announced;
     struct admin_request admin[ADMIN_MAX];
     uint64_t ticket;
@@ -47,24 +47,25 @@ struct actor_strict {
     void *closed_context;
     // The actor's link, kept while closing because the actor may already be freed.
     struct actor_link *closing_on;
-    uint64_t leader; // the other member last reported as leader; 0: none
+    uint64_t leader; // the id of the leader that Raft last reported; 0: none, or this member
     int64_t heard_ns, ping_ns;
-    int64_t unnamed_until_ns; // until then, a leader without a known name is not reported
+    // Until this time, wait for the leader's name instead of reporting the leader by its id.
+    int64_t unnamed_until_ns;
     struct ratelimit foreign_log;
     bool is_tagged, is_ready, is_lost, is_in_callback;
-    bool wants_solo;      // a new single-member cluster is due once the store is idle
-    bool has_created;     // the requested bootstrap has taken place
-    bool is_disabled;     // the actor is disabled, so a leader must hand over
+    bool wants_solo;  // actor_strict_solo() was called, and waits for the store to become idle
+    bool has_created; // the cluster requested by actor_strict_create() has been created
+    bool is_disabled; // the application has disabled this node, so it must give up any leadership
     bool is_handing_over; // a hand-over to `successor` was requested
     uint64_t successor;   // id of the member to hand over to; 0: the most up-to-date voter
-    // Leadership has ended, but the lease is retained while the application stops its work (rule
-    // L7).
+    // The application was told to stop leading, but this member keeps the lease until the
+    // application has stopped its work (rule L7).
     bool is_stopping;
     bool is_released; // the application has stopped its work and released the retained lease
 };
 
-// Takes the link's lock, because any thread may call after actor_link_start(), and wakes the loop
-// so that it sees the changes.
+// Locks the link's mutex until the end of the scope, because any thread may call the API after
+// actor_link_start(). Also wakes the event loop, so that it notices the changes.
 #define STRICT_LOCK_SCOPE(s)           \
     LINK_LOCK_SCOPE((s)->actor->link); \
     link_wake(held)
@@ -75,7 +76,8 @@ void strict_log(void *context, int level, const char *text);
 // Emits an event with the Raft term added.
 void strict_emit(struct actor_strict *s, struct actor_event event);
 void strict_emit_untag(struct actor_strict *s, const char *reason);
-// `until_ns` is 0 if the lease has ended.
+// Emits the `stopping` event: the application may finish its work until `until_ns`. An `until_ns`
+// of 0 means that the lease has ended.
 void strict_emit_stopping(struct actor_strict *s, int64_t until_ns);
 void strict_end_role(struct actor_strict *s, const char *reason);
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns);

@@ -53,7 +53,7 @@ int64_t actor_lock_held_until(const struct actor_strict *s, const char *lock, co
     return locks_until_ns(locks_find(&s->locks, lock, context));
 }
 
-// --- One request for each lock -------------------------------------------------------------------
+// --- Lock functions that allow only one request per lock name ------------------------------------
 
 int actor_lock(struct actor_strict *s, const char *lock, int64_t ttl_ns, bool wait,
                actor_lock_fn *on_lock, void *context)

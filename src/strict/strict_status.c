@@ -88,8 +88,8 @@ static const char *role_of(const struct actor_strict *s)
 
 // --- Health --------------------------------------------------------------------------------------
 
-// Returns whether the group has a quorum. A leader steps down without a majority (rule Q5), so
-// contact with a leader proves one.
+// Returns whether this node is a member of a group that has a quorum. Contact with a leader is
+// sufficient proof, because a leader steps down when it loses its majority (rule Q5).
 static bool has_quorum(const struct actor_strict *s)
 {
     return strcmp(role_of(s), "none") != 0 && membership_has_leader(&s->membership);

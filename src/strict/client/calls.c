@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Queues, sends and retries replicated calls within a session, and accepts them on the leader.
+// Queues calls to the replicated objects, sends them to the leader and retries them. Also holds the
+// leader's side, which appends the received calls to the Raft log.
 #include "calls.h"
 
 #include "strict/replica/raft_codec.h"
@@ -13,8 +14,8 @@
 #define BACKOFF_NS (10 * NS_PER_MS) // backoff after a call was rejected or could not be sent
 
 enum {
-    // The maximum number of pending calls. Each call acknowledges the responses before the oldest
-    // pending call, so this also bounds the responses that the members cache.
+    // The maximum number of pending calls. The members cache each response until this client
+    // confirms that it has all responses up to that one, so this limit also bounds their cache.
     PENDING_MAX = OBJECTS_CALLS_MAX,
     PENDING_BYTES = 4 * 1024 * 1024,
     FRAME_BYTES = 256 * 1024, // a frame of calls is sent once it reaches this size
@@ -23,7 +24,8 @@ enum {
 struct pending_call {
     STAILQ_ENTRY(pending_call) next;
     uint64_t number; // the call's sequence number in the session; 0: never sent
-    // Number of the blocked call whose final response this call acknowledges; kept on resend.
+    // The sequence number of an earlier call that had to wait, such as for a lock. This call
+    // confirms that its final response has arrived; 0: none. Unchanged when this call is resent.
     uint64_t late_ack;
     int64_t until_ns;
     bool needs_outcome, has_timed_out;
@@ -78,7 +80,8 @@ static void finish(struct calls *c, struct pending_call *p, int result)
     STAILQ_INSERT_TAIL(&c->completed, p, next);
 }
 
-// Runs the callbacks of completed calls. A callback may append to the list.
+// Runs the callbacks of completed calls and frees the calls. A callback may add further completed
+// calls, which are handled too.
 static void run_callbacks(struct calls *c)
 {
     struct pending_call *p;
@@ -100,7 +103,8 @@ static void unlink_call(struct calls *c, struct pending_list *list, struct pendi
     STAILQ_REMOVE(list, p, pending_call, next);
 }
 
-// Completes either all sent calls or all unsent calls of a list, as `are_sent` selects.
+// Completes calls of a list with `result`: those already sent if `are_sent` is true, otherwise
+// those not yet sent.
 static void finish_all(struct calls *c, struct pending_list *list, bool are_sent, int result)
 {
     struct pending_call *after;
@@ -191,8 +195,8 @@ bool calls_submit(struct calls *c, const struct calls_request *call)
     p->until_ns = calls_deadline_ns(now_ns, call->timeout_ns);
     c->count++;
     c->bytes += p->len;
-    // The limits on pending calls do not apply to calls without a callback: those release a lock or
-    // withdraw a wait, and would not be retried if refused.
+    // Reject the call if too many are pending. Calls without a callback are exempt: they release a
+    // lock or cancel a wait, and nothing would retry them.
     if (p->on_response != NULL && (c->count > PENDING_MAX || c->bytes > PENDING_BYTES)) {
         finish(c, p, CALLS_BUSY);
     } else {
@@ -249,8 +253,8 @@ static void copy_value(struct pending_call *p, const struct objects_response *re
     }
 }
 
-// Queues the acknowledgement of a blocked call's final response. All members cache that response
-// until a later call carries the acknowledgement.
+// Notes that the final response to a blocked call (one that waited, such as for a lock) has
+// arrived. A later call reports this to the members, which cache the response until then.
 static void queue_late_ack(struct calls *c, uint64_t number)
 {
     if (c->late_ack_count < OBJECTS_WAITING_MAX) {
@@ -305,7 +309,8 @@ void calls_resend_all(struct calls *c)
     replica_schedule_poll(c->replica, replica_now_ns());
 }
 
-// The frame's body is the number of the first call to resend; 0 means all calls.
+// Handles the leader's rejection of calls. The frame's body is the sequence number of the first
+// call to resend; 0 means all calls.
 bool calls_receive_rejection(struct calls *c, const uint8_t *body, size_t len)
 {
     if (len != 8) {
@@ -332,8 +337,9 @@ static bool has_leader(const struct calls *c)
     return leader != 0 && (is_leader(c) || mesh_is_up(replica_mesh(c->replica), leader));
 }
 
-// Sends the collected calls to the leader. The frame starts with the number of its first call, or
-// with 0 for session commands and resent blocked calls.
+// Sends the batched calls to the leader in one frame. The frame starts with the sequence number of
+// its first call, or with 0 if it opens or ends a session, or resends calls that are blocked in a
+// wait queue.
 static bool send_frame(struct calls *c)
 {
     uint64_t leader = raft_leader(replica_raft(c->replica));
@@ -377,8 +383,8 @@ static void back_off(struct calls *c, int64_t now_ns)
     c->backoff_until_ns = now_ns + BACKOFF_NS;
 }
 
-// Gives a call its sequence number and the acknowledgement that it carries. Both are assigned only
-// once, so that a resent call is identical.
+// Gives a call its sequence number, and attaches one pending acknowledgement of an earlier
+// response. Both are assigned only once, so that a resent call is identical.
 static void assign_number(struct calls *c, struct pending_call *p)
 {
     if (p->number == 0) {
@@ -464,8 +470,8 @@ static void send_all(struct calls *c, int64_t now_ns)
 
 // --- Timeouts ------------------------------------------------------------------------------------
 
-// Removes a blocked call from its wait queue. The call's response then shows whether it was served
-// first.
+// Asks the cluster to remove a blocked call from its wait queue. The call may succeed before this
+// request is applied; the call's own response tells which happened.
 static void withdraw(struct calls *c, struct pending_call *p)
 {
     uint8_t number[10] = {0x81, 0x1b}; // CBOR: an array of one 64-bit integer
@@ -477,8 +483,9 @@ static void withdraw(struct calls *c, struct pending_call *p)
                                             .len = sizeof number});
 }
 
-// Reports a timeout for a call that was already sent. The call keeps its number and is still resent
-// if necessary, but its result is discarded unless the caller needs the outcome.
+// Handles the timeout of a call that was already sent: reports CALLS_UNKNOWN and discards the later
+// result. With `needs_outcome`, the callback waits for the real result instead. In both cases the
+// call stays pending, and is resent if necessary.
 static void report_unknown(struct pending_call *p)
 {
     struct calls_response response = {.result = CALLS_UNKNOWN, .number = p->number};

@@ -32,8 +32,8 @@ struct calls_request {
     const uint8_t *arguments; // a CBOR array; copied
     size_t len;
     int64_t timeout_ns; // 0: no timeout
-    // If true, a timeout asks the cluster to cancel the call, and the callback still gets the
-    // call's real result instead of CALLS_UNKNOWN.
+    // If true, the callback gets the call's real result even after a timeout, instead of
+    // CALLS_UNKNOWN. The timeout then only asks the cluster to cancel the call if it is waiting.
     bool needs_outcome;
     calls_response_fn *on_response;
     void *context;
@@ -45,17 +45,19 @@ STAILQ_HEAD(pending_list, pending_call);
 struct calls {
     struct replica *replica;
     const char *name; // the name of this node
-    // The session id, and the random tag of the request that opens the session; 0: none.
+    // The session id, and the random number that matches the request to open the session with its
+    // response; 0: none.
     uint64_t session, nonce;
     uint64_t number; // the sequence number of the last call sent
-    // Numbers of the blocked calls that have completed. A later call must acknowledge each, so that
-    // the members can drop its cached response.
+    // Sequence numbers of calls that waited (such as for a lock) and have since completed. Later
+    // calls report these numbers to the members, which can then drop the cached responses.
     uint64_t late_ack[OBJECTS_WAITING_MAX];
     uint32_t late_ack_count;
     // How long to wait for the leader's response before resending calls.
     int64_t response_timeout_ns;
-    // The calls that await a response, that are blocked in a wait queue, and that have completed.
-    // `next` is the next call in `active` to send or resend.
+    // Three lists of calls: `active` calls await a response, `waiting` calls are blocked (such as
+    // on a lock), and `completed` calls await their callback. `next` is the next active call to
+    // send.
     struct pending_list active, waiting, completed;
     struct pending_call *next;
     size_t count, bytes;      // number and total size of all incomplete calls
@@ -76,14 +78,14 @@ void calls_close(struct calls *calls); // frees all calls without running their 
 // Returns the time at which a timeout ends; INT64_MAX for a timeout of 0 or less.
 int64_t calls_deadline_ns(int64_t now_ns, int64_t timeout_ns);
 
-// Returns whether the call can be encoded: valid names, and arguments that are a CBOR array and
-// fit.
+// Returns whether the call can be encoded: its names are valid, its arguments are a CBOR array, and
+// the whole command is within the size limit.
 bool calls_is_well_formed(const struct calls_request *call);
 // Queues a call. Returns false, and runs no callback, if the call is malformed or memory runs out.
 bool calls_submit(struct calls *calls, const struct calls_request *call);
 
-// Makes calls time out now: each call whose callback is `on_response` and for whose context
-// `matches` returns true.
+// Forces an immediate timeout of selected calls: those that have the callback `on_response` and for
+// which matches(the call's context, wanted) is true.
 void calls_expire_matching(struct calls *calls, calls_response_fn *on_response,
                            bool (*matches)(const void *context, const void *wanted),
                            const void *wanted);

@@ -121,7 +121,7 @@ static void serve(struct leader_rpc *rpc, uint64_t from, const struct rpc_reques
     }
 }
 
-// Responds to and removes all pending reads up to `ticket`.
+// Responds to and removes all pending reads whose read number is at most `ticket`.
 static void complete_reads(struct leader_rpc *rpc, uint64_t ticket, enum raft_result result)
 {
     for (uint32_t i = 0; i < rpc->count;) {

@@ -1,22 +1,25 @@
 // SPDX-License-Identifier: MIT
-// Requests to the leader, which may be this member: read barriers, session keepalives, membership
-// changes, leadership transfers and version changes. Each request has a ticket and at most one
-// response.
+// Requests to the leader, which may be this member: confirmation of reads, session keepalives,
+// membership changes, leadership transfers and version changes. Each request gets at most one
+// response, which repeats the request's id (`ticket`).
 #ifndef STRICT_CLIENT_LEADER_RPC_H
 #define STRICT_CLIENT_LEADER_RPC_H
 
 #include "strict/replica/replica.h"
 
 enum rpc_type {
-    // Get the log index that a linearizable read must wait for, confirmed by a majority; the
-    // response also covers earlier tickets (rule Q6).
+    // Asks which log index a linearizable read must wait for. The leader first confirms its
+    // leadership with a majority. The response also answers earlier read requests (rule Q6).
     RPC_READ_INDEX,
-    // Get the log index that a read must wait for, relying on the leader's lease alone.
+    // Asks which log index a read must wait for. While the leader's lease is valid, the leader
+    // responds without contacting other members.
     RPC_LEASE_READ,
     RPC_KEEPALIVE,   // keepalive for session `id`
-    RPC_RECONFIGURE, // give member `id` a `role`; the response follows the commit
+    RPC_RECONFIGURE, // give member `id` a `role`; the leader responds once the change is committed
     RPC_TRANSFER,    // transfer leadership to `id`, or to any voter if 0
-    RPC_VERSION,     // switch to command version `id`; the response follows the commit
+    // Enable version `id` of the custom objects' commands; the leader responds once the change is
+    // committed.
+    RPC_VERSION,
     RPC_TYPES,
 };
 
@@ -39,7 +42,8 @@ enum { RPC_PENDING_MAX = 256 };
 struct rpc_pending {
     enum rpc_type type;
     uint64_t from, ticket;
-    // What the request waits for: the leader's read ticket, or the commit of this log index.
+    // For a read, the number under which Raft confirms it. For a change, the log index that must be
+    // committed before the response is sent.
     uint64_t at;
 };
 

@@ -16,10 +16,12 @@ enum lock_state {
     LOCK_QUEUED, // waiting behind another request of this node for the same lock
     LOCK_FIRST,  // first in this node's queue; the `take` call is not submitted yet
     LOCK_TAKING, // the `take` call is submitted and awaits its final response
-    // The request has ended with its `take` call pending, so a grant must be released.
+    // The request was cancelled while its `take` call was pending. If that call still acquires the
+    // lock, the lock is released at once.
     LOCK_ABANDONED,
     LOCK_GRANTED,
-    // Finished; only locks_poll() frees a request, so callbacks cannot break an iteration.
+    // The request is finished. It stays in the list until locks_poll() frees it, so that a callback
+    // cannot free an element of the list during an iteration.
     LOCK_ENDED,
 };
 
@@ -31,11 +33,12 @@ struct lock_request {
     bool waits;
     int64_t ttl_ns;
     int64_t deadline_ns; // when the request times out if the lock has not been acquired by then
-    int64_t until_ns;    // until when the holder may act; 0 until a keepalive confirms the lock
-    uint64_t token;      // the fencing token; 0: not granted
-    // The lock's fencing token if this session already holds the lock through a direct `take` call;
-    // 0 otherwise. The request must then wait here, because the cluster does not queue a session
-    // behind itself.
+    // When the right to use the lock ends; 0 until the leader has acknowledged a keepalive.
+    int64_t until_ns;
+    uint64_t token; // the fencing token; 0: not granted
+    // Nonzero if the application has already acquired this lock with a plain `take` call, bypassing
+    // this module; holds the fencing token of that acquisition. This request then waits locally,
+    // because the cluster cannot make a session wait for a lock that the same session holds.
     uint64_t blocking_token;
     lock_fn *on_lock;
     void *context;
@@ -101,8 +104,8 @@ struct lock_request *locks_find(const struct locks *l, const char *name, const v
     return NULL;
 }
 
-// Returns this node's first request for the lock. Unlike locks_find_first(), it also finds an
-// abandoned request.
+// Returns this node's first request for the lock. Unlike locks_find_first(), the search includes a
+// cancelled request whose `take` call is still pending.
 static struct lock_request *front_of_queue(const struct locks *l, const char *name)
 {
     struct lock_request *lock;
@@ -230,17 +233,18 @@ static const char *reason_of(int result)
     }
 }
 
-// Returns whether a waiting request should call `take` again. It should if this session holds the
-// lock through a direct call, or if the cluster cancelled the wait or the session because this node
-// was silent.
+// Returns whether a request that is willing to wait should try again to acquire the lock. That is
+// the case if this session already holds the lock through a plain `take` call, or if the cluster
+// cancelled the wait or ended the session because this node's keepalives did not arrive.
 static bool should_retry(const struct lock_request *lock, int result)
 {
     return lock->waits &&
            (result == OBJECTS_EXISTS || result == OBJECTS_NONE || result == CALLS_UNKNOWN);
 }
 
-// Handles the response to a `take` call. A granted lock is not usable yet: an acknowledged
-// keepalive must confirm it first, though that keepalive may have been sent before this response.
+// Handles the response to the `take` call that acquires a lock. The application may use a granted
+// lock only after the leader has also acknowledged a keepalive, which may have been sent before
+// this response.
 static void on_response(void *context, const struct calls_response *response)
 {
     struct lock_request *lock = context;
@@ -354,16 +358,16 @@ static void confirm(struct lock_request *lock, int64_t until_ns)
     }
 }
 
-// Extends a granted lock's validity, counting from `sent_ns`, when the acknowledged keepalive was
-// sent.
+// Extends the validity of a granted lock to 90% of its TTL after `sent_ns`, the send time of an
+// acknowledged keepalive. Also detects that the lock has been lost.
 static void renew(struct lock_request *lock, int64_t sent_ns)
 {
     int64_t now_ns = replica_now_ns(), until_ns = sent_ns + lock->ttl_ns * 9 / 10;
     bool is_confirmed = lock->until_ns != 0;
     if (current_token(lock) != lock->token) {
-        lock->state = LOCK_FIRST; // nothing is left to release
+        lock->state = LOCK_FIRST; // the lock is already lost, so no release must be sent
         if (lock->waits && !is_confirmed) {
-            lock->token = 0; // the application has not seen this grant, so the wait goes on
+            lock->token = 0; // the application never learned that it had the lock, so keep waiting
             poll_soon(lock->locks);
         } else {
             fail_request(lock, "lease");
@@ -375,10 +379,10 @@ static void renew(struct lock_request *lock, int64_t sent_ns)
     }
 }
 
-// Renews locks from acknowledged keepalives. An acknowledgement proves that the session is alive,
-// but not which locks it holds: after a partition, a node may learn of a grant when the lock has
-// already passed on. A keepalive therefore counts only once this member has applied the log as far
-// as the leader had, and only for locks whose token still matches.
+// Renews locks for which the leader has acknowledged a keepalive. An acknowledgement proves only
+// that the session is alive: after a network partition, another node may already hold the lock. So
+// this member first applies the log up to the index in the acknowledgement, and then renews only
+// the locks whose fencing token is unchanged.
 static void count_keepalives(struct locks *l)
 {
     while (l->oldest_ack.sent_ns != 0 && replica_applied(l->replica) >= l->oldest_ack.index) {
@@ -395,8 +399,9 @@ static void count_keepalives(struct locks *l)
     }
 }
 
-// Handles the leader's acknowledgement of a keepalive. The request's ticket is its send time, so
-// any number of keepalives may be in flight, and a round trip may be longer than their interval.
+// Handles the leader's acknowledgement of a keepalive. The keepalive's id (`ticket`) is its send
+// time, so no state is needed per keepalive, and the next may be sent before this one is
+// acknowledged.
 void locks_on_response(struct locks *l, const struct rpc_response *response)
 {
     if (response->result != RAFT_ACCEPTED || response->ticket > (uint64_t)l->keepalive_sent_ns) {
@@ -408,8 +413,8 @@ void locks_on_response(struct locks *l, const struct rpc_response *response)
     count_keepalives(l);
 }
 
-// The keepalive interval: a third of the shortest TTL that depends on the session, and at most one
-// second. An unacknowledged keepalive is repeated after a quarter of that.
+// Returns the keepalive interval: a third of the shortest TTL in this session, and at most one
+// second. While the last keepalive is unacknowledged, the interval is four times shorter.
 static int64_t interval_ns(const struct locks *l)
 {
     int64_t ttl_ns = objects_shortest_ttl_ns(replica_objects(l->replica), l->calls->session);
@@ -448,8 +453,9 @@ static const char *expiry_reason(const struct lock_request *lock)
     return raft_leader(replica_raft(lock->locks->replica)) != 0 ? "timeout" : "no-leader";
 }
 
-// Returns whether the request fails at once because of an earlier request of this node. It does not
-// if that request was abandoned or the lock is free, since the outcome is then still open.
+// Returns whether a non-waiting request must fail because an earlier request of this node is ahead
+// of it. If the earlier request was cancelled, or the lock is free, this request may still succeed
+// and stays queued.
 static bool is_refused_locally(const struct lock_request *lock)
 {
     return lock->state == LOCK_QUEUED && !lock->waits && current_token(lock) != 0 &&
@@ -473,7 +479,8 @@ static void poll_request(struct lock_request *lock, int64_t now_ns)
     }
 }
 
-// Reports expired locks before doing anything else.
+// Handles timeouts, sends keepalives and frees finished requests. Timeouts come first, so that the
+// application learns of an expired lock before anything else happens.
 void locks_poll(struct locks *l, int64_t now_ns)
 {
     struct lock_request *lock;

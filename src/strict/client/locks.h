@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The client side of distributed locks. By its own clock, a holder may act for 0.9 TTL after
-// sending the last keepalive that the leader acknowledged. The cluster waits a full TTL after that
-// keepalive arrived.
+// The client side of distributed locks. A holder may use a lock for 90% of its TTL, measured on its
+// own clock from when it sent the last keepalive that the leader acknowledged. The cluster frees
+// the lock only a full TTL after that keepalive arrived.
 //
-// The cluster grants a lock to a node's session. Requests of one node for one lock therefore queue
-// here, and only the first is known to the cluster. Each request gets a token of its own, and
-// waiters on other nodes take their turns between two local holders.
+// The cluster grants a lock to a node's session, not to a single request. Several requests of one
+// node for the same lock therefore queue here, and only the first is sent to the cluster. Each
+// request gets its own fencing token, and other nodes that wait are served before this node's next
+// request.
 #ifndef STRICT_CLIENT_LOCKS_H
 #define STRICT_CLIENT_LOCKS_H
 
@@ -14,8 +15,8 @@
 
 enum { LOCKS_MAX = 1000 };
 
-// Reports a lock's state: the holder may act until `until_ns`. If that is 0, the lock was lost or
-// not acquired, and `reason` says why.
+// Callback for a lock's state: the application may use the lock until `until_ns`. If that is 0, the
+// lock was lost or not acquired, and `reason` says why.
 typedef void lock_fn(void *context, const char *name, int64_t until_ns, uint64_t token,
                      const char *reason);
 
@@ -45,8 +46,9 @@ struct locks {
     int64_t keepalive_sent_ns;       // when the last keepalive was sent
     // A keepalive acknowledgement has arrived since the last keepalive was sent.
     bool is_acknowledged;
-    // Keepalive acknowledgements whose log entry is not yet applied locally. The oldest is kept as
-    // well as the newest, because under steady load this member may never catch up with the newest.
+    // Keepalive acknowledgements that cannot be used until this member has applied the log up to
+    // their index. The oldest is kept as well as the newest, because under steady load this member
+    // may never reach the index of the newest.
     struct keepalive_ack oldest_ack, newest_ack;
     bool is_keepalive_due; // a lock was just granted: send a keepalive now
     bool is_stopped;
@@ -75,7 +77,7 @@ struct lock_request *locks_find_first(const struct locks *locks, const char *nam
 struct lock_request *locks_find(const struct locks *locks, const char *name, const void *context);
 // Releases the lock or abandons the request. Its callback does not run again.
 void locks_release(struct lock_request *lock);
-// Returns until when the holder may act; 0 if the lock is not held or `lock` is NULL.
+// Returns the time until which the lock may be used; 0 if the lock is not held or `lock` is NULL.
 int64_t locks_until_ns(const struct lock_request *lock);
 
 void locks_on_response(struct locks *locks, const struct rpc_response *response);

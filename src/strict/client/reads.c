@@ -25,8 +25,8 @@ void reads_init(struct reads *r, struct replica *replica, struct leader_rpc *rpc
     STAILQ_INIT(&r->waiting);
 }
 
-// Completes and frees the reads of a list. The list is detached first, because callbacks may queue
-// new reads; those are never served.
+// Fails all reads of a list with CALLS_NO_LEADER and frees them. The list is emptied first, because
+// callbacks may queue new reads; those are never served.
 static void free_list(struct pending_read_list *list)
 {
     struct pending_read_list last = STAILQ_HEAD_INITIALIZER(last);
@@ -186,8 +186,8 @@ static int64_t expire_reads(struct pending_read_list *list, int64_t now_ns)
 void reads_poll(struct reads *r, int64_t now_ns)
 {
     if (!STAILQ_EMPTY(&r->requested) && now_ns >= r->requested_ns + r->response_timeout_ns) {
-        STAILQ_CONCAT(&r->unsent,
-                      &r->requested); // the leader has changed, or the response was lost
+        // Ask again: the leader has changed, or its response was lost.
+        STAILQ_CONCAT(&r->unsent, &r->requested);
     }
     if (!STAILQ_EMPTY(&r->unsent) && STAILQ_EMPTY(&r->requested) &&
         raft_leader(replica_raft(r->replica)) != 0) {

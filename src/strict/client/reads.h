@@ -20,8 +20,9 @@ struct reads {
     struct replica *replica;
     struct leader_rpc *rpc;
     int64_t response_timeout_ns;
-    // Pending reads by stage: the leader has not been asked for a log index yet, has been asked, or
-    // has named an index that is not yet applied locally.
+    // Pending reads. A read needs a log index from the leader: `unsent` reads have not asked for it
+    // yet, `requested` reads await the response, and `waiting` reads wait until this member has
+    // applied the log up to that index.
     struct pending_read_list unsent, requested, waiting;
     uint64_t ticket;
     int64_t requested_ns;
@@ -35,7 +36,7 @@ void reads_free(struct reads *reads); // completes pending reads with CALLS_NO_L
 bool reads_submit(struct reads *reads, enum read_consistency level,
                   const struct calls_request *call);
 
-// Makes each read time out now for whose context `matches` returns true.
+// Forces an immediate timeout of each read for which matches(the read's context, wanted) is true.
 void reads_expire_matching(struct reads *reads,
                            bool (*matches)(const void *context, const void *wanted),
                            const void *wanted);

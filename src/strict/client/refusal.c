@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Explains a refused call by comparing it with the table of operations. The text is made on the
-// calling node, because a response is part of the replicated state and must not differ between
-// releases.
+// Builds the error message for an invalid call by comparing the call with the table of operations.
+// The calling node builds the text itself: responses are replicated state, so they cannot contain
+// text that may differ between releases.
 #include "refusal.h"
 
 #include "calls.h"

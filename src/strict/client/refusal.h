@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-// Writes the cause and the remedy, without the object's name. Returns the length as snprintf()
-// does.
+// Writes into `text` why the call is invalid and how to correct it. The text does not name the
+// object. Returns the length as snprintf() does.
 int refusal_explain(const char *object, const char *operation, bool is_read, char *text,
                     size_t size);
 

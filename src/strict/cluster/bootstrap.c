@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The Paxos agreement on a new cluster's first voters.
+// Uses Paxos to agree on the first voting members of a new cluster.
 #include "bootstrap.h"
 #include "util/byte_order.h"
 #include "util/hash.h"
@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-// A node counts as present for this long after its hello; one without a cluster sends three in that
-// time.
+// A node counts as present for this many seconds after its last hello (discovery announcement). A
+// node without a cluster sends three hellos in that time.
 enum { PRESENT_S = 7 };
 
 // --- Lists ---------------------------------------------------------------------------------------
@@ -62,8 +62,8 @@ static const struct bootstrap_report *report_of(const struct bootstrap *b,
     return counts ? &peer->report : NULL;
 }
 
-// Counts the nodes that can take part in the bootstrap. Nodes of release 0.2.0 send no bootstrap
-// reports, so they do not raise the quorum.
+// Counts the nodes that can take part in forming the cluster, and computes the quorum. Nodes of
+// release 0.2.0 do not take part in Paxos, so they do not increase the quorum.
 struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct neighbours *others,
                                         int64_t now_ns)
 {
@@ -119,7 +119,8 @@ static bool is_same(struct ballot a, struct ballot b)
 // A summary of the Paxos states that the nodes have reported, including this node's.
 struct tally {
     uint32_t reports;
-    // How many nodes have promised, and accepted, the same ballot as this node.
+    // How many nodes have promised the same Paxos ballot as this node, and how many have accepted
+    // the same ballot as this node.
     uint32_t promises, acceptances;
     struct ballot highest;                 // the highest Paxos ballot that any node has promised
     const struct bootstrap_report *latest; // the report with the highest accepted ballot
@@ -145,8 +146,8 @@ static struct tally count_reports(const struct bootstrap *b, const struct neighb
     return tally;
 }
 
-// Chooses the first voters: `expect` of the reporting nodes, preferring those that are willing to
-// vote.
+// Chooses the new cluster's first voters: `expect` nodes out of those that have sent their Paxos
+// state. Nodes that are configured to vote are preferred.
 static void choose_list(struct bootstrap *b, const struct neighbours *others)
 {
     for (int pass = 0; pass < 2; pass++) {
@@ -169,8 +170,8 @@ static void accept_list(struct bootstrap *b, const struct bootstrap_report *from
     memmove(b->state.list, from->list, sizeof b->state.list);
 }
 
-// Proposes a list of first voters. As Paxos requires, a list that a quorum may have accepted
-// earlier is proposed again.
+// Proposes the new cluster's first voters. As Paxos requires, if a node has already accepted a
+// list, the most recently accepted list is proposed again instead of a new one.
 static void propose(struct bootstrap *b, const struct neighbours *others, const struct tally *tally)
 {
     accept_list(b, tally->latest);
@@ -179,8 +180,9 @@ static void propose(struct bootstrap *b, const struct neighbours *others, const 
     }
 }
 
-// Returns whether another node already runs the cluster of this node's accepted voter list. A
-// cluster id is a hash of that list, so it proves that the list was decided.
+// Returns whether another node has already started the cluster with the voter list that this node
+// has accepted. The cluster id is a hash of the list, so a matching id proves that Paxos chose this
+// list.
 static bool sees_own_cluster(const struct bootstrap *b, const struct neighbours *others)
 {
     uint64_t cluster = bootstrap_cluster_id(b->state.list, bootstrap_list_len(b->state.list));
@@ -218,8 +220,8 @@ bool bootstrap_step(struct bootstrap *b, const struct neighbours *others, int64_
         }
     } else if (state->has_quorum && !tally.yields && now_ns >= b->next_ballot_ns) {
         state->promised = (struct ballot){state->promised.round + 1, b->id};
-        // The retry delay grows with the ballot's round number, so that two proposers that cannot
-        // reach each other eventually leave time for one ballot, however slow the disks are.
+        // Wait longer before each new ballot. Two proposers that cannot reach each other then
+        // eventually stop interrupting each other's ballots, however slow the disks are.
         uint64_t factor = state->promised.round < 64 ? state->promised.round : 64;
         b->next_ballot_ns = now_ns + b->retry_ns * (int64_t)factor;
     }

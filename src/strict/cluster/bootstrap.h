@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Automatic cluster bootstrap, as pure logic (doc/strict.md, Q19). The nodes that have no cluster
-// and expect N agree on the first N voters by single-decree Paxos (Lamport, "Paxos Made Simple",
-// 2001). Instead of requests and responses, each node reports its durable state to the others.
+// Forms a new cluster automatically; this module does no I/O (doc/strict.md, Q19). Nodes that have
+// no cluster and are configured to expect N nodes agree on the first N voters by single-decree
+// Paxos (Lamport, "Paxos Made Simple", 2001). Instead of exchanging requests and responses, each
+// node sends its stored Paxos state to the others.
 //
 // A quorum has at least N nodes, and is a majority of the nodes that are known to be present. Two
 // quorums therefore intersect if fewer than 2 N nodes exist, or if the nodes hear each other.
@@ -16,7 +17,7 @@ struct bootstrap {
     uint64_t id;
     uint32_t expect; // the number of first voters, from 1 to RAFT_VOTERS_MAX
     bool may_vote;
-    int64_t retry_ns;       // the least time between two ballots of this node
+    int64_t retry_ns;       // the minimum time between two Paxos ballots that this node starts
     int64_t next_ballot_ns; // the earliest time at which this node may start its next ballot
     // This node's Paxos state, which must be durable before it is sent.
     struct bootstrap_report state;
@@ -24,22 +25,25 @@ struct bootstrap {
 
 // A count of the nodes that this node could bootstrap a cluster with.
 struct bootstrap_census {
-    // Numbers of candidate nodes that are present and connected, including this node.
+    // How many nodes that could form the cluster have been discovered (`present`), and how many are
+    // connected. Both counts include this node.
     uint32_t present, connected;
     uint32_t quorum;
-    const struct neighbour *founded; // a node that has itself announced a cluster; NULL: none
+    // A node that has announced that it already belongs to a cluster; NULL: none.
+    const struct neighbour *founded;
 };
 
-// Returns whether a node is a candidate for the bootstrap: it has no cluster, expects the same
-// number of voters, and is connected or was heard recently.
+// Returns whether a node can take part in forming the cluster: it has no cluster, expects the same
+// number of voters, and is connected or has announced itself recently.
 bool bootstrap_is_candidate(const struct bootstrap *bootstrap, const struct neighbours *others,
                             const struct neighbour *peer, int64_t now_ns);
 struct bootstrap_census bootstrap_count(const struct bootstrap *bootstrap,
                                         const struct neighbours *others, int64_t now_ns);
 
-// Advances `state` from the reports of the connected candidates. Call it only while `state` is
-// durable, and only after discovery has had time to find the others. Returns true, without changing
-// `state`, once `state.list` is decided: the listed nodes then start the cluster.
+// Runs one Paxos step: updates `state` from the states that the connected nodes have sent. Call it
+// only when `state` is on disk, and after discovery has had time to find the other nodes. Returns
+// true, without changing `state`, once the voters in `state.list` are agreed; those nodes then
+// start the cluster.
 bool bootstrap_step(struct bootstrap *bootstrap, const struct neighbours *others, int64_t now_ns);
 
 // Builds the voter list as release 0.2.0 does: this node and the connected candidates, in ascending

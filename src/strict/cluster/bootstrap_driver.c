@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Runs the bootstrap: stores and exchanges the reports of bootstrap.h, or creates a single-member
-// cluster.
+// Does the I/O for forming a new cluster: stores the Paxos state of bootstrap.h and exchanges it
+// with the other nodes. Can also create a single-member cluster.
 #include "bootstrap_driver.h"
 #include "strict/replica/raft_codec.h"
 #include "util/byte_order.h"
@@ -10,9 +10,9 @@
 #include <string.h>
 
 enum {
-    POLL_MS = 100,     // the interval between bootstrap steps, and between repeated reports
-    DISCOVERY_S = 1,   // time allowed for all running nodes to answer this node's first hello
-    LEGACY_WAIT_S = 3, // time allowed for a cluster bootstrapped by release 0.2.0 to appear
+    POLL_MS = 100,     // the interval at which Paxos is stepped and its state is resent
+    DISCOVERY_S = 1,   // how long to wait for other nodes to answer the first discovery request
+    LEGACY_WAIT_S = 3, // how long to wait for nodes of release 0.2.0 to form their cluster
 };
 
 static const char state_name[] = "bootstrap";
@@ -55,9 +55,9 @@ bool bootstrap_driver_create_alone(struct membership *m, int64_t now_ns)
 
 // --- Release 0.2.0 -------------------------------------------------------------------------------
 
-// Takes part in the bootstrap of release 0.2.0, whose nodes start the cluster once exactly `expect`
-// nodes have voted for the same voter list. This node votes once, as they do, and joins when their
-// election begins.
+// Helps nodes of release 0.2.0 to form a cluster with their older protocol: they start the cluster
+// once exactly `expect` nodes have voted for the same voter list. Like them, this node votes only
+// once. It joins the cluster when their first election begins.
 static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t now_ns)
 {
     struct replica *replica = m->config.replica;
@@ -82,8 +82,8 @@ static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t no
     }
 }
 
-// Returns whether this node is still bound by a bootstrap vote in the protocol of release 0.2.0.
-// That bootstrap may never complete, so the vote binds only for a while.
+// Returns whether this node has voted to form a cluster with nodes of release 0.2.0 and must still
+// wait for that cluster. The cluster may never form, so the wait ends after LEGACY_WAIT_S.
 static bool awaits_legacy_cluster(const struct membership *m, int64_t now_ns)
 {
     return replica_bootstrap_vote(m->config.replica) != 0 &&
@@ -169,7 +169,7 @@ void bootstrap_driver_poll(struct membership *m, int64_t now_ns)
     }
     send_report(m, is_due);
     if (bootstrap_step(&m->bootstrap, &m->others, now_ns)) {
-        // Send now, because starting the cluster closes the connections.
+        // Flush the queued Paxos state now, because starting the cluster closes the connections.
         mesh_flush(replica_mesh(replica));
         start_if_listed(m);
     } else {

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// The prefix of a hello. The whole format is "strict 1 ID CLUSTER EXPECT VERSION FLAGS
-// ENDPOINT...", with hexadecimal ids.
+// The prefix of a hello (a node's discovery announcement). The whole format is "strict 1 ID CLUSTER
+// EXPECT VERSION FLAGS ENDPOINT...", with hexadecimal ids.
 static const char begin[] = "strict 1 ";
 
 size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
@@ -23,7 +23,7 @@ size_t discovery_write_hello(const struct hello *hello, char *text, size_t size)
     size_t used = (size_t)len;
     for (int i = 0; i < HELLO_ENDPOINTS_MAX && hello->endpoints[i][0] != '\0'; i++) {
         if (used + strlen(hello->endpoints[i]) + 2 > size) {
-            break; // the rest do not fit; receivers try the endpoints that did
+            break; // omit the endpoints that do not fit into the buffer
         }
         used += (size_t)snprintf(text + used, size - used, " %s", hello->endpoints[i]);
     }

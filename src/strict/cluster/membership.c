@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Discovery and automatic role changes for one member.
+// Announces this node, discovers the others and, on the leader, adds, promotes and removes members
+// automatically.
 #include "membership.h"
 
 #include "peer_record.h"
@@ -16,13 +17,17 @@
 #include <syslog.h>
 
 enum {
-    HELLO_S = 20,     // the interval between periodic hellos
-    LEADERLESS_S = 2, // the interval between hellos while this node has no leader
-    // How often a starting node asks the others for hellos; the first request may come too early.
+    HELLO_S = 20,     // the interval at which this node broadcasts its announcement (hello)
+    LEADERLESS_S = 2, // the interval between announcements while this node has no leader
+    // How many times a starting node asks the others to announce themselves. The request is
+    // repeated because the first may be sent before the others can receive it.
     PROBES = 4,
-    PROBE_MS = 150,  // the delay between those requests for hellos, doubled each time
-    STARTING_S = 10, // for this long after its start, a process stops if another has its member id
-    STRANGER_S = 3 * HELLO_S, // a non-member is still dialled for this long after its last hello
+    PROBE_MS = 150, // the base delay between discovery requests; doubles after each request
+    // For this many seconds after its start, a process checks for another process with its member
+    // id, and stops if it finds one.
+    STARTING_S = 10,
+    // How long to keep connecting to a non-member after its last announcement.
+    STRANGER_S = 3 * HELLO_S,
     // A member counts as caught up if its log lags by at most this many entries.
     LAG_ENTRIES_MAX = 64,
 };
@@ -125,9 +130,9 @@ struct records {
     size_t len;
 };
 
-// Serializes the records (name and hello) of this node and of the other members. The flags that
-// change often are left out of the others' records, so that a hello seldom causes a write to the
-// store.
+// Serializes the name and announcement of this node and of each other member. In the other members'
+// records, the flags that change often are cleared, so that a new announcement rarely causes a
+// write to the store.
 static void write_records(const struct membership *m, struct records *records)
 {
     const struct raft_members *members = latest_members(m);
@@ -161,8 +166,8 @@ static void dial(const struct membership *m, const struct hello *hello)
     mesh_set_endpoints(replica_mesh(replica_of(m)), hello->id, endpoints, count);
 }
 
-// Returns whether a node asks to join. A hello from before the node's removal is ignored; only a
-// later one shows that it wants to rejoin.
+// Returns whether a node asks to join the cluster. If the node was removed, only an announcement
+// received after the removal counts.
 static bool wants_to_join(const struct membership *m, const struct neighbour *peer)
 {
     for (uint32_t i = 0; i < REMOVED_MAX && i < m->removed_count; i++) {
@@ -173,8 +178,9 @@ static bool wants_to_join(const struct membership *m, const struct neighbour *pe
     return peer->hello.wants_to_join && peer->last_hello_ns != 0;
 }
 
-// Members are always dialled, and other nodes while they ask to join. A node that is no longer
-// dialled keeps an open connection, which may still have to carry the notice of its removal.
+// Starts or stops the attempts to connect to a node. This member connects to all members, and to
+// other nodes while they ask to join. An open connection is not closed, because a removed node may
+// still have to be told of its removal.
 static void update_dialling(struct membership *m, struct neighbour *peer, bool has_new_hello)
 {
     struct mesh *mesh = replica_mesh(replica_of(m));
@@ -228,8 +234,8 @@ void membership_init(struct membership *m, const struct membership_config *confi
     m->members = *latest_members(m);
     while (bytes != NULL && peer_record_read(&record, &bytes, &len)) {
         if (record.hello.id == replica_id(config->replica)) {
-            // Dial this member's former address: if the store is a copy, the original listens there
-            // (rule Q20).
+            // Connect to this member's previous address to detect a copied store: the process with
+            // the original store would still be listening there (rule Q20).
             dial(m, &record.hello);
         }
         learn_record(m, &record);
@@ -243,8 +249,8 @@ void membership_free(struct membership *m)
 
 // --- Discovery -----------------------------------------------------------------------------------
 
-// Sends this node's hello, and returns whether it was broadcast. Connected nodes receive it
-// directly, even if the group's transport is down.
+// Sends this node's hello (discovery announcement), and returns whether the broadcast succeeded.
+// Connected nodes also get a direct copy, which works even if the group's transport is down.
 static bool send_hello(struct membership *m, bool wants_reply)
 {
     char text[PEER_RECORD_MAX];
@@ -271,8 +277,8 @@ static void schedule_hello(struct membership *m, int64_t at_ns)
     }
 }
 
-// Schedules a hello in reply to a request. A random delay of up to 0.2 s spreads out the nodes that
-// respond to the same request.
+// Schedules this node's announcement in reply to a discovery request. A random delay of up to 0.2 s
+// keeps all nodes from replying at the same moment.
 static void schedule_reply(struct membership *m)
 {
     schedule_hello(m, replica_now_ns() + randombytes_uniform(200) * NS_PER_MS);
@@ -321,7 +327,7 @@ static void learn_hello(struct membership *m, const char *name, const struct hel
         return;
     }
     peer->is_up = mesh_is_up(mesh, hello->id);
-    // Trust the connection's cluster id, since the hello may be older.
+    // Prefer the cluster id from the connection's handshake: the announcement may be out of date.
     if (mesh_cluster(mesh, hello->id) != 0) {
         peer->hello.cluster = mesh_cluster(mesh, hello->id);
     }
@@ -342,8 +348,9 @@ bool membership_receive_hello(struct membership *m, const char *name, const char
     if (hello.wants_reply) {
         schedule_reply(m);
     }
-    // A node that runs on a copy of a connected member's store must not rename that member (rule
-    // Q20).
+    // An announcement with this member's own id, or with a connected member's id under another
+    // name, may come from a copied store. It is not recorded, so that the copy cannot rename the
+    // real member (rule Q20).
     const struct neighbour *known = discovery_find(&m->others, hello.id);
     if (hello.id == replica_id(replica_of(m))) {
         if (replica_now_ns() < m->started_ns + STARTING_S * NS_PER_S && !hello.wants_reply) {
@@ -387,8 +394,9 @@ void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluste
 
 // --- Removal -------------------------------------------------------------------------------------
 
-// Handles this node's removal from the cluster. A leader of release 0.2.0 does not say whether an
-// operator asked for it, so the node then does not rejoin (rule Q21).
+// Handles this node's removal from the cluster. The node later asks to rejoin, unless an operator
+// removed it. A leader of release 0.2.0 does not report who removed the node, so an operator is
+// assumed (rule Q21).
 void membership_on_removed(struct membership *m)
 {
     if (m->is_removed) {
@@ -408,8 +416,9 @@ bool membership_receive_dismissal(struct membership *m, size_t len)
     return len == 0;
 }
 
-// Handles the removal of another member. A removal that commits before this leader has its lease
-// was made by the previous leader (rule Q21).
+// Records a member's removal, and tells the member if an operator removed it. The leader attributes
+// to an operator every removal that it did not make automatically, except those committed before
+// its lease began, which the previous leader made (rule Q21).
 static void on_member_removed(struct membership *m, uint64_t id)
 {
     bool is_by_operator = m->leader_since_ns != 0 && id != m->evicted;
@@ -442,7 +451,8 @@ void membership_on_configuration(struct membership *m, const struct raft_members
 
 // --- Roles ---------------------------------------------------------------------------------------
 
-// Updates and returns the time at which a member's log caught up; INT64_MAX while it lags.
+// Returns since when a member's log has been up to date with the leader's, and records that time.
+// Returns INT64_MAX while the member lags.
 static int64_t caught_up_since(struct membership *m, uint64_t id, bool is_caught_up, int64_t now_ns)
 {
     uint32_t i = 0;
@@ -472,8 +482,8 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     int64_t heard_ns = now_ns;
     bool is_me = member->id == replica_id(replica_of(m));
     raft_progress(raft, member->id, &match, &heard_ns);
-    // A member's silence counts only from this member's election; earlier messages went to another
-    // leader.
+    // Do not count the time before this node became leader as silence: until then, the member sent
+    // its messages to another leader.
     heard_ns = heard_ns > m->leader_since_ns ? heard_ns : m->leader_since_ns;
     bool is_caught_up = is_me || match + LAG_ENTRIES_MAX >= raft_last(raft);
     int64_t since_ns = caught_up_since(m, member->id, is_caught_up, now_ns);
@@ -490,8 +500,9 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     };
 }
 
-// Returns whether a node's release can join. Once the log holds a memory limit, release 0.2.0
-// cannot: it would ignore the limit and fail to load the snapshots (rule Q16).
+// Returns whether a node's software release allows it to join. Release 0.2.0 cannot join once the
+// Raft log contains a memory limit: it would ignore the limit and fail to load the snapshots (rule
+// Q16).
 static bool is_compatible(const struct membership *m, uint64_t id)
 {
     return membership_is_upgraded(m, id) || !replica_has_logged_limit(replica_of(m));
@@ -551,7 +562,7 @@ static uint32_t list_nodes(struct membership *m, const struct raft_members *memb
     return count;
 }
 
-// Adds, promotes, demotes and removes members on the leader. Makes one change per tenth of the
+// On the leader, adds, promotes, demotes and removes members. A change is considered ten times per
 // election timeout, so that many new nodes can join quickly.
 static void assign_roles(struct membership *m, int64_t now_ns)
 {
@@ -586,7 +597,8 @@ void membership_poll(struct membership *m, int64_t now_ns)
     m->last_leader = raft_leader(raft) != 0 ? raft_leader(raft) : m->last_leader;
     poll_hello(m, now_ns);
     assign_roles(m, now_ns);
-    // A new member must be dialled before its addition commits, because its vote may be needed.
+    // Update the connections as soon as the member list changes, even before the change is
+    // committed: committing it may need the new member's acknowledgement.
     if (m->are_peers_changed || latest_members(m)->count != m->listed_count) {
         m->listed_count = latest_members(m)->count;
         update_peers(m);

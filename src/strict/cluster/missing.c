@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Describes and logs the members that a group waits for.
+// Describes and logs which members are unreachable, to explain why a group has no leader.
 #include "missing.h"
 #include "util/hash.h"
 #include "util/time_units.h"
@@ -12,8 +12,8 @@
 enum {
     // Warn after this long without a leader, or after four election timeouts if that is longer.
     PATIENCE_S = 5,
-    CHECK_S = 10,    // the least time between two warnings
-    REPEAT_S = 600,  // the interval of an unchanged warning
+    CHECK_S = 10,    // the minimum time between two warnings
+    REPEAT_S = 600,  // how long to wait before repeating an identical warning
     LOGGED_MAX = 10, // the maximum number of missing members named in one warning
 };
 
@@ -25,8 +25,9 @@ static int64_t patience_ns(const struct membership *m)
 
 // --- Members -------------------------------------------------------------------------------------
 
-// Returns whether a member has been silent for too long. Only the leader expects regular messages
-// from all members; while there is no leader, all members send hellos.
+// Returns whether a connected member has sent nothing for too long. This can be judged only on the
+// leader, which all members respond to, or while there is no leader, when all members announce
+// themselves regularly.
 static bool is_silent(const struct membership *m, uint64_t id, int64_t now_ns)
 {
     uint64_t match;

@@ -24,8 +24,8 @@ struct missing_report {
 
 void missing_describe(const struct membership *membership, struct missing_report *report);
 
-// Logs a warning about the missing members while the group has had no leader for several seconds:
-// after each change, and otherwise every ten minutes.
+// Logs a warning that lists the missing members once the group has had no leader for several
+// seconds. The warning is repeated when its content changes, and otherwise every ten minutes.
 void missing_poll(struct membership *membership, int64_t now_ns);
 
 #endif

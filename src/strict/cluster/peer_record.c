@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Writes and reads a member's record: its name and its hello.
+// Serializes and parses a member's record: its name and its hello (discovery announcement).
 #include "peer_record.h"
 
 #include <stdio.h>

@@ -13,11 +13,11 @@ struct peer_record {
     struct hello hello;
 };
 
-// Writes a node's name and hello as one record, and returns the length.
+// Writes a node's name and announcement as one record, and returns the length.
 size_t peer_record_write(char to[PEER_RECORD_MAX], const char *name, const struct hello *hello);
 
-// Reads the record at `*bytes` and advances past it. Returns false at the end, and for a malformed
-// record; `*len` is 0 only at the end.
+// Parses the record at `*bytes` and advances past it. Returns false if no bytes remain (`*len` is
+// then 0) or if the record is malformed (`*len` is then nonzero).
 bool peer_record_read(struct peer_record *record, const char **bytes, size_t *len);
 
 #endif

@@ -33,15 +33,16 @@ static bool is_dead(const struct promotion_node *node, int64_t replace_ns)
            (node->is_replaced || (replace_ns > 0 && node->silent_ns >= replace_ns));
 }
 
-// A dead voter is demoted only if a replacement is ready, and the reachable voters are a majority
-// of both the old and the new configuration.
+// Returns whether a dead voter may be demoted. A replacement must be ready, and the reachable
+// voters must be a majority both before and after the change.
 static bool may_lose_vote(const struct counts *counts)
 {
     return counts->successors > 0 && 2 * counts->reachable_voters > counts->voters;
 }
 
-// An even number of voters tolerates no more failures than the odd number below it. A promotion to
-// an even number therefore requires a second candidate.
+// Returns whether an observer may be promoted to voter. An even number of voters tolerates no more
+// failures than one voter fewer, so a promotion that makes the number even is allowed only if a
+// second observer is ready to follow.
 static bool may_gain_vote(const struct counts *counts, uint32_t voters)
 {
     bool gets_even = counts->voters % 2 == 1;
@@ -77,7 +78,8 @@ struct promotion_step promotion_next(const struct promotion_node *nodes, uint32_
             return (struct promotion_step){nodes[i].id, RAFT_VOTER};
         }
     }
-    // Demotion comes last, so that the previously demoted voter is replaced first.
+    // Demote a dead voter only if no promotion is due, so that a voter that was demoted earlier is
+    // replaced before the next is demoted.
     dead = find_dead(nodes, count, RAFT_VOTER, replace_ns);
     if (dead != NULL && may_lose_vote(&counts)) {
         return (struct promotion_step){dead->id, RAFT_OBSERVER};

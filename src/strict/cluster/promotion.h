@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The leader's automatic membership changes, as pure logic, one step at a time: new nodes become
-// observers, and eligible observers become voters. No step costs the cluster its majority.
+// Decides the leader's automatic membership changes, one at a time and without I/O. New nodes
+// become observers (non-voting members), and eligible observers become voters. No change leaves the
+// cluster without a reachable majority.
 #ifndef STRICT_CLUSTER_PROMOTION_H
 #define STRICT_CLUSTER_PROMOTION_H
 
@@ -10,7 +11,7 @@ struct promotion_node {
     uint64_t id;
     enum raft_role role;
     bool is_reachable;
-    bool is_caught_up;  // the node's log has been caught up for a while
+    bool is_caught_up;  // the node's log has stayed close to the leader's for one election timeout
     bool may_vote;      // the node is willing to vote
     bool wants_to_join; // the node is not a member and wants to join
     bool is_replaced;   // a newer node has the same name

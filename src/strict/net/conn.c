@@ -92,7 +92,8 @@ static bool push(struct conn *c)
         return true;
     }
     ssize_t sent = send(c->fd, buffer_front(&c->encrypted), len, MSG_NOSIGNAL | MSG_DONTWAIT);
-    // After a reset, on_events() reads the remaining input and then closes the connection.
+    // A TCP reset does not close the connection here: on_events() first reads the remaining input
+    // and then closes it.
     bool is_reset = sent < 0 && (errno == ECONNRESET || errno == EPIPE);
     if (sent < 0 && errno != EAGAIN && errno != EINTR && !is_reset) {
         conn_close(c, MESH_DROPS, strerror(errno));
@@ -127,15 +128,17 @@ void conn_probe(struct conn *c)
     }
 }
 
-// Detects a dead host with TCP_INFO. TCP_USER_TIMEOUT is unsuitable, because it would also close
-// the connection to a process that merely does not read.
+// Closes the connection if TCP_INFO shows that the peer's host has stopped acknowledging data.
+// TCP_USER_TIMEOUT is not used, because it would also close the connection to a live process that
+// is not reading.
 static void check_host(struct conn *c)
 {
     struct tcp_info info = {0}; // stays zero for a Unix socket
     socklen_t size = sizeof info;
     uint32_t silent_ms = 0, ack_timeout_ms = c->host->ack_timeout_ms;
     getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
-    // Without a route or a source address, data is never sent, and only the kernel's probes fail.
+    // Also check for unanswered TCP probes: if the route or the source address is gone, the kernel
+    // sends no data, so no data counts as unacknowledged.
     if (info.tcpi_unacked > 0 || info.tcpi_probes > 1) {
         silent_ms = info.tcpi_last_ack_recv;
     }
@@ -165,7 +168,8 @@ static bool queue_hello(struct conn *c)
     return buffer_add(&c->encrypted, c->channel.hello, HANDSHAKE_HELLO_BYTES);
 }
 
-// Starts the outgoing stream with an empty record, which proves knowledge of the key.
+// Derives the encryption keys and queues the stream header and an empty encrypted record. That
+// record proves to the peer that this member has the group key.
 static bool authenticate(struct conn *c, const uint8_t *hello)
 {
     uint8_t header[STREAM_HEADER_BYTES];
@@ -173,8 +177,8 @@ static bool authenticate(struct conn *c, const uint8_t *hello)
            buffer_add(&c->encrypted, header, sizeof header) && encrypt_record(c, 0);
 }
 
-// Handles the peer's handshake hello. Even a rejected peer is sent this member's hello, so that
-// both ends can report the cause.
+// Handles the peer's handshake message (hello). This member sends its own hello even to a peer that
+// it rejects, so that both ends can log why the handshake failed.
 static void receive_hello(struct conn *c, const uint8_t *hello)
 {
     enum mesh_drop drop = secure_channel_read_hello(hello, c->host->key, &c->remote);
@@ -303,8 +307,8 @@ static void on_events(uv_poll_t *poll, int status, int events)
     struct conn *c = poll->data;
     int error = status < 0 || c->state == CONN_CONNECTING ? error_of(c) : 0;
     if (status < 0 || error != 0) {
-        // Read the remaining input before closing: a stopping leader's last frame names its
-        // successor, and a TCP reset may follow right after it.
+        // Read the remaining input before closing. A leader that shuts down hands over leadership
+        // in its last frame, and a TCP reset may arrive right after that frame.
         while (c->state == CONN_ESTABLISHED && receive(c)) {
         }
         conn_close(c, MESH_DROPS, strerror(error));
@@ -379,7 +383,8 @@ struct conn *conn_dial(struct conn_host *host, const struct endpoint *endpoint, 
         c->state = CONN_CONNECTING;
         c->is_initiator = true;
         c->wanted = wanted;
-        // A short connect timeout makes sure that a host that comes back is retried soon.
+        // Use a short connect timeout, so that attempts are frequent and a host that comes back is
+        // reached soon.
         c->deadline_ms = conn_now_ms() + host->ack_timeout_ms / 2;
         watch(c, UV_WRITABLE);
     }

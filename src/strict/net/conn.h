@@ -14,8 +14,8 @@ struct conn;
 
 enum conn_state {
     CONN_CONNECTING,   // waiting for connect() to complete
-    CONN_AWAIT_HELLO,  // waiting for the peer's hello
-    CONN_AWAIT_HEADER, // waiting for the peer's stream header
+    CONN_AWAIT_HELLO,  // waiting for the peer's first handshake message
+    CONN_AWAIT_HEADER, // waiting for the header that starts the peer's encrypted stream
     CONN_AWAIT_AUTH,   // waiting for the first record, which proves that the peer has the key
     CONN_ESTABLISHED,  // established; carries frames
     CONN_CLOSED,
@@ -30,8 +30,8 @@ struct conn_host {
     uint32_t ack_timeout_ms;
     void (*on_authenticated)(struct conn *conn); // conn->remote is now authenticated
     bool (*on_frame)(struct conn *conn, uint8_t type, const uint8_t *body, size_t len);
-    // Reports that the connection has ended. `drop` is the reason why this end rejected the peer,
-    // or MESH_DROPS if it did not; `errmsg` then has the cause.
+    // Called when the connection has ended. If this end rejected the peer, `drop` is the reason.
+    // Otherwise `drop` is MESH_DROPS, and `errmsg` describes the cause.
     void (*on_ended)(struct conn *conn, enum mesh_drop drop, const char *errmsg);
     void (*on_freed)(struct conn_host *host);
     uint8_t read[RECORD_MAX], decrypted[RECORD_MAX]; // scratch buffers for the current read
@@ -46,8 +46,8 @@ struct conn {
     bool is_initiator;
     uint64_t wanted;         // id of the member that was dialled; 0: any member is accepted
     uint64_t deadline_ms;    // when to call conn_on_deadline()
-    uint64_t established_ms; // when the first record arrived
-    uint64_t received_ms;    // when the last record arrived
+    uint64_t established_ms; // when the handshake completed
+    uint64_t received_ms;    // when the last encrypted record arrived
     struct identity remote;
     char endpoint[ENDPOINT_TEXT_MAX]; // the peer's endpoint
     int fd, events;
@@ -70,15 +70,16 @@ static inline uint64_t conn_now_ms(void)
 // These functions create a connection, which the caller adds to its list. On failure they return
 // NULL and set errno.
 struct conn *conn_dial(struct conn_host *host, const struct endpoint *endpoint, uint64_t wanted);
+// Takes ownership of the socket `fd`.
 struct conn *conn_accept(struct conn_host *host, int fd, const struct endpoint *endpoint,
-                         uint32_t limit_ms); // takes ownership of the socket `fd`
+                         uint32_t limit_ms);
 
 bool conn_send(struct conn *conn, uint8_t type, const uv_buf_t *parts, size_t count);
 void conn_flush(struct conn *conn); // encrypts and writes as much as the kernel accepts
 size_t conn_queued_bytes(const struct conn *conn);
 
-// Sends an empty record. The connection then ends within `ack_timeout_ms` if the peer's process or
-// host is gone.
+// Tests the connection by sending an empty encrypted record. If the peer's process or host is gone,
+// the connection ends within `ack_timeout_ms`.
 void conn_probe(struct conn *conn);
 
 // Handles an expired deadline. Closes the connection if the handshake is incomplete, or if the

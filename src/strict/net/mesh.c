@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The connection mesh: listens, dials with backoff, and resolves duplicate connections.
+// Maintains one connection to each other member: accepts connections, connects with backoff, and
+// closes duplicate connections.
 #include "mesh.h"
 #include "conn.h"
 #include "mesh_peers.h"
@@ -39,7 +40,7 @@ struct mesh {
     int fd; // the listening socket
     uv_poll_t listener;
     uint64_t listen_ms; // when to resume accepting connections; CONN_NEVER: not paused
-    bool is_full;       // the reason why the listener is paused has been logged
+    bool is_full; // a failure of accept() has been logged, and no connection was accepted since
     uv_timer_t timer;
     uv_idle_t sender;
     int open_handles;
@@ -133,7 +134,7 @@ static uint64_t dial_delay_ms(const struct mesh *m, const struct mesh_peer *peer
     return m->host.local.id < peer->id ? peer->backoff.next_ms : 2 * m->host.ack_timeout_ms;
 }
 
-// Resets the backoff and schedules the first attempt.
+// Resets a peer's reconnect backoff and schedules the first connection attempt.
 static void schedule_dial(const struct mesh *m, struct mesh_peer *peer)
 {
     peer->next = peer->next_address = 0;
@@ -141,8 +142,9 @@ static void schedule_dial(const struct mesh *m, struct mesh_peer *peer)
     peer->dial_ms = peer->count > 0 ? conn_now_ms() + dial_delay_ms(m, peer) : CONN_NEVER;
 }
 
-// Schedules the attempt after a failure: the next address at once, or after the last address a
-// backoff that counts from the start of the failed attempt.
+// Schedules the next connection attempt after a failure. The peer's next address is tried at once.
+// When all addresses have failed, the list restarts after a backoff delay, measured from the start
+// of the last attempt.
 static void schedule_redial(const struct mesh *m, struct mesh_peer *peer)
 {
     peer->dial_ms = conn_now_ms();
@@ -164,8 +166,8 @@ static void set_failure(struct mesh_peer *peer, const char *endpoint, const char
     snprintf(peer->failed_endpoint, sizeof peer->failed_endpoint, "%s", endpoint);
 }
 
-// Records a failed connection attempt. The first endpoint is the peer's preferred one, so its
-// failure is the one to report.
+// Handles a failed connection attempt and schedules the next. Only a failure at the peer's first
+// (preferred) endpoint is recorded and logged.
 static void on_dial_failed(const struct mesh *m, struct mesh_peer *peer, const char *errmsg)
 {
     if (peer->next == 0 && peer->count > 0 && peer->id != m->host.local.id) {
@@ -238,10 +240,10 @@ static void dial(struct mesh *m, struct mesh_peer *peer)
 
 // --- Connection events ---------------------------------------------------------------------------
 
-// Chooses between two connections to one process; both ends reach the same decision. The newer
-// connection wins, unless both ends dialled at once and only the older was dialled by the lower id.
-// A later dial shows that the other end has lost the older connection, as after a change of
-// address.
+// Returns whether the newer of two connections to one process replaces the older; both ends decide
+// alike. Normally it does: a peer connects again only if it has lost the older connection, as after
+// an address change. If both ends connected at about the same time, the connection opened by the
+// member with the lower id is kept.
 static bool replaces(const struct mesh *m, const struct conn *newer, const struct conn *older)
 {
     bool is_lower = m->host.local.id < newer->remote.id;
@@ -257,8 +259,9 @@ static void report_duplicate(const struct mesh *m, const struct conn *c)
     }
 }
 
-// Rejects a connection from a process that has this member's own id, which means that the store was
-// copied. Only a process that has just started dials its own id (rule Q20).
+// Rejects a connection with a process that has this member's own id, which means that the store was
+// copied. The end that opened the connection reports itself as the duplicate, because only a newly
+// started process connects to its own id (rule Q20).
 static void refuse_twin(struct mesh *m, struct conn *c)
 {
     conn_close(c, MESH_DROP_DUPLICATE, "");
@@ -323,7 +326,8 @@ static void on_authenticated(struct conn *c)
         bool is_better = replaces(m, c, peer->up);
         conn_close(is_better ? peer->up : c, MESH_DROPS, "duplicate connection");
     }
-    // A duplicate connection was preferred, or on_down() closed this one.
+    // Stop if this connection was just closed, either as the duplicate or by the on_down()
+    // callback.
     if (c->state != CONN_ESTABLISHED) {
         return;
     }
@@ -360,8 +364,9 @@ static void remove_if_unused(struct mesh *m, const struct mesh_peer *peer)
     }
 }
 
-// Returns whether this connection is the start-up check for an older process with this member's id.
-// That check usually just reaches this process itself, or an unrelated node.
+// Returns whether this connection belongs to the start-up check for another process with this
+// member's id. The check usually reaches this process itself or an unrelated node, so its
+// rejections are not counted.
 static bool is_own_search(const struct mesh *m, const struct conn *c)
 {
     const struct identity *local = &m->host.local;
@@ -407,7 +412,7 @@ static void on_ended(struct conn *c, enum mesh_drop reason, const char *text)
 
 // --- Listening -----------------------------------------------------------------------------------
 
-// Closes the oldest unauthenticated connection if their limit is reached.
+// Closes the oldest unauthenticated incoming connection if there are HANDSHAKES_MAX of them.
 static void evict_handshake(struct mesh *m)
 {
     struct conn *oldest = NULL;
@@ -593,14 +598,15 @@ static uint64_t hash_endpoints(const char *const *endpoints, size_t count)
     return hash;
 }
 
-// Replaces the endpoints at which a peer is dialled. An unchanged list keeps its resolved
-// addresses, and its problems are not logged again.
+// Replaces the endpoints at which a peer is dialled. Does nothing if the list is unchanged, so that
+// resolved addresses are kept and warnings are not repeated.
 static void replace_targets(const struct mesh *m, struct mesh_peer *peer,
                             const char *const *endpoints, size_t count)
 {
     uint64_t hash = hash_endpoints(endpoints, count);
+    // One extra element avoids calloc(0).
     struct mesh_target *targets =
-        hash != peer->targets_hash ? calloc(count + 1, sizeof *targets) : NULL; // never calloc(0)
+        hash != peer->targets_hash ? calloc(count + 1, sizeof *targets) : NULL;
     if (targets == NULL) {
         return;
     }

@@ -22,12 +22,12 @@ enum {
 
 // Why this end has rejected a connection. Each reason is counted, and logged once a minute.
 enum mesh_drop {
-    MESH_DROP_KEY,       // the peer's key is wrong or missing
-    MESH_DROP_FOREIGN,   // the peer belongs to another cluster
-    MESH_DROP_VERSION,   // the peer uses another protocol version
-    MESH_DROP_BROKEN,    // the data is not a hello, or is oversized, forged or out of order
-    MESH_DROP_SLOW,      // the peer did not authenticate within 5 s
-    MESH_DROP_MANY,      // evicted by 64 newer unauthenticated connections
+    MESH_DROP_KEY,     // the peer's key is wrong or missing
+    MESH_DROP_FOREIGN, // the peer belongs to another cluster
+    MESH_DROP_VERSION, // the peer uses another protocol version
+    MESH_DROP_BROKEN,  // the peer sent an invalid handshake, or oversized, forged or reordered data
+    MESH_DROP_SLOW,    // the peer did not authenticate within 5 s
+    MESH_DROP_MANY,    // closed to make room: 64 newer connections are waiting to authenticate
     MESH_DROP_DUPLICATE, // another process with the peer's id is connected
     MESH_DROPS,
 };
@@ -40,8 +40,9 @@ struct mesh_config {
     const uint8_t *key;
     const char *listen;      // "ADDRESS:PORT", "[IPV6]:PORT" (port 0: any), "unix:PATH"
     uint16_t preferred_port; // the port to try first if `listen` has port 0; 0: none
-    // A connection is reopened if the peer's host acknowledges no data for this long. Also bounds
-    // the reconnect backoff. 0 selects 1,000; the minimum is 300.
+    // A connection is closed and reopened if the peer's host acknowledges no data for this many
+    // milliseconds. Also limits the delay between reconnection attempts. 0 selects the default of
+    // 1,000; the minimum is 300.
     uint32_t ack_timeout_ms;
     void *context;
     // A connection is established. `cluster` is 0 if the peer had no cluster when it connected.
@@ -52,12 +53,13 @@ struct mesh_config {
     // Receives a frame. `body` is borrowed. Returning false rejects the frame, which closes the
     // connection as MESH_DROP_BROKEN.
     bool (*on_frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
-    // A member of another cluster, with the same key, was rejected. Called for each attempt.
+    // Called each time a peer is rejected because it has the right key but belongs to another
+    // cluster.
     void (*on_foreign)(void *context, uint64_t id, uint64_t cluster);
-    // Reports that an older process already runs with this member's id. `witness` is the endpoint
-    // of the member that proved it. May be NULL.
+    // Called when an older process is found to run with this member's id. `witness` is the endpoint
+    // of that process, or of the member that reported it. The callback may be NULL.
     void (*on_duplicate)(void *context, const char *witness);
-    // `level` is a syslog level. The callback must not call this module.
+    // Logs a message; `level` is a syslog level. The callback must not call any mesh function.
     void (*log)(void *context, int level, const char *text);
 };
 
@@ -68,8 +70,8 @@ int mesh_new(struct mesh **mesh, const struct mesh_config *config, char *errmsg,
 // Returns the listening endpoint, with the port that was actually bound.
 const char *mesh_endpoint(const struct mesh *mesh);
 
-// Sets this member's cluster id. Connections whose peer has not named that cluster are closed and
-// reopened, so that both ends learn the id.
+// Sets this member's cluster id. Each connection whose peer did not send that id in its handshake
+// is closed and reopened, so that a new handshake carries the id.
 void mesh_set_cluster(struct mesh *mesh, uint64_t cluster);
 
 // Sets a member's endpoints, in the format of mesh_endpoint() or as "NAME:PORT". They are dialled
@@ -83,7 +85,8 @@ void mesh_set_endpoints(struct mesh *mesh, uint64_t id, const char *const *endpo
 void mesh_forget(struct mesh *mesh, uint64_t id);
 
 bool mesh_is_up(const struct mesh *mesh, uint64_t id);
-// Returns the cluster that the peer has named, or 0 if it has none or is not connected.
+// Returns the cluster id from the peer's handshake, or 0 if the peer had no cluster or is not
+// connected.
 uint64_t mesh_cluster(const struct mesh *mesh, uint64_t id);
 
 // Returns why the last attempts to reach a member failed, or NULL if none has failed since the last
@@ -95,9 +98,9 @@ uint64_t mesh_silent_ms(const struct mesh *mesh, uint64_t id);
 // Queues a frame whose body is a copy of the `count` parts. Returns false if there is no connection
 // or the queue is full. The frames of one loop iteration leave in one write.
 bool mesh_send(struct mesh *mesh, uint64_t to, uint8_t type, const uv_buf_t *parts, size_t count);
-size_t mesh_queued_bytes(const struct mesh *mesh,
-                         uint64_t to); // returns the bytes not yet passed to the kernel
-void mesh_flush(struct mesh *mesh);    // writes queued frames now; call it before mesh_free()
+// Returns how many bytes are queued for a member and not yet passed to the kernel.
+size_t mesh_queued_bytes(const struct mesh *mesh, uint64_t to);
+void mesh_flush(struct mesh *mesh); // writes queued frames now; call it before mesh_free()
 
 uint64_t mesh_dropped(const struct mesh *mesh, enum mesh_drop drop);
 const char *mesh_drop_name(enum mesh_drop drop); // a one-word name for status output

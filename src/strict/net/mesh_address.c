@@ -14,8 +14,8 @@ enum { BACKLOG = 512 };
 
 // --- Peers ---------------------------------------------------------------------------------------
 
-// Returns whether the text is a host name. Digits and dots alone are a mistyped IPv4 address, not a
-// name.
+// Returns whether the text is a host name. Text with only digits and dots is rejected as a mistyped
+// IPv4 address.
 static bool is_host_name(const char *text, size_t len)
 {
     static const char allowed[] =

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MESH_PEERS_MAX = 1024 }; // room for 71 members, and for nodes that are only clients
+enum { MESH_PEERS_MAX = 1024 }; // enough for the maximum of 71 members plus non-member nodes
 
 struct mesh_peer {
     uint64_t id;
@@ -18,8 +18,8 @@ struct mesh_peer {
     struct mesh_target *targets; // the peer's endpoints
     // Hash of the peer's advertised endpoints, to detect a change; 0: there are none.
     uint64_t targets_hash;
-    size_t count, next;        // the number of endpoints, and the next to try
-    size_t next_address;       // index of the next resolved address to try for the endpoint `next`
+    size_t count, next;        // the number of endpoints, and the index of the endpoint to try next
+    size_t next_address;       // which of the current endpoint's resolved addresses to try next
     struct resolver *resolver; // the host name lookup in progress; NULL: none
     struct mesh_target *resolving; // the endpoint whose host name is being looked up
     uint64_t dial_ms;       // when to dial the peer next; CONN_NEVER: no attempt is scheduled
@@ -30,7 +30,7 @@ struct mesh_peer {
     char failure[96], failed_endpoint[ENDPOINT_TEXT_MAX];
     // Since when a second process with this peer's id has been trying to connect; 0: none is.
     uint64_t rival_ms;
-    uint64_t rival_incarnation; // the random process id (incarnation) of that second process
+    uint64_t rival_incarnation; // the random number that identifies that second process
 };
 
 struct mesh_peers {

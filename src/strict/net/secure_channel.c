@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-// Field offsets and sizes of a hello.
+// Field offsets and sizes in the handshake message (hello).
 enum {
     MAGIC_BYTES = 7,
     VERSION_AT = 7,

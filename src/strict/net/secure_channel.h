@@ -38,26 +38,29 @@ struct secure_channel {
     crypto_secretstream_xchacha20poly1305_state in, out;
 };
 
-// Generates an ephemeral key pair and writes channel->hello.
+// Generates an ephemeral key pair, and builds this member's handshake message in channel->hello.
 void secure_channel_write_hello(struct secure_channel *channel, const struct identity *local,
                                 const uint8_t *key);
 
-// Returns whether the bytes, however few, match the magic that starts a hello.
+// Returns whether the bytes received so far match the magic string that starts a handshake message.
+// `len` may be shorter than that string.
 bool secure_channel_is_hello(const uint8_t *bytes, size_t len);
-// Verifies and parses the peer's hello. Returns the reason to reject it, or MESH_DROPS if valid.
+// Verifies and parses the peer's handshake message. Returns the reason to reject the peer, or
+// MESH_DROPS (no reason) if the message is valid.
 enum mesh_drop secure_channel_read_hello(const uint8_t *hello, const uint8_t *key,
                                          struct identity *remote);
 
-// Derives the stream keys from both hellos, and writes the header of the outgoing stream. Returns
-// false if the peer's X25519 key is invalid.
+// Derives the encryption keys from both ends' handshake messages, and writes the header of the
+// outgoing stream. Returns false if the peer's X25519 key is invalid.
 bool secure_channel_derive_keys(struct secure_channel *channel, const uint8_t *hello,
                                 bool is_initiator, const uint8_t *key,
                                 uint8_t header[STREAM_HEADER_BYTES]);
-// Starts the incoming stream with the peer's header.
+// Initializes decryption of the incoming stream from the header that the peer sent.
 void secure_channel_read_header(struct secure_channel *channel,
                                 const uint8_t header[STREAM_HEADER_BYTES]);
 
-// Returns the size of the record that starts at `bytes`; see `size` in struct framing_splitter.
+// Returns the size of the encrypted record that starts at `bytes`: more than `len` if the record is
+// incomplete, or 0 if its length field is invalid.
 size_t secure_channel_record_size(const uint8_t *bytes, size_t len);
 // Encrypts `len` bytes into a record of `len` + RECORD_OVERHEAD bytes.
 void secure_channel_encrypt(struct secure_channel *channel, const uint8_t *bytes, size_t len,

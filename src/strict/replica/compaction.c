@@ -11,24 +11,27 @@
 enum {
     // Bytes of recent log entries that compaction keeps for lagging members.
     TAIL_BYTES = 1024 * 1024,
-    SLACK_BYTES = 2 * 1024 * 1024, // obsolete data that a store of any size may hold
-    // Overhead in bytes counted per log entry; bounds the number of entries to replay at a start.
+    SLACK_BYTES = 2 * 1024 * 1024, // how much obsolete data any store may hold, even a small store
+    // Bytes added to each entry's length when the stored log's size is estimated. Many tiny entries
+    // thus also trigger a snapshot, which limits how many entries a restart must replay.
     ENTRY_COST = 96,
-    STALL_S = 5, // stop keeping the log for a snapshot's receiver after this long without progress
+    // Log entries are kept for a member that is receiving a snapshot until it has made no progress
+    // for this many seconds.
+    STALL_S = 5,
     RETRY_S = 2, // the pause after a failed snapshot
 };
 
 // --- The log in memory ---------------------------------------------------------------------------
 
-// Returns whether a hold (log entries kept for a snapshot's receiver) still applies. It is useless
-// once the entries after its log index have been discarded.
+// Returns whether log entries must still be kept for a member that is receiving a snapshot. That
+// ends when the member stops making progress, or when entries that it needs are already gone.
 static bool is_in_force(const struct replica *r, const struct compaction_hold *hold)
 {
     return hold->index + 1 >= raft_first(r->raft) && clock_boottime_ns() < hold->until_ns;
 }
 
-// Lowers the last log index to discard, so that the entries that snapshot receivers still need are
-// kept. Returns 0 if nothing can be discarded.
+// Returns the index up to which the log may be discarded: `index`, or less if a member that is
+// receiving a snapshot still needs those entries. Returns 0 if nothing can be discarded.
 static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
 {
     for (uint32_t i = 0; i < r->compaction.hold_count; i++) {
@@ -38,8 +41,9 @@ static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
     return index >= raft_first(r->raft) ? index : 0;
 }
 
-// Returns the last log index to discard so that some entries before `index` remain for lagging
-// members, or 0 if there is nothing to discard.
+// Returns the index up to which the log can be discarded while the most recent entries up to
+// `index` (about TAIL_BYTES) are kept for lagging members. Returns 0 if there is nothing to
+// discard.
 static uint64_t before_tail(const struct replica *r, uint64_t index)
 {
     uint64_t retained = 0, first = raft_first(r->raft);
@@ -72,8 +76,7 @@ void compaction_discard(struct replica *r, uint64_t index)
     }
 }
 
-// --- Holds (rule Q22)
-// ---------------------------------------------------------------------------------
+// --- Keeping log entries for members that receive a snapshot (rule Q22) --------------------------
 
 static void add_hold(struct compaction *c, uint64_t id, int64_t now_ns)
 {
@@ -88,9 +91,9 @@ static void add_hold(struct compaction *c, uint64_t id, int64_t now_ns)
     }
 }
 
-// Updates a hold (log entries kept for a snapshot's receiver) as the member receives the snapshot
-// and then the entries after it. Returns false when the hold has ended. A stalled transfer keeps
-// its expired hold, so that add_hold() does not renew it.
+// Tracks the progress of a member that receives a snapshot and then the log entries after it.
+// Returns false once entries need no longer be kept for it. If the transfer stalls, the expired
+// `hold` stays in the list, so that add_hold() does not start a new timeout.
 static bool update_hold(const struct replica *r, struct compaction_hold *hold, int64_t now_ns)
 {
     const struct snapshots_receiver *receiver = snapshots_find_receiver(&r->snapshots, hold->id);
@@ -131,7 +134,8 @@ static void update_holds(struct replica *r, int64_t now_ns)
     }
 }
 
-// Returns whether a new snapshot would restart a transfer that makes progress.
+// Returns whether a snapshot is being sent to a member and is making progress. Taking a new
+// snapshot would restart that transfer.
 static bool is_transfer_running(const struct replica *r)
 {
     for (uint32_t i = 0; i < r->compaction.hold_count; i++) {

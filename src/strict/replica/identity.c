@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Ties a store to its node and to its listening port, and stops a copy (doc/strict.md, Q20).
+// Records the node name and the listening port in the store, and stops a process that runs on a
+// copy of another's store (doc/strict.md, Q20).
 #include "replica_internal.h"
 
 #include <inttypes.h>
@@ -7,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// A new store, and a store of release 0.2.0, records no node name yet, so this node claims it.
+// Checks that the store belongs to this node, and records the node's name in it. A new store, or a
+// store of release 0.2.0, has no name yet and is accepted.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
 {
     const char *owner = replica_meta(r, "node", NULL), *node = r->config.node;
@@ -33,8 +35,9 @@ uint16_t identity_port(const struct replica *r)
     return port != NULL ? (uint16_t)strtoul(port, NULL, 10) : 0;
 }
 
-// Stores the automatically chosen listening port for the next start. A configured port is not
-// stored, because it may be meant for another listener later.
+// Stores the listening port if it was chosen automatically, so that the next start reuses it. A
+// configured port is not stored: once it is removed from the configuration, another listener may
+// need it.
 void identity_store_port(struct replica *r)
 {
     const char *port = strrchr(mesh_endpoint(r->mesh), ':') + 1;

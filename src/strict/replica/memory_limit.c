@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Puts the leader's memory limit into the log, so that all members refuse the same calls (rule
-// Q16).
+// Replicates the leader's memory limit through the Raft log, so that all members use the same limit
+// and reject the same calls (rule Q16).
 #include "replica_internal.h"
 
 #include <stdio.h>

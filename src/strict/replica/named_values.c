@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Keeps a store's named values in memory, and tracks the values that await a transaction.
+// Caches the store's named values (small key-value metadata) in memory, and tracks which of them
+// still have to be written.
 #include "named_values.h"
 
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The in-memory copy of a store's named values. A zero-initialized struct is empty.
+// The in-memory copy of the store's named values (small key-value metadata). A zero-initialized
+// struct is empty.
 #ifndef STRICT_REPLICA_NAMED_VALUES_H
 #define STRICT_REPLICA_NAMED_VALUES_H
 

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <syslog.h>
 
-// Size of the log index and term that start the stored value STORE_COMPACTED.
+// The stored value STORE_COMPACTED begins with a log index and a term, which take this many bytes.
 enum { POSITION_BYTES = 16 };
 
 // --- Saving --------------------------------------------------------------------------------------
@@ -70,8 +70,9 @@ static size_t choose_entries(struct replica *r, uint64_t first)
     return count;
 }
 
-// Stores the log index up to which the in-memory log is about to be discarded. Those entries are
-// committed, so the next start applies them straight from the store.
+// Records in the store the index up to which the in-memory log is about to be discarded. Those
+// entries are committed, so the next start can apply them directly, without loading them into the
+// in-memory log.
 static void record_compaction(struct replica *r)
 {
     struct raft_snapshot base;
@@ -256,7 +257,8 @@ static bool read_snapshot(struct restore_state *restore)
     return ok;
 }
 
-// Finds the log index and term after which the in-memory log begins at a start.
+// Finds the position (index, term and member list) after which log entries are loaded into memory
+// at start-up: the stored compaction point, or the snapshot if that is newer.
 static bool read_base(const struct replica *r, const struct store_snapshot *snapshot,
                       struct raft_snapshot *base)
 {
@@ -271,9 +273,9 @@ static bool read_base(const struct replica *r, const struct store_snapshot *snap
     return raft_codec_decode_members(&base->members, snapshot->members, snapshot->members_len);
 }
 
-// Stores the memory limit under which the log was first applied. Entries that precede the first
-// logged limit must give the same results at every start, even if the configured limit changes
-// (rule Q16).
+// Sets the memory limit for log entries that precede the first entry that sets a limit. The limit
+// is stored on first use and reused afterwards, so that replaying those entries gives the same
+// results even if the configured limit changes (rule Q16).
 static void pin_default_limit(struct replica *r, bool has_log)
 {
     size_t len;
@@ -405,8 +407,8 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)
     if (error != 0) {
         return -1;
     }
-    // A cluster id without a member id marks a restored backup, even if the restore was
-    // interrupted.
+    // A store that has a cluster id but no member id was restored from a backup. This also detects
+    // a restore that an earlier process did not finish.
     r->is_restored = r->me.id == 0 && r->me.cluster != 0;
     r->snapshots.store = r->store;
     r->stored_bootstrap_vote = r->me.bootstrap_vote;

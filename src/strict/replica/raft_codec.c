@@ -11,20 +11,22 @@
 enum { HEAD_BYTES = 2 + 7 * 8 + 4 };
 
 // Flags of an encoded Raft message. Release 0.2.0 knows the first three and ignores the others. It
-// also ignores `index_hint` in an append and `commit` in a response, if they are below
-// RAFT_NUMBER_MAX. Newer fields are carried in those two, so both releases use one format.
+// also ignores `index_hint` in an append message and `commit` in a response, if they are below
+// RAFT_NUMBER_MAX. Newer releases put additional data into those two fields, which keeps the format
+// compatible.
 enum {
     FLAG_OK = 1,
     FLAG_PRE = 2,
     FLAG_BY_TRANSFER = 4,
     FLAG_NOT_LEGACY = 8,
     FLAG_PAIR = 16,
-    // In an append: the `index_hint` field carries the id of a completed catch-up.
+    // Set in an append message if `index_hint` carries `catch_up`, the id with which the leader
+    // tells a member that its recovery from data loss is complete.
     FLAG_CAUGHT_UP = 32,
 };
 
-// An append response reuses its `commit` field: this many low bits hold the sender's election
-// timeout in milliseconds, and the bits above hold `catch_up`.
+// In an append response, the `commit` field carries two other values: the sender's election timeout
+// in milliseconds in this many low bits, and `catch_up` in the bits above.
 enum { ELECTION_BITS = 20 };
 
 static void write_head(uint8_t *to, const struct raft_message *m)

@@ -12,13 +12,14 @@ enum frame_type {
     FRAME_SNAPSHOT_ACK,   // acknowledges snapshot bytes up to an offset
     FRAME_CALLS,          // commands for the log, each preceded by a 4-byte length
     FRAME_CALLS_REJECTED, // calls were rejected; the client must resend them
-    FRAME_RPC_REQUEST,    // a request to the leader, with a ticket
+    FRAME_RPC_REQUEST,    // a request to the leader; see leader_rpc.h
     FRAME_RPC_RESPONSE,   // the leader's response
-    FRAME_BOOTSTRAP_VOTE, // a bootstrap vote of release 0.2.0
-    // Release 0.2.0 rejects the following frames; see struct hello.is_upgraded.
+    FRAME_BOOTSTRAP_VOTE, // a vote to form a new cluster, in the protocol of release 0.2.0
+    // Release 0.2.0 rejects the following frame types, so they are sent only to nodes that announce
+    // `is_upgraded`.
     FRAME_HELLOS = 64, // the names and endpoints of the sender and of the members that it knows
-    FRAME_BOOTSTRAP_REPORT, // the sender's state in the bootstrap
-    FRAME_DISMISSAL,        // an operator has removed the receiver
+    FRAME_BOOTSTRAP_REPORT, // the sender's Paxos state while a new cluster is being formed
+    FRAME_DISMISSAL,        // tells the receiver that an operator has removed it from the cluster
 };
 
 enum { RAFT_CODEC_ENTRY_BYTES = 13 }; // the size of an encoded entry without its payload

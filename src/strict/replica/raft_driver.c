@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Steps Raft, applies committed entries to the objects and executes the other effects.
+// Feeds inputs to the Raft state machine and carries out its outputs (effects), such as sending
+// messages. Applies committed entries to the replicated objects.
 #include "os/clock.h"
 #include "raft_codec.h"
 #include "replica_internal.h"
@@ -21,13 +22,15 @@ static void do_nothing(uv_idle_t *idle)
 // Schedules run() for after the loop's next I/O phase.
 void replica_wake(struct replica *r)
 {
-    // Before the handles exist, do nothing: replica_open() wakes the loop later.
+    // Do nothing while the replica is closing or not yet open; replica_open() wakes the loop
+    // itself.
     if (!r->is_closing && r->open_handles > 0) {
         uv_idle_start(&r->idle, do_nothing);
     }
 }
 
-// Stops the member for good. after_io() reports the failure.
+// Marks the member as failed, which stops it permanently. after_io() later reports `errmsg` to the
+// application.
 void replica_fail(struct replica *r, const char *errmsg)
 {
     if (!r->has_failed) {
@@ -146,7 +149,7 @@ static void send_or_hold(struct replica *r, const struct raft_effect *effect)
         return;
     }
     if (r->is_disk_stalled && effect->send.message.type == RAFT_APPEND_RESPONSE) {
-        return; // drop the message, or the queue would grow with each heartbeat
+        return; // drop the response: while the disk is stalled, each heartbeat would queue another
     }
     struct held *held = malloc(sizeof *held + len);
     if (held != NULL) {
@@ -247,8 +250,8 @@ static void execute(struct replica *r, const struct raft_effect *effect)
 
 // --- Inputs --------------------------------------------------------------------------------------
 
-// Feeds one input to Raft. Applies all committed entries before handling the other effects, so that
-// they see current state.
+// Feeds one input to Raft. Newly committed entries are applied before Raft's other outputs are
+// handled, so that their handlers see the current state of the objects.
 void raft_driver_step(struct replica *r, struct raft_input input)
 {
     if (r->has_failed) {
@@ -264,7 +267,8 @@ void raft_driver_step(struct replica *r, struct raft_input input)
             install(r);
         }
     }
-    // After a failed snapshot install, the next entries to apply are no longer in the log.
+    // Stop if installing a snapshot failed: the entries that would be applied next are no longer in
+    // the log.
     if (r->has_failed) {
         return;
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The replica's event loop: runs one iteration after each I/O phase, routes frames, opens and
-// closes.
+// Opens and closes a replica, dispatches received frames, and does the replica's pending work after
+// each I/O phase of the event loop.
 #include "replica_internal.h"
 
 #include "os/timer.h"
@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum {
-    TIMER_STEPS_MAX = 64, // the maximum of Raft timer steps per loop iteration
+    TIMER_STEPS_MAX = 64, // the maximum number of Raft timer steps per loop iteration
     HANDLES = 3,
     COMMAND_BYTES = 1024, // buffer size for the lease expiry commands that the leader proposes
 };
@@ -69,7 +69,9 @@ static void run(struct replica *r)
     r->snapshots.term = raft_term(r->raft);
     step_timers(r);
     persist_poll_incoming(r);
-    if (r->has_failed) { // the store must not get a log whose snapshot failed to load
+    // Stop after a failure: if a received snapshot could not be loaded, the log that follows it
+    // must not be written to the store.
+    if (r->has_failed) {
         return;
     }
     compaction_poll(r);
@@ -234,7 +236,8 @@ static void *resize(void *context, void *old, size_t len)
     }
     void *block = realloc(old, len);
     if (block == NULL) {
-        abort(); // a member that cannot apply an entry must not go on
+        // Continuing without applying an entry would make this replica differ from the others.
+        abort();
     }
     return block;
 }
@@ -263,7 +266,8 @@ static bool allocate(struct replica *r)
                                     .on_change = on_change,
                                     .context = r};
     r->raft = malloc(raft_bytes());
-    r->headers = calloc(LOG_ENTRIES, raft_header_bytes()); // unused pages stay unmapped
+    // The OS allocates these pages only when they are first used.
+    r->headers = calloc(LOG_ENTRIES, raft_header_bytes());
     r->log = malloc(LOG_BYTES);
     r->to_store = malloc(STORE_ENTRIES * sizeof *r->to_store);
     r->objects = r->config.make_objects(r->config.context, &config);
@@ -325,14 +329,16 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     STAILQ_INIT(&r->held);
     snprintf(errmsg, errmsg_size, "out of memory or file descriptors");
     r->timer_fd = timer_open(CLOCK_BOOTTIME);
-    // Nothing may fail after the mesh has been opened.
+    // Open the connection mesh last, because the error path below does not close it.
     if (r->timer_fd < 0 || !allocate(r) || persist_open(r, errmsg, errmsg_size) != 0 ||
         !identity_claim_store(r, errmsg, errmsg_size) || open_mesh(r, errmsg, errmsg_size) != 0) {
         if (r->timer_fd >= 0) {
             close(r->timer_fd);
         }
         if (r->store != NULL) {
-            store_close_now(r->store); // the caller may close the loop at once
+            // Close synchronously, because the caller may close the event loop right after this
+            // failure.
+            store_close_now(r->store);
         }
         free_replica(r);
         return -1;

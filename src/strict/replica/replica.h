@@ -18,8 +18,8 @@ struct replica_callbacks {
     // Delivers the result of a call. `response` is borrowed (see objects.h).
     void (*response)(void *context, const struct objects_response *response);
     void (*change)(void *context, const char *object, const char *key, uint64_t index);
-    // Delivers a Raft effect for the application: RAFT_INSTALL_SNAPSHOT, or RAFT_LEASE_ACQUIRED and
-    // the types that follow it in raft.h.
+    // Delivers a Raft output that concerns the application: RAFT_INSTALL_SNAPSHOT,
+    // RAFT_LEASE_ACQUIRED, or any type listed after the latter in raft.h.
     void (*effect)(void *context, const struct raft_effect *effect);
     // Called whenever the replica's state may have changed.
     void (*poll)(void *context, int64_t now_ns);
@@ -28,7 +28,8 @@ struct replica_callbacks {
     bool (*frame)(void *context, uint64_t from, uint8_t type, const uint8_t *body, size_t len);
     void (*connected)(void *context, uint64_t id, uint64_t cluster, bool is_up);
     void (*foreign)(void *context, uint64_t id, uint64_t cluster);
-    // The member has stopped for good: its store has failed, or another member contradicts its log.
+    // Called when the member has stopped permanently, because its store failed or another member's
+    // messages contradict its log.
     void (*failed)(void *context, const char *errmsg);
     void (*log)(void *context, int level, const char *text);
 };
@@ -38,10 +39,11 @@ struct replica_config {
     const char *file; // the store file; NULL: memory only
     // A backup file that replaces the store and starts a new cluster; NULL: none.
     const char *backup;
-    const char *node;        // the node name that the store must belong to; NULL: no check
-    const char *former_node; // the node's previous name, whose store may be taken over; may be NULL
-    const char *listen;      // the listening endpoint (see mesh.h)
-    const uint8_t *key;      // the group key of MESH_KEY_BYTES, or NULL
+    const char *node; // the node name that the store must belong to; NULL: no check
+    // The node's name before a rename; a store under that name is accepted too. May be NULL.
+    const char *former_node;
+    const char *listen; // the listening endpoint (see mesh.h)
+    const uint8_t *key; // the group key of MESH_KEY_BYTES, or NULL
     int64_t election_ns;
     size_t memory; // the limit for all objects, in bytes
     struct objects *(*make_objects)(void *context, const struct objects_config *config);
@@ -52,9 +54,11 @@ struct replica_config {
 // Returns 0, or -1 with a message in `errmsg`. Blocks while the store is read.
 int replica_open(struct replica **replica, const struct replica_config *config, char *errmsg,
                  size_t errmsg_size);
-// Leaves gracefully: a leader hands over at once. Call it before replica_close().
+// Prepares a graceful shutdown: if this member leads, it transfers leadership at once. Call it
+// before replica_close().
 void replica_leave(struct replica *replica);
-// Stops at once. The only later callback is `on_closed`, from the loop.
+// Closes the replica immediately. The only later callback is `on_closed`, which runs from the event
+// loop.
 void replica_close(struct replica *replica, void (*on_closed)(void *context), void *context);
 
 // Statistics of the store's transactions since the start. Each transaction ends with a flush to
@@ -68,13 +72,15 @@ struct replica_flushes replica_flushes(const struct replica *replica);
 
 uint64_t replica_id(const struct replica *replica);
 uint64_t replica_cluster(const struct replica *replica); // returns the cluster id; 0: none yet
-// Returns the cluster id that this member voted to bootstrap; 0: none.
+// Returns the id of the cluster that this member voted to form with nodes of release 0.2.0; 0:
+// none.
 uint64_t replica_bootstrap_vote(const struct replica *replica);
 const struct raft *replica_raft(const struct replica *replica);
 struct objects *replica_objects(struct replica *replica);
 struct mesh *replica_mesh(struct replica *replica);
 uint64_t replica_applied(const struct replica *replica);
-// Returns whether a memory limit is in force, or this leader has proposed one (rule Q16).
+// Returns whether the Raft log has set a memory limit for the objects, or this leader has proposed
+// such an entry (rule Q16).
 bool replica_has_logged_limit(const struct replica *replica);
 int64_t replica_now_ns(void);
 
@@ -86,8 +92,9 @@ enum raft_result replica_propose(struct replica *replica, const uint8_t *command
 // or the reason for the refusal.
 enum raft_result replica_input(struct replica *replica, struct raft_input input);
 
-// Casts the bootstrap vote of release 0.2.0 for `cluster`. A store votes only once in its lifetime.
-// The vote is stored asynchronously; see replica_is_bootstrap_vote_durable().
+// Votes to form the cluster `cluster`, in the protocol of release 0.2.0. A member casts this vote
+// only once in the lifetime of its store. The vote is stored asynchronously; see
+// replica_is_bootstrap_vote_durable().
 void replica_cast_bootstrap_vote(struct replica *replica, uint64_t cluster);
 bool replica_is_bootstrap_vote_durable(const struct replica *replica, uint64_t cluster);
 // Bootstraps a cluster with these voters, which include this member. The member must not have a

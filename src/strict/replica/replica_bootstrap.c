@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Sets the replica's cluster: by joining one, by a bootstrap, or by force after a loss of quorum.
+// Makes the replica part of a cluster: joins an existing cluster, starts a new one, or forces a
+// single-member cluster after the quorum is lost.
 #include "os/clock.h"
 #include "replica_internal.h"
 
 #include <assert.h>
 #include <sodium.h>
 
-// A member without a cluster joins the sender's cluster, because a leader sends Raft traffic only
-// to nodes that it has added. Returns whether both are now in the same cluster.
+// Adopts the sender's cluster id if this member has none. That is safe because a leader sends Raft
+// messages only to nodes that it has added. Returns whether both are now in the same cluster.
 bool replica_join_cluster(struct replica *r, uint64_t from)
 {
     uint64_t cluster = mesh_cluster(r->mesh, from);
@@ -64,17 +65,17 @@ bool replica_bootstrap(struct replica *r, uint64_t cluster, const uint64_t *ids,
     return true;
 }
 
-// Returns a log index or a term above any that the lost cluster can have reached, so that fencing
-// tokens keep growing (rule Q17). The value is the wall clock times `per_ms` per millisecond, a
-// rate that no cluster sustains. If the clock is unset or behind, an hour's worth is added to
-// `last` instead.
+// Returns a starting log index or term for a new cluster that is higher than any the lost cluster
+// can have reached, so that fencing tokens keep increasing (rule Q17). The result is the Unix time
+// in milliseconds times `per_ms`; no cluster counts that fast. If the clock is unset or that result
+// is too low, returns `last` plus one hour at the same rate.
 static uint64_t outrun(uint64_t last, uint64_t per_ms)
 {
     const int64_t plausible_ms = INT64_C(1735689600000); // 2025-01-01
     const uint64_t hour_ms = UINT64_C(3600000);
     int64_t now_ms = clock_realtime_ms();
-    // Trust the clock only within a plausible range. The upper bound leaves room for the count to
-    // grow below RAFT_NUMBER_MAX.
+    // Use the wall clock only if its value is plausible. The upper bound keeps the result well
+    // below RAFT_NUMBER_MAX, so that it can still grow.
     bool is_set = now_ms > plausible_ms && (uint64_t)now_ms < RAFT_NUMBER_MAX / 2000;
     uint64_t now = is_set ? (uint64_t)now_ms * per_ms : 0;
     return now > last ? now : last + hour_ms * per_ms;

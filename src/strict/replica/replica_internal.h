@@ -16,8 +16,8 @@ enum {
     COMPACT_BYTES = 1024 * 1024,
 };
 
-// An outgoing frame that is held back until the state that it reveals is on disk (doc/strict.md,
-// rule Q1).
+// An outgoing Raft message that is delayed until the term, vote or log entries that it reports are
+// on disk (doc/strict.md, rule Q1).
 struct held {
     STAILQ_ENTRY(held) next;
     uint64_t after, to;
@@ -25,19 +25,21 @@ struct held {
     uint8_t body[];
 };
 
-// Keeps the log in memory for the receiver of a snapshot (doc/strict.md, Q22).
+// A "hold": prevents compaction of the log entries that a member will need after the snapshot that
+// it is receiving (doc/strict.md, Q22).
 struct compaction_hold {
     uint64_t id;
-    uint64_t index;   // the member needs the log entries after this log index
-    uint64_t acked;   // the snapshot bytes that the member has acknowledged
-    int64_t until_ns; // when the hold expires; extended whenever the member makes progress
-    bool is_sending;  // the snapshot is still being sent to the member
+    uint64_t index; // the member needs the log entries after this log index
+    uint64_t acked; // the snapshot bytes that the member has acknowledged
+    // When to stop keeping the entries; extended whenever the member makes progress.
+    int64_t until_ns;
+    bool is_sending; // the snapshot is still being sent to the member
 };
 
 // The sizes and times that determine when the log is compacted.
 struct compaction {
     uint64_t log_bytes, snapshot_bytes; // sizes of the log and of the snapshot in the store
-    uint64_t covered_bytes;             // the part of `log_bytes` that the running snapshot covers
+    uint64_t covered_bytes; // how many of `log_bytes` the snapshot in progress will replace
     // Bytes by which the last snapshot exceeded the size that objects_bytes() reported.
     uint64_t unreported_bytes;
     // Log index up to which the in-memory log is discarded after the running transaction.
@@ -75,9 +77,10 @@ struct replica {
     uint64_t stored_snapshot; // the last log index that the snapshot in the store covers
     struct named_values values;
     bool is_writing_values; // the running transaction changes the store's named values (metadata)
-    // The conditions as last written to the log output, so that only changes are reported.
+    // The last known values of these two Raft conditions, so that only changes are logged.
     bool is_catching_up, is_disk_stalled;
-    // The persisted duration of the promise not to vote (stored as "election"); 0: not set yet.
+    // How long this member refuses to vote for others after a message from the leader, as stored
+    // under the key "election"; 0: not set yet.
     int64_t promise_ns;
     STAILQ_HEAD(held_list, held) held;
     struct raft_effect *events; // effects queued for the `effect` callback
@@ -88,7 +91,8 @@ struct replica {
     uint32_t entries_capacity;
     struct store_entry *to_store;
 
-    int timer_fd; // on CLOCK_BOOTTIME: libuv's timers stop while the host is suspended
+    // A timerfd on CLOCK_BOOTTIME, because libuv's timers stop while the host is suspended.
+    int timer_fd;
     uv_poll_t timer;
     int64_t timer_ns; // the expiry that the timer is set to
     uv_check_t after_io;
@@ -105,7 +109,8 @@ void replica_fail(struct replica *r, const char *errmsg);
 void raft_driver_init(struct replica *r, const struct raft_snapshot *snapshot, bool is_new);
 void raft_driver_step(struct replica *r, struct raft_input input);
 void raft_driver_apply(struct replica *r, uint64_t index); // applies the log up to `index`
-void raft_driver_send_held(struct replica *r); // sends the frames whose state is now durable
+// Sends the delayed Raft messages whose term, vote or entries are now on disk.
+void raft_driver_send_held(struct replica *r);
 
 // Defined in compaction.c.
 void compaction_poll(struct replica *r); // starts a snapshot if one is due or must be sent
@@ -113,11 +118,12 @@ void compaction_poll(struct replica *r); // starts a snapshot if one is due or m
 // none.
 uint64_t compaction_due_index(const struct replica *r, uint64_t stored);
 void compaction_discard(struct replica *r, uint64_t index);
-// These functions account for the data in the store.
+// These functions track how many bytes the log and the snapshot take in the store.
 void compaction_count_entry(struct compaction *c, size_t len);
 void compaction_count_snapshot(struct compaction *c, uint64_t bytes, uint64_t objects_bytes);
 void compaction_on_snapshot_stored(struct replica *r);
-// Returns the size that the store will have reached at the next snapshot.
+// Returns the store's expected peak size in bytes, which it reaches while the next snapshot is
+// written.
 uint64_t compaction_peak_bytes(const struct replica *r);
 
 // Defined in memory_limit.c.
@@ -130,10 +136,10 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
 void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
 void persist_poll_incoming(struct replica *r);
 
-// Defined in identity.c. Ties the store to this node. Returns false, with a message in `errmsg`, if
-// it is another node's.
+// Defined in identity.c. Records this node's name in the store. Returns false, with a message in
+// `errmsg`, if the store belongs to another node.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size);
-// Returns the listening port of the last run; 0: none.
+// Returns the stored listening port that the previous process used; 0: none.
 uint16_t identity_port(const struct replica *r);
 void identity_store_port(struct replica *r);
 void identity_on_duplicate(void *replica, const char *witness);

@@ -19,7 +19,8 @@ enum {
     METADATA_BYTES = 5 * 8 + 2,
 };
 
-// The size limit for a received snapshot. This member's own memory limit may not be the group's.
+// The size limit for a received snapshot. It derives from the largest possible memory limit,
+// because the group's limit may be higher than this member's configured limit.
 #define RECEIVED_BYTES_MAX (2 * OBJECTS_LIMIT_MAX + SLICE_BYTES)
 
 void snapshots_free(struct snapshots *s)
@@ -94,8 +95,9 @@ static void prepare(struct snapshots *s)
                            s);
 }
 
-// Gives up a snapshot that could not be serialized. A routine local snapshot can be retried later,
-// but the failure is fatal for a new cluster, which has nothing else to start from.
+// Aborts a snapshot that could not be serialized. An ordinary snapshot is retried later. For the
+// first snapshot of a new cluster the failure is fatal, because the cluster has no other initial
+// state.
 static void abandon(struct snapshots *s)
 {
     objects_save_abort(s->objects);
@@ -307,8 +309,8 @@ static bool begin_receive(struct snapshots *s, uint64_t from, uint64_t total, co
     return true;
 }
 
-// Acknowledges the bytes received. If the connection loses the acknowledgement, the transfer
-// restarts.
+// Tells the sender how many snapshot bytes have arrived. An acknowledgement is lost only if the
+// connection breaks, and the transfer then restarts.
 static void send_ack(const struct snapshots *s)
 {
     uint8_t acked[8];

@@ -13,8 +13,8 @@
 enum snapshots_stage {
     SNAPSHOTS_IDLE,
     SNAPSHOTS_SERIALIZING, // the objects are being serialized to memory
-    SNAPSHOTS_PREPARING,   // the store is writing the data
-    SNAPSHOTS_PREPARED,    // the next transaction must commit the snapshot
+    SNAPSHOTS_PREPARING,   // the store is writing the snapshot's data
+    SNAPSHOTS_PREPARED,    // the data is written, and the next transaction must commit the snapshot
     SNAPSHOTS_STORING,
 };
 
@@ -42,11 +42,13 @@ struct snapshots {
     uint64_t id, term; // this member's id and term, for chunk headers; set before snapshots_run()
 
     enum snapshots_stage stage;
-    // True: taken for compaction or sending; false: installed, so it must be stored before anything
-    // else.
+    // True if this member took the snapshot to compact its log or to send it. False if the snapshot
+    // came from the leader or starts a new cluster; it must then be stored before any further log
+    // entry.
     bool is_local;
-    bool is_for_store;    // the snapshot is to be written to the store, not only sent to members
-    bool is_abandoned;    // a local snapshot could not be serialized; the caller clears the flag
+    bool is_for_store; // the snapshot is to be written to the store, not only sent to members
+    // Taking a snapshot has failed and should be retried; the caller clears the flag.
+    bool is_abandoned;
     const char *error;    // a fatal error, after which the member must stop; NULL: none
     size_t objects_bytes; // the objects' memory usage when the snapshot was taken
     struct raft_snapshot metadata;
@@ -57,22 +59,24 @@ struct snapshots {
     struct snapshots_incoming incoming;
 };
 
-// Must not be called while the store is writing a snapshot.
+// Frees the snapshot buffers. Must not be called while the store is writing a snapshot.
 void snapshots_free(struct snapshots *snapshots);
 
 // Starts a snapshot of the current state. The stage must be SNAPSHOTS_IDLE. Transfers in progress
 // restart with the new snapshot.
 void snapshots_begin(struct snapshots *snapshots, const struct raft_snapshot *metadata,
                      bool is_for_store);
-// Adopts an installed snapshot and takes ownership of `bytes`. If `bytes` is NULL, serializes the
-// current state instead, as a bootstrap needs. The stage must be SNAPSHOTS_IDLE.
+// Starts storing a snapshot received from the leader, and takes ownership of `bytes`. If `bytes` is
+// NULL, serializes the current objects instead, as the first snapshot of a new cluster. The stage
+// must be SNAPSHOTS_IDLE.
 void snapshots_install(struct snapshots *snapshots, const struct raft_snapshot *metadata,
                        struct buffer *bytes);
 
-// Does the next slice of work. Returns true if it must run again in the next loop iteration.
+// Serializes the next part of the snapshot in progress, and sends chunks to its receivers. Returns
+// true if it must run again in the next loop iteration.
 bool snapshots_run(struct snapshots *snapshots);
 
-// Returns whether log writes must wait for the snapshot.
+// Returns whether writing log entries must wait until the snapshot's data is in the store.
 bool snapshots_block_log_writes(const struct snapshots *snapshots);
 // These functions mark the start and the end of the transaction that commits the snapshot.
 void snapshots_on_store_begin(struct snapshots *snapshots);
@@ -80,7 +84,7 @@ void snapshots_on_stored(struct snapshots *snapshots);
 
 // Marks the last snapshot as too old to send.
 void snapshots_invalidate(struct snapshots *snapshots);
-// Returns the transfer to a member, or NULL.
+// Returns the state of the snapshot transfer to member `id`, or NULL if there is none.
 const struct snapshots_receiver *snapshots_find_receiver(const struct snapshots *snapshots,
                                                          uint64_t id);
 // Schedules sending the current or the next snapshot to a member.

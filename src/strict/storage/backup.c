@@ -63,7 +63,7 @@ static int begin(struct backup *copy, sqlite3 *from)
     return copy->backup == NULL ? fail(copy, sqlite3_errcode(copy->to)) : 0;
 }
 
-// A rename is durable only after the directory is flushed.
+// Calls fsync() on the backup's directory, which makes the rename durable.
 static bool flush_folder(const struct backup *copy)
 {
     const char *name = strrchr(copy->file, '/') + 1; // backup_new() ensures a slash

@@ -14,6 +14,6 @@ struct backup *backup_new(const char *file);
 // on error (see backup_error()). All writes to the source must go through the handle `from`.
 int backup_step(struct backup *copy, sqlite3 *from);
 const char *backup_error(const struct backup *copy);
-void backup_free(struct backup *copy); // deletes an incomplete file
+void backup_free(struct backup *copy); // frees the backup, and deletes its file if incomplete
 
 #endif

@@ -14,12 +14,13 @@ enum {
     // Checkpoint when the write-ahead log has this many pages: 4 MB, as by default in SQLite.
     WAL_PAGES = 4000,
     ERROR_BYTES = 320,
-    // The number of obsolete rows that one transaction deletes. A transaction also deletes two
-    // entries for each entry that it adds, so the backlog shrinks.
+    // How many obsolete log entries and snapshot chunks each transaction deletes. A transaction
+    // also deletes two more obsolete entries for each entry that it adds, so that deletion outpaces
+    // growth.
     DEAD_ENTRIES = 128,
     DEAD_PARTS = 2,
-    TIDY_ENTRIES = 512, // the obsolete entries that one step of tidying deletes
-    SPARE_PAGES = 4096, // the free pages that a file of any size may keep
+    TIDY_ENTRIES = 512, // how many obsolete log entries one call of database_tidy() deletes
+    SPARE_PAGES = 4096, // the file is never shrunk unless it has more free pages than this
 };
 
 enum statement {
@@ -162,7 +163,8 @@ static void set_number(struct database *d, enum statement which, int position, u
     sqlite3_bind_int64(d->statements[which], position, (sqlite3_int64)number);
 }
 
-// SQLite does not copy `bytes`, which must stay valid until the statement has run.
+// Binds a blob parameter. SQLite does not copy `bytes`, which must stay valid until the statement
+// has run.
 static void set_bytes(struct database *d, enum statement which, int position, const uint8_t *bytes,
                       size_t len)
 {
@@ -204,7 +206,8 @@ static bool query_number(struct database *d, const char *text, uint64_t *result)
 
 // --- Opening -------------------------------------------------------------------------------------
 
-// The "./" prefix keeps SQLite from interpreting special names such as ":memory:".
+// Opens the SQLite file. A relative path gets the prefix "./", so that SQLite does not interpret
+// special names such as ":memory:".
 static bool open_file(struct database *d, const char *file)
 {
     char *path = sqlite3_mprintf("%s%s", file[0] == '/' ? "" : "./", file);
@@ -219,7 +222,8 @@ static bool open_file(struct database *d, const char *file)
            check(d, schema_define_checksum(d->handle));
 }
 
-// Controls the checkpoint on close, which must not modify another program's file or a failed file.
+// Sets whether SQLite skips its checkpoint when the file is closed. The checkpoint writes to the
+// file, so it is skipped after an error and for a file that may belong to another program.
 static void skip_close_checkpoint(struct database *d, bool skip)
 {
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)skip, (int *)NULL);
@@ -238,7 +242,8 @@ static bool lock(struct database *d)
                        "PRAGMA journal_size_limit = 8388608; BEGIN EXCLUSIVE");
 }
 
-// Finds damage that the checksums cannot show, such as rows that have dropped out of a page.
+// Runs SQLite's quick_check. It finds damage that the row checksums cannot reveal, such as rows
+// that are missing from a page.
 static bool check_pages(struct database *d)
 {
     uint64_t is_intact;
@@ -298,9 +303,9 @@ static int on_commit(void *context, sqlite3 *handle, const char *name, int pages
     return SQLITE_OK;
 }
 
-// A killed process may have left unflushed entries in the WAL. They are readable, so this member
-// would acknowledge them, but a power failure could still lose them. A full checkpoint flushes
-// them.
+// Enables the write-ahead log (WAL) and flushes it with a full checkpoint. A killed process may
+// have left log entries there that are readable but not yet on disk. This member would acknowledge
+// them, although a power failure could still lose them.
 static bool flush_wal(struct database *d)
 {
     sqlite3_stmt *row = find_row(d, "PRAGMA journal_mode = WAL");
@@ -311,7 +316,8 @@ static bool flush_wal(struct database *d)
                set_error(d, "the store's file system does not support SQLite's write-ahead log");
     }
     skip_close_checkpoint(d, false);
-    sqlite3_wal_hook(d->handle, on_commit, d); // replaces auto-checkpoints, which hide errors
+    // Checkpoint explicitly, because SQLite's automatic checkpoints do not report errors.
+    sqlite3_wal_hook(d->handle, on_commit, d);
     return check(
         d, sqlite3_wal_checkpoint_v2(d->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL));
 }
@@ -653,7 +659,8 @@ static bool shrink(struct database *d, uint64_t needed_bytes)
     return check(d, code) && database_checkpoint(d); // the checkpoint truncates the file
 }
 
-// The deletions of obsolete rows are not flushed, because losing them is harmless.
+// Deletes a batch of obsolete rows, or shrinks the file if none remain. The deletions are not
+// flushed to disk, because losing them in a crash is harmless.
 bool database_tidy(struct database *d, uint64_t needed_bytes, bool *is_done)
 {
     *is_done = !d->has_dead;

@@ -32,7 +32,8 @@ bool database_write(struct database *database, const struct store_batch *batch);
 bool database_write_snapshot_chunk(struct database *database, const uint8_t *bytes, size_t len,
                                    size_t *done);
 
-// Removes the member id and the member's own named values; see store_restore().
+// Erases the member id and the member-specific metadata from a copy of a backup, so that a new
+// member can use it; see store_restore().
 bool database_disown(struct database *database);
 // Deletes some obsolete rows or shrinks the file: one step of store_tidy().
 bool database_tidy(struct database *database, uint64_t needed_bytes, bool *is_done);

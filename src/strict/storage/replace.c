@@ -126,8 +126,8 @@ bool replace_damaged(const char *file, const struct store_batch *batch, char *er
     if (!create_temporary(&temporary, file)) {
         return fail("create a temporary file in the store's directory", errmsg, errmsg_size);
     }
-    // The damaged file gets its second name by a hard link, so that a store exists under the
-    // original name at all times. After a crash, a missing store would be taken for a new member.
+    // Keep the damaged file as FILE.damaged with link() instead of rename(), so that FILE exists at
+    // all times. If it were missing after a crash, the node would start as a new member.
     bool ok = database_open(&database, temporary.text, &me, &snapshot, errmsg, errmsg_size) == 0 &&
               finish(database, database_write(database, batch), errmsg, errmsg_size) &&
               ((remove_file(file, ".damaged") && link(file, path_of(file, ".damaged").text) == 0) ||

@@ -12,7 +12,7 @@
 
 enum { SCRATCH_RETAINED = 256 * 1024, ERROR_BYTES = 320 };
 
-// Jobs for the thread pool. Pending jobs take turns, one step each.
+// The kinds of work for the thread pool. Pending jobs are run round-robin, one step at a time.
 enum job { WRITE, PREPARE, CHECKPOINT, TIDY, BACKUP, JOBS };
 enum progress { DONE, MORE, FAILED };
 
@@ -143,7 +143,8 @@ static void schedule_work(struct store *s)
     }
 }
 
-// Frees the batch buffer only after one of the rare large batches; small batches reuse it.
+// Frees the resources of a finished job. The write buffer is freed only if it is unusually large;
+// otherwise the next write reuses it.
 static void release(struct store *s)
 {
     if (s->job == WRITE && s->scratch_size > SCRATCH_RETAINED) {

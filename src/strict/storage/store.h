@@ -38,10 +38,11 @@ struct store_snapshot {
 
 enum { STORE_NAME_BYTES = 32 }; // maximum size of a named value's name, including the NUL
 
-// Keys of the stored values that describe the log. Restoring a backup keeps these and drops all
-// others.
-#define STORE_COMPACTED "compacted" // log index, term and members of an entry known to be committed
-// Key of the memory limit that applies to log entries before the first logged limit.
+// Keys of the two stored metadata values that describe the log. Restoring a backup keeps these and
+// drops all others. STORE_COMPACTED holds the log position (index, term and member list) up to
+// which entries are known to be committed.
+#define STORE_COMPACTED "compacted"
+// Key of the memory limit used for log entries that precede the first entry that sets a limit.
 #define STORE_MEMORY "memory"
 
 // A named value: a small piece of the member's own metadata. `data` is borrowed.
@@ -64,9 +65,9 @@ struct store_batch {
     const struct store_snapshot *snapshot;
 };
 
-// `error` is 0, or -1 (see store_error()). After store_write() or store_prepare_snapshot() has
-// failed, the state of the disk is unknown: the file is not touched again, and all later calls
-// fail.
+// Completion callback of a store operation. `error` is 0, or -1 (see store_error()). After
+// store_write() or store_prepare_snapshot() has failed, the state of the disk is unknown: the file
+// is not touched again, and all later calls fail.
 typedef void store_stored_fn(void *context, int error);
 
 enum { STORE_DAMAGED = -2 };
@@ -78,9 +79,10 @@ enum { STORE_DAMAGED = -2 };
 int store_open(struct store **store, uv_loop_t *loop, const char *file, struct store_metadata *me,
                struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size);
 
-// These functions read the named values, the entries after the snapshot, in order, and the snapshot
-// data. They block and must be called before the first write. They return -1 if the file is corrupt
-// (see store_error()), and never deliver data that fails its checksum.
+// These functions pass the stored data to a callback: the metadata values, the log entries after
+// the snapshot (in order), and the snapshot data. They block and must be called before the first
+// write. They return -1 if the file is corrupt (see store_error()), and never deliver data that
+// fails its checksum.
 int store_read_values(struct store *store,
                       void (*on_value)(void *context, const struct store_value *value),
                       void *context);
@@ -125,7 +127,8 @@ const char *store_error(const struct store *store);
 // after which the store no longer uses the caller's buffers.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);
 
-// Closes a store that has only been read. Blocks, and leaves no work behind in the loop.
+// Closes a store that has never been written to since it was opened. Blocks, and leaves no pending
+// work in the event loop.
 void store_close_now(struct store *store);
 
 // Callbacks that check a backup before a restore: they receive its snapshot data, and then tell

@@ -17,7 +17,8 @@ bool store_check(const char *file, char *errmsg, size_t errmsg_size)
     snprintf(copy, sizeof copy, "%s", file);
     int fd = open(file, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     ssize_t len = fd >= 0 ? read(fd, header, sizeof header) : errno == ENOENT ? 0 : -1;
-    // SQLite creates the file and its write-ahead log in the directory.
+    // The directory must be writable too, because SQLite creates the file and its write-ahead log
+    // there.
     int error = len < 0 || access(dirname(copy), W_OK | X_OK) != 0 ? errno : 0;
     if (fd >= 0) {
         close(fd);

@@ -43,7 +43,8 @@ const char schema_verify[] =
     "'CREATE TABLE part (i INTEGER PRIMARY KEY, data BLOB, sum INTEGER)',"
     "'CREATE TABLE meta (name TEXT PRIMARY KEY, data BLOB, sum INTEGER) WITHOUT ROWID')";
 
-// SQLite cannot change the page size of a file that has a write-ahead log.
+// Rewrites the file with 1024-byte pages. The write-ahead log is turned off first, because SQLite
+// cannot change the page size while it is on.
 const char schema_reformat[] = "PRAGMA journal_mode = DELETE; PRAGMA page_size = 1024; VACUUM";
 
 _Static_assert(SCHEMA_APPLICATION == 1633907795 && SCHEMA_FORMAT == 2 && SCHEMA_PAGE_BYTES == 1024,

@@ -18,10 +18,11 @@ enum {
 };
 
 // SQL texts. schema_create and schema_migrate run inside a transaction.
-extern const char schema_create[];   // creates format 1 in an empty file
+extern const char schema_create[];   // creates the tables of store format 1 in an empty file
 extern const char schema_migrate[];  // converts format 1 to SCHEMA_FORMAT
 extern const char schema_reformat[]; // rewrites a file with the page size of SCHEMA_FORMAT
-extern const char schema_verify[];   // selects whether the tables are defined as in SCHEMA_FORMAT
+// A query that returns 1 if the table definitions match SCHEMA_FORMAT.
+extern const char schema_verify[];
 
 // Defines checksum() for a connection. Returns an SQLite result code.
 int schema_define_checksum(sqlite3 *handle);

@@ -137,7 +137,7 @@ bool store_restore(const char *file, const char *backup, const struct store_veri
 bool store_delete(const char *file)
 {
     (void)file;
-    return true; // store_open() reports the missing feature
+    return true; // succeed here; store_open() then reports that this build has no SQLite
 }
 
 bool store_check(const char *file, char *errmsg, size_t errmsg_size)
