@@ -5,8 +5,9 @@
 
 #include <string.h>
 
-// An abandoned lock must become free within an hour. A dict entry may live longer, but its TTL is
-// limited too: every new leader restarts all leases, so a very long lease might never expire.
+// Limits of the "ttl" option. An abandoned lock must become free within an hour. A dict entry may
+// live longer, but not without limit: every new leader restarts all TTL timers, so a very long TTL
+// might never expire.
 enum { TTL_MIN_S = 1, LOCK_TTL_MAX_S = 3600, ENTRY_TTL_MAX_S = 30 * 24 * 3600 };
 
 // --- Options -----------------------------------------------------------------------------------

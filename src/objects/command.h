@@ -19,24 +19,26 @@ enum command_type {
 struct command {
     enum command_type type;
     uint64_t session; // the session that a call, a session end or an expiry refers to
-    // For a call: see struct objects_call. For the expiry of waits: `number` is the last call to
-    // cancel.
+    // For a call: see struct objects_call. For COMMAND_WAITS_EXPIRED: the session's blocked calls
+    // up to `number` are cancelled.
     uint64_t number, confirmed, late_ack;
     struct span request; // for a call: the encoded request, which request_read() decodes
     // For opening a session: the client's random tag, which identifies a resent command.
     uint64_t nonce;
     struct span node; // for opening a session: the name of the client's node
-    // For a lease expiry: the token that identifies the lease of `object`, if one is named.
+    // For COMMAND_TTL_EXPIRED: identifies the expired lease of `object` by the log index at which
+    // the lease started.
     uint64_t token;
     struct span object, key;
-    uint64_t version; // for a version command: the new code version
+    uint64_t version; // for COMMAND_VERSION: the new version of the custom objects' commands
     uint64_t limit;   // for a limit command: the new memory limit in bytes
 };
 
 // Decodes a command, setting only the fields of its type. Invalid input yields COMMAND_NONE.
 void command_read(struct span bytes, struct command *command);
 
-// Encodes the expiry of a lease: of a session if `object` is empty, otherwise of an object or key.
+// Encodes the command that ends an expired lease. If `object` is empty, the session has expired;
+// otherwise a lock, or the dict entry `key`.
 size_t command_write_ttl_expired(uint8_t *buffer, size_t size, uint64_t session, uint64_t token,
                                  struct span object, struct span key);
 // Encodes the command that cancels the blocked calls, up to call `number`, of a session that has

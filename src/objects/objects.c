@@ -141,9 +141,9 @@ static void execute_call(struct objects *objects, struct session *session,
     int result = request_read(command->request, &request)
                      ? request_run(objects, session, command->number, &request, &reads)
                      : OBJECTS_BAD;
-    // At the memory limit, a failed call's response value is not cached, unless it is as short as a
-    // lock holder's name. A successful call's value is always cached, because the call may have
-    // removed that value from its object.
+    // If caching the response of a failed call would exceed the memory limit, return OBJECTS_FULL
+    // instead. Short responses, such as a lock holder's name, are exempt. The response of a
+    // successful call is always cached, because it may be the only copy of a removed value.
     size_t exempt_len = objects->limit != 0 ? OBJECTS_KEY_MAX + VARINT_BYTES_MAX : 0;
     if (!reads && result != OBJECTS_DONE && objects->reply.len > exempt_len &&
         !has_memory(objects, objects->reply.len)) {
@@ -405,7 +405,8 @@ void objects_save_begin(struct objects *objects)
     bytes_add(&head, span_of(RECORD_HEADER));
     bytes_add_varint(&head, objects->index);
     bytes_add_varint(&head, objects->version);
-    // Without a logged memory limit, keep the snapshot format of release 0.2.0.
+    // Write the memory limit only if a log entry has set one, so that release 0.2.0 can read the
+    // snapshot otherwise.
     if (objects->limit != 0) {
         bytes_add_varint(&head, objects->limit);
     }

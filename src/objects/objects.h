@@ -37,7 +37,7 @@ enum objects_result {
     OBJECTS_DONE = 0,
     OBJECTS_NONE = 1,   // no such key, position or element, or the object is empty
     OBJECTS_EXISTS = 2, // already present; the response carries the existing value
-    OBJECTS_FULL = 3,   // an object, memory or response size limit is reached (see `all`)
+    OBJECTS_FULL = 3,   // a limit on objects, memory or response size is reached
     OBJECTS_HELD = 4,   // another session holds the lock; the response names its node
     OBJECTS_BAD = 5,    // unknown operation or invalid arguments
     // The remaining result codes are handled by the calling node and never reach users.
@@ -118,7 +118,8 @@ size_t objects_limit(const struct objects *objects);
 void objects_set_default_limit(struct objects *objects, size_t bytes_max);
 // Returns the log index of the last entry applied or loaded from a snapshot.
 uint64_t objects_index(const struct objects *objects);
-// Returns the active code version: 0 until objects_command_version() raises the version.
+// Returns the version of the custom objects' commands that the cluster uses: 0 until
+// objects_command_version() raises it.
 uint32_t objects_version(const struct objects *objects);
 
 // --- Command encoding --------------------------------------------------------------------------
@@ -132,9 +133,9 @@ struct objects_call {
     // call number, counting OBJECTS_WAITING as a response. Members drop the acknowledged responses
     // from their cache.
     uint64_t confirmed;
-    // The number of one blocked call whose final response this call acknowledges; 0: none. A
-    // blocked call needs this if it completed after `confirmed` had passed its number. Each such
-    // call must be acknowledged once, in any later call.
+    // Acknowledges the final response to the blocked call with this number; 0: none. That is needed
+    // when the final response arrives after `confirmed` has already covered the call. Any later
+    // call may carry the acknowledgement, and it must be sent once per such call.
     uint64_t late_ack;
     const char *object, *operation; // `object` is "KIND/NAME" or the name of a custom object
     // A CBOR array, or NULL for no arguments. Any items that item_read() accepts are allowed. They
@@ -150,11 +151,12 @@ size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_c
 size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t nonce);
 // Closes a session. Its locks pass to the next waiters immediately.
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
-// Raises the code version. A lower version is ignored.
+// Raises the version of the custom objects' commands that the cluster uses. A lower version is
+// ignored.
 size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
-// Sets the memory limit, from 1 to OBJECTS_LIMIT_MAX. From the first such command on, locks and
-// writes that free as much as they add succeed at the limit. Release 0.2.0 ignores the command and
-// cannot load later snapshots, so no member may run that release.
+// Sets the memory limit in bytes, from 1 to OBJECTS_LIMIT_MAX. Once this command has been applied,
+// taking a lock succeeds even when memory is full, as does a write that frees as much as it adds.
+// No member may run release 0.2.0, which ignores the command and cannot load later snapshots.
 size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max);
 
 // --- Leases (TTLs) of locks, dict entries and sessions -----------------------------------------
@@ -163,26 +165,25 @@ size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max);
 // while the host is suspended. Members never compare clocks: a new leader restarts all leases, so
 // a lease may end late but never early.
 
-// Declares this member the leader and restarts all leases. The member must have applied the first
-// entry of its `term` (at least 1), so that every proposal of an earlier leader is either applied
-// or lost for good. If the member already led in this term, leases whose expiry was proposed then
-// are not restarted, because those proposals may still commit.
+// Declares this member the leader and restarts the timers of all leases. The member must have
+// applied the first log entry of its `term` (at least 1), so that no command of an earlier leader
+// is still pending. A lease is not restarted if this member has already proposed its expiry in the
+// same term, because that command may still commit.
 void objects_become_leader(struct objects *objects, uint64_t term, int64_t now_ns);
-// Declares that this member is not, or not certainly, the leader. Keepalives are then refused and
-// no lease expires.
+// Declares that this member is not the leader, or can no longer be sure that it is. Keepalives are
+// then refused and no lease expires.
 void objects_become_follower(struct objects *objects);
 // Sets the current time. The leader must call this before applying entries, so that new leases
 // start at `now_ns`.
 void objects_set_time(struct objects *objects, int64_t now_ns);
 
-// Records a keepalive of a session, which renews the session's leases; a call also counts
-// as a keepalive. The leader may acknowledge the keepalive, and thereby let the node hold its locks
-// longer, only if the function returns true. Returns false if the session is unknown, one of its
-// leases is expiring, or this member is not the leader. Acknowledging during an expiry would let
-// the node keep using a lock that is passing to the next holder.
+// Records a keepalive from a session's client, which renews the session's leases. A call also
+// counts as a keepalive. Returns false if the session is unknown, one of its leases is expiring, or
+// this member is not the leader. The leader must then not acknowledge the keepalive: the client
+// would keep using a lock that may be passing to the next holder.
 bool objects_keepalive(struct objects *objects, uint64_t session, int64_t now_ns);
-// Returns a lower bound of the TTLs of all leases that the session's keepalives renew. Works on any
-// member, not only the leader.
+// Returns a duration that is no longer than the TTL of any lease that the session's keepalives
+// renew. Works on any member, not only the leader.
 int64_t objects_shortest_ttl_ns(const struct objects *objects, uint64_t session);
 // Returns the time of the next lease expiry; INT64_MAX: none.
 int64_t objects_due_ns(struct objects *objects);

@@ -96,8 +96,9 @@ static int change_object(struct call *call, const struct object_type *type, stru
 {
     struct objects *objects = call->objects;
     if (call->object == NULL) {
-        bool is_exempt =
-            type == &type_lock && objects->limit != 0; // OBJECTS_MAX bounds the memory of locks
+        // Locks are exempt from a memory limit set by a log entry; OBJECTS_MAX limits their number
+        // instead.
+        bool is_exempt = type == &type_lock && objects->limit != 0;
         call->is_over_limit = objects->registry.count >= OBJECTS_MAX ||
                               (!is_exempt && !has_memory(objects, registry_cost(name)));
         call->object = registry_add(objects, type, name);

@@ -13,10 +13,10 @@ static uint64_t last_term(const struct raft *r)
     return raft_log_term(&r->durable.log, r->durable.log.last);
 }
 
-// Returns whether this member is one of exactly two voters and was the last leader. Only that
-// member can be sure that the pair is still the current member list, because a leader of two can
-// change the list alone. The other voter cannot have led since without this member's vote (rule
-// Q12).
+// Returns whether this member is one of exactly two voters and was the last leader (rule Q12). A
+// leader of two voters can change the member list alone, so only the last leader knows that the
+// list is still current. The other voter cannot have become leader since, because it would have
+// needed this member's vote.
 static bool leads_pair(const struct raft *r)
 {
     return r->term.has_led_last && configuration_is_pair(r);
@@ -118,7 +118,8 @@ static bool add_vote(const struct raft *r, struct tally *tally, const struct raf
     return is_valid;
 }
 
-// A vote counts however late it arrives, until this member leaves the term (rule Q13).
+// Counts a vote or pre-vote from another member. A late vote still counts, as long as this member
+// is in the term of that election (rule Q13).
 void election_receive_response(struct raft *r, const struct raft_message *m,
                                struct raft_effects *fx)
 {
@@ -134,16 +135,16 @@ void election_receive_response(struct raft *r, const struct raft_message *m,
 
 // --- Granting votes ------------------------------------------------------------------------------
 
-// Raft's election restriction: a candidate whose log is behind the voter's may lack committed
-// entries.
+// Returns whether the candidate's log is at least as recent as this member's. Raft requires that
+// for a vote, because an older log may lack committed entries.
 static bool is_up_to_date(const struct raft *r, const struct raft_message *m)
 {
     return m->index_term > last_term(r) ||
            (m->index_term == last_term(r) && m->index >= r->durable.log.last);
 }
 
-// Tells a vote requester that is no longer a member of its removal, in case it missed the leader's
-// notice (rule Q10).
+// If the member that requests a vote has been removed from the cluster, tells it so. It may have
+// missed the leader's removal notice (rule Q10).
 static void notify_non_member(const struct raft *r, const struct raft_message *m,
                               struct raft_effects *fx)
 {
@@ -178,7 +179,8 @@ static bool grant_vote(struct raft *r, const struct raft_message *m)
 
 void election_receive_request(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
-    // No vote soon after hearing from a leader (rule Q3).
+    // Ignore vote requests if this member is the leader or has recently heard from one, unless the
+    // leader is handing over (rule Q3).
     if (!m->by_transfer && term_is_sticky(r)) {
         notify_non_member(r, m, fx);
         return;

@@ -19,8 +19,8 @@ static void report_violation(struct raft_effects *fx, const char *text)
     output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
-// Records a heartbeat round in order to infer the election timeout of a leader of release 0.2.0,
-// which does not report it. Two equal intervals between rounds are taken as a tenth of that timeout
+// Measures the interval between the leader's heartbeats. A leader of release 0.2.0 does not report
+// its election timeout, so after two equal intervals the timeout is assumed to be ten intervals
 // (rule Q11).
 static void record_round(struct follower_state *f, const struct raft_message *m)
 {
@@ -37,9 +37,10 @@ static void record_round(struct follower_state *f, const struct raft_message *m)
     f->round_ns = m->round_ns;
 }
 
-// Accepts the sender as leader. Under a new leader, only committed entries are known to match its
-// log. A member that is catching up after data loss does not respond to a leader of release 0.2.0,
-// which would count it towards majorities (rule Q12).
+// Accepts the sender as leader, or returns false if the message must be ignored. After a change of
+// leader, only committed entries are known to match the leader's log. A member that is recovering
+// from data loss ignores a leader of release 0.2.0, because that release would wrongly count the
+// member towards majorities (rule Q12).
 static bool accept_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.state == STATE_LEADER) {
@@ -165,8 +166,7 @@ void follower_on_stored(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// --- Snapshots (rule Q8)
-// ------------------------------------------------------------------------------
+// --- Snapshots (rule Q8) -------------------------------------------------------------------------
 
 void follower_receive_snapshot(struct raft *r, const struct raft_message *m,
                                const struct raft_snapshot *snapshot, struct raft_effects *fx)

@@ -10,10 +10,11 @@
 // Overhead of each entry in an append message.
 enum { ENTRY_HEADER_BYTES = 16 };
 
-// Flow control: at most this many full appends may be unacknowledged per peer.
+// Flow control: the unacknowledged data sent to a peer is limited to this many append messages of
+// maximum size.
 enum { WINDOW_MESSAGES = 4 };
 
-// Returns the heartbeat interval, which follows the shortest election timeout of all members (rule
+// Returns the heartbeat interval: a tenth of the shortest election timeout of any member (rule
 // Q11).
 static int64_t heartbeat_ns(const struct raft *r)
 {
@@ -124,8 +125,7 @@ void leader_begin(struct raft *r)
     r->leader.first = r->durable.log.last;
 }
 
-// --- Catching up (rule Q12)
-// ---------------------------------------------------------------------------
+// --- Recovery of peers that have lost data (rule Q12) --------------------------------------------
 
 // Forgets what the peer has acknowledged, and searches for the point where the logs match again.
 static void forget_match(struct raft *r, struct progress *peer)
@@ -151,10 +151,11 @@ static bool track_catch_up(struct raft *r, struct progress *peer, const struct r
     return peer->barrier == 0 || m->catch_up != 0;
 }
 
-// Returns whether a peer that lost data may vote again. The barrier, a log entry written after the
-// loss, must be committed without the peer, so that no candidate can win with a vote that the peer
-// has forgotten. The peer must also have the barrier, and with it all that it once acknowledged.
-// Finally, its forgotten promise not to vote must have expired (rule Q3).
+// Returns whether a peer that lost data may vote again. `barrier` is the index of a log entry
+// appended after the loss. Three conditions apply:
+//  - The others have committed that entry, so a vote that the peer forgot cannot elect anyone.
+//  - The peer has stored that entry, and therefore all entries that it ever acknowledged.
+//  - The promise not to vote that the peer made before the loss has expired (rule Q3).
 static bool has_caught_up(const struct raft *r, const struct progress *peer)
 {
     return r->committed >= peer->barrier && peer->match >= peer->barrier &&
@@ -240,9 +241,9 @@ static void update_quorum_round(struct raft *r)
     }
 }
 
-// By acknowledging a heartbeat round, a peer promises not to vote for one election timeout. The
-// lease relies on the shorter of the peer's timeout and the leader's. A peer of release 0.2.0
-// reports no timeout, so the shortest known one is assumed (rule Q11).
+// Records that the peer has acknowledged a heartbeat, and has thereby promised not to vote for one
+// election timeout. The leader's lease uses the shorter of the peer's timeout and its own. A peer
+// of release 0.2.0 reports no timeout, so the shortest timeout of any member is assumed (rule Q11).
 static void on_round_acknowledged(struct raft *r, struct progress *peer, int64_t round_ns)
 {
     int64_t election_ns = peer->election_ns != 0 ? peer->election_ns : r->leader.shortest_ns;
@@ -267,7 +268,9 @@ void leader_receive_append_response(struct raft *r, const struct raft_message *m
     }
     bool is_new_round = m->round_ns > peer->round_ns;
     if (m->is_legacy && is_new_round && !m->ok && m->index <= peer->match) {
-        forget_match(r, peer); // a peer of release 0.2.0 does not notice that it has lost entries
+        // The peer rejects an entry that it had acknowledged, so it has lost data. Release 0.2.0
+        // does not report such a loss itself.
+        forget_match(r, peer);
     }
     if (is_new_round && counts(r, peer)) {
         on_round_acknowledged(r, peer, m->round_ns);
@@ -307,8 +310,8 @@ static void send_removal_notice(struct raft *r, struct raft_effects *fx)
     }
 }
 
-// Entries of earlier terms are never committed by counting replicas (rule Q8). They commit together
-// with the first entry of this term.
+// Commits the entries that a majority has stored, but only if the last of them belongs to the
+// current term. Entries of earlier terms are committed only together with such an entry (rule Q8).
 void leader_advance_commit(struct raft *r, struct raft_effects *fx)
 {
     uint64_t stored[RAFT_VOTERS_MAX];
@@ -339,7 +342,8 @@ void leader_request_round(struct raft *r)
     r->leader.due_ns = r->now_ns;
 }
 
-// A heartbeat round is identified by its start time, so round times must strictly increase.
+// Starts a heartbeat round if one is due. The start time identifies the round, so each round gets a
+// later time than the previous one.
 bool leader_start_round(struct raft *r)
 {
     if (r->now_ns < r->leader.due_ns) {
@@ -348,7 +352,7 @@ bool leader_start_round(struct raft *r)
     r->leader.round_ns = r->now_ns > r->leader.round_ns ? r->now_ns : r->leader.round_ns + 1;
     r->leader.due_ns = r->now_ns + heartbeat_ns(r);
     r->leader.has_unsent = true;
-    update_quorum_round(r); // a sole voter is its own majority
+    update_quorum_round(r); // with a single voter, the round needs no responses
     return true;
 }
 
@@ -362,8 +366,9 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     if (peer->awaits_release && peer->barrier == 0) {
         m->catch_up = peer->catch_up;
     } else if (!peer->awaits_release && peer->barrier != 0) {
-        // A peer that is catching up may have lost its record of that too. Naming a log index that
-        // no log has makes such a peer restart its catch-up (rule Q12).
+        // The peer is recovering from data loss but no longer reports that, so it may have lost
+        // data again. Claim that it acknowledged an impossibly high log index, which makes the peer
+        // restart its recovery (rule Q12).
         m->index_hint = RAFT_NUMBER_MAX - 1;
     } else {
         m->index_hint = peer->match;
@@ -372,8 +377,8 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     return m;
 }
 
-// A heartbeat refers to an entry that the peer is known to have, so the peer never rejects the
-// heartbeat and can respond at once.
+// Sends an append without entries. The message refers to a log entry that the peer is known to
+// have, so the peer never rejects it and can respond at once.
 static void send_heartbeat(const struct raft *r, struct progress *peer, bool wants_response,
                            struct raft_effects *fx)
 {
@@ -454,8 +459,8 @@ static void send_to(const struct raft *r, struct progress *peer, bool round,
     }
 }
 
-// Sends each peer at most one append with entries, plus a heartbeat if a round is starting.
-// Remaining entries make the next timer due immediately.
+// Sends each peer at most one append with entries, plus a heartbeat if a heartbeat round is
+// starting. If more entries could be sent, the next timer is due immediately.
 void leader_send(struct raft *r, bool round, struct raft_effects *fx)
 {
     if (!r->leader.has_unsent) {
@@ -506,9 +511,9 @@ void leader_on_stored(struct raft *r)
     r->leader.outpaced_ns = RAFT_NEVER;
 }
 
-// Returns whether the leader should step down because of its slow disk. If the others are
-// committing without this disk, stepping down helps at once. Otherwise their disks may be just as
-// slow, so the leader waits three times as long.
+// Returns whether the leader should step down because its disk is slow. If the other members commit
+// entries that this disk has not stored yet, their disks are faster and the normal stall limit
+// applies. Otherwise their disks may be just as slow, so the limit is three times as long.
 bool leader_is_disk_stalled(const struct raft *r)
 {
     return r->now_ns - r->leader.outpaced_ns >= raft_log_stall_ns(r) ||

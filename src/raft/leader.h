@@ -16,7 +16,8 @@ void leader_receive_append_response(struct raft *r, const struct raft_message *m
 // Advances the commit index to the last entry of this term that a majority has stored (rule Q8).
 void leader_advance_commit(struct raft *r, struct raft_effects *fx);
 void leader_on_snapshot_sent(struct raft *r, uint64_t id);
-// The connection to the peer broke: resends the entries that were in flight.
+// Called when the connection to the peer has broken. Schedules the unacknowledged entries for
+// resending.
 void leader_on_connection_lost(struct raft *r, uint64_t id);
 
 // Requests a heartbeat round at the next timer.
@@ -28,8 +29,9 @@ bool leader_start_round(struct raft *r);
 void leader_send(struct raft *r, bool round, struct raft_effects *fx);
 // Steps down if no majority has responded for one election timeout (rule Q5).
 void leader_check_quorum(struct raft *r);
-// Handles the peers that are catching up after data loss: appends the log entry that each must
-// reach, and lets those that have caught up count again (rule Q12).
+// Handles the peers that are recovering from data loss (rule Q12). Appends an empty log entry that
+// such a peer must store. Once that entry is committed and the peer has it, the peer counts towards
+// majorities again.
 void leader_poll_catch_ups(struct raft *r);
 // Updates the detection of a stalled disk after a finished write (rule Q14). Call it before
 // advancing the commit index.

@@ -159,7 +159,8 @@ static void on_stored(struct raft *r, const struct raft_save *save, struct raft_
     }
 }
 
-// A snapshot covers only entries that are committed and applied.
+// Discards the log up to `index` after a snapshot was stored. A snapshot may cover only entries
+// that are committed and applied.
 static void on_compact(struct raft *r, uint64_t index)
 {
     assert(index <= r->committed);
@@ -210,7 +211,8 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
         }
         return;
     case RAFT_IN_STOP:
-        if (r->term.state == STATE_LEADER) { // pending entries must arrive before RAFT_TIMEOUT_NOW
+        // Send the pending entries first, so that the successor has them when it campaigns.
+        if (r->term.state == STATE_LEADER) {
             leader_send(r, false, fx);
             transfer_and_step_down(r, RAFT_END_TRANSFER, fx);
         }

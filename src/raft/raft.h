@@ -77,8 +77,10 @@ struct raft_saved {
     // The store was just created, so this member has made no promise to a leader and may vote at
     // once (rule Q4).
     bool is_new;
-    int64_t promise_ns; // the persisted duration of the promise not to vote; 0 if none (rule Q11)
-    // The store has lost data, now or before a restart, and has not regained it (rule Q12).
+    // For how long after this start the member must not vote, as last returned by
+    // raft_promise_ns(); 0 if no value was stored (rule Q11).
+    int64_t promise_ns;
+    // The member has lost stored data, and has not yet received it again from a leader (rule Q12).
     bool is_catching_up;
 };
 
@@ -92,8 +94,8 @@ enum raft_message_type {
     RAFT_VOTE_RESPONSE,
     // Raft's AppendEntries. `index` and `index_term` name the log entry before `entries`; `commit`,
     // `round_ns` and `count` are set too. `index_hint` is the last log index that the receiver has
-    // acknowledged to this leader, so that the receiver can detect data loss. A hint beyond every
-    // log makes the receiver restart its catch-up (rule Q12).
+    // acknowledged to this leader, so that the receiver can detect data loss. The leader sends an
+    // impossibly high `index_hint` to make the receiver restart its recovery (rule Q12).
     RAFT_APPEND,
     // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
     // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
@@ -125,9 +127,9 @@ struct raft_message {
     bool is_legacy;
     // In an append response: the sender's election timeout; 0: unknown (rule Q11).
     int64_t election_ns;
-    // The random id of a catch-up, a member's recovery from data loss; 0: none. An append response
-    // names the sender's running catch-up, and an append names one that the leader declares
-    // complete (rule Q12).
+    // A random id for one recovery of a member from data loss; 0: none (rule Q12). In an append
+    // response, the sender reports that this recovery is in progress. In an append, the leader
+    // declares that this recovery is complete.
     uint32_t catch_up;
     // Number of entries, starting at log index `index` + 1; the sender gets them from raft_entry().
     uint32_t count;
@@ -150,7 +152,7 @@ enum raft_input_type {
     RAFT_IN_SNAPSHOT_SENT,   // sending the snapshot to member `id` has finished or failed
     RAFT_IN_COMPACT,         // a snapshot that covers the log up to `index` is durable
     RAFT_IN_CONNECTION_LOST, // the connection to member `id` broke; messages in flight may be lost
-    RAFT_IN_PEER_DOWN,       // a presence notification reports that member `id` has terminated
+    RAFT_IN_PEER_DOWN,       // the transport reports that member `id` has terminated
     RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once
 };
 
@@ -196,7 +198,8 @@ enum raft_result {
     RAFT_NO_CHANGE,  // the member already has that role, or is not a valid transfer target
     RAFT_TOO_MANY,   // the limit of voters or members is reached
     RAFT_LAST_VOTER, // the change would leave no voter
-    // Reserved for callers that refuse a change themselves; raft_step() never returns it.
+    // Available to callers that refuse a membership change for reasons of their own; raft_step()
+    // never returns this value.
     RAFT_REFUSED,
 };
 
@@ -210,11 +213,11 @@ enum raft_lease_end {
 };
 
 enum raft_effect_type {
-    // Transmit `send.message`, but only after the state that it reveals is on disk: a save whose
-    // `seq` is at least `send.after` must have completed.
+    // Transmit `send.message`, but only once a disk write with a `seq` of at least `send.after` has
+    // completed. That write stores the term and vote on which the message depends.
     RAFT_SEND,
     RAFT_SEND_SNAPSHOT,    // send a snapshot to member `id`, then report RAFT_IN_SNAPSHOT_SENT
-    RAFT_INSTALL_SNAPSHOT, // replace the application state with the snapshot of this input
+    RAFT_INSTALL_SNAPSHOT, // replace the application state with the received snapshot
     // Lease acquired; this member is the only leader until `until_ns` (rule Q5).
     RAFT_LEASE_ACQUIRED,
     RAFT_LEASE_RENEWED, // the leader's lease is extended to `until_ns`
@@ -248,7 +251,7 @@ enum { RAFT_EFFECTS_MAX = 2 * RAFT_MEMBERS_MAX + 16 };
 
 struct raft_effects {
     uint32_t count;
-    enum raft_result result; // result of a proposal
+    enum raft_result result; // whether the proposal in the input was accepted
     uint64_t index;          // log index of an accepted entry, which may still be overwritten
     struct raft_effect items[RAFT_EFFECTS_MAX];
 };
@@ -291,8 +294,8 @@ uint64_t raft_bytes_used(const struct raft *raft); // payload bytes in the log
 // Returns the log entry at `index`, which must lie between raft_first() and raft_last().
 struct raft_entry raft_entry(const struct raft *raft, uint64_t index);
 
-// Returns the expiry of this member's leader lease as of the last step (rule Q5), or 0 without a
-// lease. The caller must compare the result with the clock before acting as leader.
+// Returns when this member's lease as leader expires, as of the last raft_step() (rule Q5), or 0
+// without a lease. The caller must compare the result with the clock before acting as leader.
 int64_t raft_lease_until_ns(const struct raft *raft);
 
 // Fills in the metadata for a snapshot taken after applying all entries up to `index`.
@@ -307,7 +310,7 @@ const struct raft_members *raft_members(const struct raft *raft, bool *committed
 // leader or the peer is unknown.
 bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_t *heard_ns);
 
-// What the leader knows of another member's condition.
+// The leader's information about another member.
 struct raft_peer {
     // The peer's election timeout; 0: no response yet, or a peer of release 0.2.0.
     int64_t election_ns;

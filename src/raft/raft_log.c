@@ -9,7 +9,8 @@
 
 // --- Ring buffer ---------------------------------------------------------------------------------
 
-// An entry occupies at least one byte, so the ring's end equals its start only if the log is empty.
+// Returns the space that a payload takes in the ring buffer. An empty payload takes one byte, so
+// that the start and end offsets are equal only if the log is empty.
 static uint32_t size_of(uint32_t len)
 {
     return len > 0 ? len : 1;
@@ -128,8 +129,7 @@ uint64_t raft_log_before_term(const struct raft_log *log, uint64_t index, uint64
     return i;
 }
 
-// --- Persistence (rule Q1) and commit index
-// -----------------------------------------------------------
+// --- Persistence (rule Q1) and commit index ------------------------------------------------------
 
 void raft_log_durable_init(struct raft *r, const struct raft_saved *saved)
 {
@@ -204,8 +204,8 @@ void raft_log_time_disk(struct raft *r)
     }
 }
 
-// The stall limit scales with the election timeout, but has a minimum: a short timeout does not
-// make the disk faster.
+// A disk write counts as stalled after three election timeouts, but never in less than 3 s, because
+// a short election timeout does not make the disk faster.
 int64_t raft_log_stall_ns(const struct raft *r)
 {
     return 3 * (r->config.election_ns > NS_PER_S ? r->config.election_ns : NS_PER_S);

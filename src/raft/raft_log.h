@@ -34,8 +34,7 @@ struct raft_entry raft_log_get(const struct raft_log *log, uint64_t index);
 // Returns whether another entry fits in the log. With `reserve`, an eighth of the capacity stays
 // free for the no-op and configuration entries that a leader must be able to write.
 bool raft_log_has_capacity(const struct raft_log *log, uint32_t len, bool reserve);
-// Appends an entry and marks it for writing to disk. The log must have room
-// (raft_log_has_capacity()).
+// Appends an entry to the log in memory. The log must have room (raft_log_has_capacity()).
 void raft_log_append(struct raft_log *log, const struct raft_entry *entry);
 // Truncates the log after `last`.
 void raft_log_truncate(struct raft_log *log, uint64_t last);
@@ -60,7 +59,7 @@ void raft_log_record_lazily(struct raft *r);
 // Appends an entry and marks it for writing to disk. The log must have room
 // (raft_log_has_capacity()).
 void raft_log_record_append(struct raft *r, const struct raft_entry *entry);
-// Truncates the log after `last`.
+// Removes the log entries after `last`, and marks that change for writing to disk.
 void raft_log_record_truncate(struct raft *r, uint64_t last);
 // Discards the whole log in favour of a snapshot received from the leader.
 void raft_log_record_reset(struct raft *r, uint64_t index, uint64_t term);
@@ -74,7 +73,7 @@ void raft_log_time_disk(struct raft *r);
 // Returns how long a transaction may take before the disk counts as stalled (rule Q14).
 int64_t raft_log_stall_ns(const struct raft *r);
 
-// Raises the commit index, at or below which no member will ever replace an entry.
+// Raises the commit index to `index`. Entries up to the commit index are never replaced.
 void raft_log_commit(struct raft *r, uint64_t index);
 
 #endif

@@ -11,7 +11,7 @@
 #define PART(file)
 #endif
 
-// A time earlier than any real timestamp that can be subtracted without overflow.
+// A timestamp earlier than any real one. Subtracting it from the current time does not overflow.
 #define LONG_AGO_NS (INT64_MIN / 4)
 
 // The Raft role: follower, pre-candidate (rule Q2), candidate or leader.
@@ -26,7 +26,8 @@ struct durable_log {
     uint64_t truncate_seq;  // sequence number of the latest log truncation
     uint64_t stored_seq;    // changes up to this sequence number are durable
     uint64_t stored;        // log entries up to this index are durable
-    // Since when changes have been waiting for a disk write; RAFT_NEVER: none are (rule Q14).
+    // The time since which changes have been waiting for a disk write; RAFT_NEVER if all changes
+    // are on disk (rule Q14).
     int64_t unsaved_since_ns;
 };
 
@@ -50,10 +51,11 @@ struct term {
     int64_t election_deadline_ns;
     bool is_removed;       // this member was notified of its removal (rule Q10)
     bool is_campaign_open; // votes that arrive for this term can still elect this member (rule Q13)
-    // The persisted duration of the promise not to vote: the longest election timeout that a
-    // leader's lease may rely on (rule Q11).
+    // For how long this member must not vote after a restart; stored on disk. The value is the
+    // longest election timeout of this member on which a leader's lease may still rely (rule Q11).
     int64_t promise_ns;
-    // When the promises not to vote that were made before the restart expire.
+    // Until this time, a leader may rely on a promise not to vote that this member made before it
+    // restarted.
     int64_t promise_end_ns;
     // Random id of this member's running recovery from data loss; 0: none (rule Q12).
     uint32_t catch_up;
@@ -65,15 +67,15 @@ struct term {
 // The votes collected in an election or a pre-vote.
 struct tally {
     int64_t round_ns; // when the votes were requested
-    // Sequence number of the disk write that makes the candidate's own vote count; 0: it counts
-    // already.
+    // The candidate's own vote counts only once it is on disk. This is the sequence number of that
+    // disk write, or 0 if the write has finished.
     uint64_t self_vote_seq;
     uint32_t count;
     uint64_t from[RAFT_VOTERS_MAX];
 };
 
-// Votes and pre-votes are counted separately, because late votes still count during the pre-vote
-// for the next term (rule Q13).
+// The tallies of this member's election and of its pre-vote. They are separate because a late vote
+// still counts while the pre-vote for the next term is running (rule Q13).
 struct election {
     struct tally votes, pre_votes;
 };
@@ -93,7 +95,8 @@ struct progress {
     uint64_t match;    // the peer has stored the leader's log up to this index
     uint64_t reported; // the commit index last sent to the peer
     int64_t round_ns, heard_ns;
-    // When the peer last acknowledged new entries, or was sent entries with none in flight.
+    // Start of the retransmission timeout: when the peer last acknowledged new entries, or when
+    // entries were sent to it while none were unacknowledged.
     int64_t progress_ns;
     int64_t election_ns; // the peer's election timeout; 0: unknown (rule Q11)
     // The peer has promised to vote for no other member until this time (rule Q11).
@@ -103,9 +106,10 @@ struct progress {
     // Log index that must be committed without the peer before the peer counts towards majorities
     // again; 0: it counts.
     uint64_t barrier;
-    // When the peer's promise not to vote, which it forgot with its data, expires.
+    // Before it lost its data, the peer had promised not to vote until this time.
     int64_t forgotten_ns;
-    // The peer has recovered from its data loss, but has not learnt that from the leader yet.
+    // The peer's last response said that it is recovering from data loss. The flag stays set until
+    // the peer has learnt from the leader that the recovery is complete.
     bool awaits_release;
 };
 
@@ -125,8 +129,8 @@ struct leader_state {
     int64_t quorum_round_ns;
     int64_t lease_ns;    // until when a majority has promised to elect no other member (rule Q5)
     int64_t shortest_ns; // the shortest election timeout among this member and its peers (rule Q11)
-    // Since when the others have committed entries that this member's disk has not stored yet (rule
-    // Q14).
+    // The time since which the commit index has been ahead of what this member has written to disk;
+    // RAFT_NEVER if it is not (rule Q14).
     int64_t outpaced_ns;
     int64_t round_ns; // start time of the latest heartbeat round
     int64_t due_ns;   // when the next heartbeat round is due
@@ -136,9 +140,9 @@ struct leader_state {
     uint64_t leaving; // id of a removed member that has not been notified yet (rule Q10)
 };
 
-// The pending linearizable reads, numbered by ticket. Each waits for a heartbeat round that starts
-// after its request (rule Q6). `ticket` is the last read that waits for the round started at
-// `round_ns`, and `next_ticket` the last that waits for the following round.
+// The pending linearizable reads, which have consecutive numbers (tickets). To confirm leadership,
+// each read waits for a heartbeat round that starts after its request (rule Q6). Reads up to
+// `ticket` wait for the round started at `round_ns`; reads up to `next_ticket` wait for the next.
 struct read_index {
     uint64_t ticket, next_ticket;
     int64_t round_ns;
@@ -147,7 +151,8 @@ struct read_index {
 // A leadership transfer in progress (rule Q9).
 struct transfer {
     uint64_t to; // id of the member that is to become leader; 0: no transfer
-    // The target was told to campaign, which ends the lease for the rest of the term.
+    // The successor has been told to start an election. This member may therefore not act as leader
+    // again in this term.
     bool is_timeout_now_sent;
     int64_t end_ns; // when the transfer times out
 };

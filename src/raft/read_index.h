@@ -8,9 +8,11 @@
 #include "raft_state.h"
 
 void read_index_request(struct raft *r, uint64_t ticket, struct raft_effects *fx);
-// Lets queued reads use the heartbeat round that has just started, unless earlier reads still wait.
+// Assigns the queued reads to the heartbeat round that has just started, unless earlier reads are
+// still waiting for a previous round.
 void read_index_on_round(struct raft *r);
-// Releases the confirmed reads, or fails all pending reads if this member is not the leader.
+// Reports the reads that may be served because a majority has confirmed the leadership. Fails all
+// pending reads if this member is not the leader.
 void read_index_check(struct raft *r, struct raft_effects *fx);
 
 #endif

@@ -14,8 +14,9 @@ static bool may_change(const struct raft *r)
            r->transfer.to == 0;
 }
 
-// Returns whether a majority of the voters is not catching up after data loss. Without such a
-// majority, the new member list could never be committed (rule Q12).
+// Returns whether a majority of the voters in `members` have intact data. Voters that are
+// recovering from data loss do not count, so without that majority the new member list could never
+// be committed (rule Q12).
 static bool has_able_majority(const struct raft *r, const struct raft_members *members)
 {
     uint32_t able = 0;

@@ -7,8 +7,9 @@
 
 #include <assert.h>
 
-// A demoted or removed voter may campaign until the change is committed, because the other members
-// may lack entries that only this member has (rule Q7).
+// Returns whether this member may start an election. A voter that is being demoted or removed may
+// still do so until that change is committed, because it may have log entries that the others lack
+// (rule Q7).
 static bool may_campaign(const struct raft *r)
 {
     bool is_demotion_pending = r->configuration.index > r->committed && r->configuration.was_voter;
@@ -36,9 +37,10 @@ static uint32_t new_catch_up_id(const struct raft *r)
     return r->config.random_u32(r->config.random_context) | 1;
 }
 
-// A restart counts as contact with a leader, because the previous process may have just promised
-// not to vote (rule Q4). That process may have had a longer election timeout, so the stored one
-// applies too. A longer timeout is stored before any message reports it (rule Q11).
+// After a restart, the member does not vote for one election timeout, because it may have promised
+// that to a leader just before it stopped (rule Q4). If the timeout stored by the previous run is
+// longer, that timeout applies. If the new timeout is longer, it is written to disk before any
+// message reports it (rule Q11).
 void term_init(struct raft *r, const struct raft_saved *saved)
 {
     int64_t election_ns = r->config.election_ns;

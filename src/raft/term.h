@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The current term, this member's vote and role in that term, the election deadline and leader
-// stickiness.
+// The current term, this member's vote and role in that term, the election deadline, and the
+// refusal to vote shortly after hearing from a leader (leader stickiness).
 #ifndef RAFT_TERM_H
 #define RAFT_TERM_H
 
@@ -29,8 +29,8 @@ void term_reset_election_timer(struct raft *r);
 void term_on_configuration(struct raft *r);
 // Restarts the election timer once the term and vote have been written to disk (rule Q13).
 void term_on_stored(struct raft *r);
-// These functions mark the start and the end of a catch-up, in which a member that has lost
-// acknowledged data regains it (rule Q12).
+// These functions mark the start and the end of a recovery ("catch-up"), in which a member that has
+// lost log entries receives them again from the leader (rule Q12).
 void term_begin_catch_up(struct raft *r);
 void term_end_catch_up(struct raft *r);
 // Records that this member has committed an entry as leader (rule Q12).

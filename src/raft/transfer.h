@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Leadership transfer (rule Q9). RAFT_TIMEOUT_NOW may arrive arbitrarily late, so sending that
-// message ends the lease for the rest of the term.
+// Leadership transfer (rule Q9). The leader sends RAFT_TIMEOUT_NOW to make its successor start an
+// election. That message may arrive arbitrarily late, so the sender may not act as leader again in
+// the same term.
 #ifndef RAFT_TRANSFER_H
 #define RAFT_TRANSFER_H
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// actor-sim: simulates a group to show what its settings guarantee before deployment.
+// actor-sim: simulates a group of nodes in virtual time, so that users can check the failover
+// behaviour of their settings before deployment.
 #include "replay.h"
 #include "sim/observe/html.h"
 #include "sim/observe/plot.h"
@@ -160,10 +161,10 @@ static int play_scenario(const struct sim_options *options)
     return !is_written ? STATUS_USAGE : passed ? STATUS_OK : STATUS_BROKEN;
 }
 
-// --- Replaying a record --------------------------------------------------------------------------
+// --- Replaying a recording of a real node --------------------------------------------------------
 
-// SIGABRT handler: reports a corrupt record, whose impossible state trips an assertion in the
-// engine.
+// SIGABRT handler for replays. A corrupt recording can contain an impossible node state, which
+// fails an assertion in the protocol engine; report that as an invalid file.
 static void on_abort(int signal)
 {
     static const char words[] = "actor-sim: the record contains an invalid node state\n";

@@ -11,7 +11,8 @@ struct player {
     struct record_reader reader;
     struct step step;
     struct input input;
-    size_t drawn; // random numbers requested in this step, including any beyond those recorded
+    // how many random numbers the engine has requested in this step; may exceed the recorded count
+    size_t drawn;
     struct effects effects;
     char did[TRACE_TEXT_EFFECTS_MAX];
 };
@@ -44,7 +45,7 @@ static void print_input(const struct player *player, FILE *out)
             (const char *)taken->bytes);
 }
 
-// Prints each line of `did` after the prefix `before`, which is a time or a diff marker.
+// Prints each line of the text `did`, prefixed with `before`, which is a time or a diff marker.
 static void print_effects(const char *before, const char *did, size_t len, FILE *out)
 {
     const char *end = did + len, *stop;
@@ -86,7 +87,8 @@ static bool play_step(struct player *player, FILE *out)
     return true;
 }
 
-// Prints the steps that cannot be re-executed, and the reason.
+// Prints the rest of the recording without re-executing it, followed by the reason why the replay
+// stopped.
 static enum replay print_rest(struct record_reader *reader, FILE *out)
 {
     int line = reader->number;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Replays the record of a real node (`actorctl record`) through the core of this build.
+// Replays a recording of a real node (from `actorctl record`) through this build's protocol engine.
 #ifndef SIM_REPLAY_H
 #define SIM_REPLAY_H
 

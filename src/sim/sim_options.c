@@ -8,12 +8,14 @@
 #include <string.h>
 #include <sys/random.h>
 
-// Every JSON parser represents integers up to this limit exactly.
+// The largest seed. Seeds are printed as JSON, and every JSON parser represents integers up to 2^53
+// exactly.
 #define SEED_MAX (UINT64_C(1) << 53)
 
 enum { SPLIT_MAX = 9999999 }; // latest start and greatest length of a partition, in cycles
 
-enum { SETTLE_MAX_S = 604800, DRAIN_MAX_S = 86400 }; // the same limits as in actord
+// maximum values of --settle and --drain, the same as in actord
+enum { SETTLE_MAX_S = 604800, DRAIN_MAX_S = 86400 };
 
 // Sets an option from its argument. Returns an error message, or NULL.
 typedef const char *set_fn(struct sim_options *options, const char *text);
@@ -90,7 +92,7 @@ static const char *set_ring(struct sim_options *options, const char *text)
     return error != NULL || size == 0 ? "must be 1 to 64" : NULL;
 }
 
-// A single number sets both the minimum and the maximum.
+// Parses "MIN:MAX" in seconds. A single number sets both the minimum and the maximum.
 static const char *read_latency(const char *text, struct latency *latency)
 {
     const char *error = read_seconds(&text, ':', &latency->min_ns);
@@ -366,7 +368,8 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
     if (plan->latency.max_ns < 0) {
         plan->latency.max_ns = plan->params.gap_ns / 20;
     }
-    // A silent node is detected after one cycle, as in a scenario without a keepalive.
+    // Peers are notified of a silent node after one cycle, which is also the default in scenario
+    // files that set no keepalive.
     plan->hints.silence_ns = plan->params.cycle_ns;
     if (plan->drain_ns > 0 && !plan->has_roster) {
         return fail(options, "--drain", "requires --settle");

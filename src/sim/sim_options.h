@@ -13,7 +13,7 @@ struct sim_options {
     bool json, trace, plot, help, version;
     const char *scenario; // scenario file, or NULL
     const char *html;     // output file for the HTML page, or NULL
-    const char *replay;   // record file, or NULL
+    const char *replay;   // the recording to replay, or NULL
     const char *planned;  // last option given that conflicts with --scenario, or NULL
     char error[256];
 };

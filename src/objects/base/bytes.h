@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Allocation through the injected allocator, byte spans and growable buffers. Numbers are encoded
-// as varints (7 bits per byte, least significant first); only the shortest encoding is valid.
+// Memory allocation through a caller-supplied function, byte spans and growable buffers. Numbers
+// are encoded as varints (7 bits per byte, least significant first); only the shortest encoding is
+// valid.
 #ifndef OBJECTS_BASE_BYTES_H
 #define OBJECTS_BASE_BYTES_H
 
@@ -29,7 +30,7 @@ struct span {
 
 struct span span_of(const char *text);
 bool span_equal(struct span a, struct span b);
-bool span_is(struct span a, const char *text);  // equality with a C string; stops at a mismatch
+bool span_is(struct span a, const char *text);  // compares `a` with a NUL-terminated string
 int span_compare(struct span a, struct span b); // like memcmp(); a prefix sorts first
 uint64_t span_hash(struct span bytes); // returns a hash that is identical on every platform
 

@@ -93,7 +93,8 @@ static bool is_ascending(struct span pairs)
     return true;
 }
 
-// Moves the pair with the lower key from the front of run `a` or `b` to `to`.
+// One step of merging two sorted sequences of key-value pairs: copies the first pair of `a` or of
+// `b`, whichever has the lower key, to `to`. Returns the end of the output.
 static uint8_t *merge_pair(struct span *a, struct span *b, uint8_t *to)
 {
     struct span first = *a, second = *b;
@@ -122,7 +123,8 @@ static void merge_runs(struct span from, uint8_t *to, uint64_t width)
     }
 }
 
-// Not inlined, so that the 64 KiB buffer is not part of every stack frame of the recursive encoder.
+// Sorts the encoded pairs of a CBOR map by key. Not inlined, so that the 64 KiB buffer is not part
+// of every stack frame of the recursive encoder.
 __attribute__((noinline)) static bool sort_pairs(uint8_t *pairs, size_t len, uint64_t count)
 {
     uint8_t merged[64 * 1024];
@@ -208,8 +210,8 @@ static uint8_t *write_item(struct span *from, uint8_t *to, const uint8_t *end, i
     if (item.type != ITEM_ARRAY && item.type != ITEM_MAP) {
         return inside;
     }
-    // Limit the nesting. Also, each nested item takes at least one byte, so the count cannot exceed
-    // the remaining input.
+    // Reject nesting that is too deep, and an element count that exceeds the remaining input bytes:
+    // each element takes at least one byte.
     if (depth == CANONICAL_DEPTH_MAX || item.number > from->len) {
         return NULL;
     }
@@ -254,8 +256,9 @@ static enum item_kind rank(enum item_kind type)
     return type == ITEM_FLOAT ? ITEM_NUMBER : type;
 }
 
-// Fast path that avoids decoding the most common values. Non-negative integers sort by their
-// encoded bytes, and short strings by the bytes after the one-byte header.
+// Returns whether two CBOR values can be compared with memcmp() after skipping *head bytes, without
+// decoding. That is true of two non-negative integers and of two short text strings, which are the
+// most common values.
 static bool are_simple(struct span a, struct span b, size_t *head)
 {
     uint8_t first = a.len > 0 ? a.at[0] : 0xff, second = b.len > 0 ? b.at[0] : 0xff;

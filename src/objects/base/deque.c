@@ -71,7 +71,7 @@ void deque_clear(const struct allocator *allocator, struct deque *deque)
     *deque = (struct deque){0};
 }
 
-// Merges from[start, middle) and from[middle, end) into `to`.
+// Merges the sorted ranges from[start, middle) and from[middle, end) into `to`.
 static void merge(const union cell *from, union cell *to, uint32_t start, uint32_t middle,
                   uint32_t end, int direction)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The data structures of the state machine. Each part is managed by the source file of that name.
+// The data structures of the replicated state machine. session.c manages the sessions, registry.c
+// the objects, and so on.
 #ifndef OBJECTS_BASE_OBJECTS_STATE_H
 #define OBJECTS_BASE_OBJECTS_STATE_H
 
@@ -17,11 +18,12 @@ struct cached_response {
     int result; // the call's result: an enum objects_result, or CACHED_READ
 };
 
-// Marks a read-only call. Its response is not cached; a retry executes the read again.
+// A value for `result` that marks a read-only call. The response to a read is not cached; a retry
+// executes the read again.
 enum { CACHED_READ = -1 };
 
-// The final response of a blocked call that completed after the client had acknowledged its interim
-// "waiting" response.
+// The final response to a call that had to wait for a lock or a queue. It is stored separately if
+// the client has already acknowledged the call's interim "waiting" response.
 struct late_response {
     uint64_t number;
     struct cached_response cached;
@@ -31,16 +33,16 @@ struct session {
     struct snapshot_part part;
     uint64_t id, nonce;
     uint64_t last, confirmed; // numbers of the last executed and the last acknowledged call
-    struct cached_response
-        // Responses that the client has not acknowledged, indexed by call number modulo `capacity`.
-        *cached;
+    // Responses that the client has not acknowledged, indexed by call number modulo `capacity`.
+    struct cached_response *cached;
     uint32_t capacity;
     size_t bytes; // total size of the cached response values
     struct late_response *late;
     uint32_t late_count, late_capacity;
     uint32_t waiting; // number of blocked calls
     struct keepalive keepalive;
-    // Expiry timers of the session and, while there are any, of its blocked calls.
+    // Timers that run while the client sends no keepalive: `ttl` ends the session, and `wait_ttl`
+    // cancels the session's blocked calls.
     struct ttl ttl, wait_ttl;
     char node[]; // name of the node that owns the session; NUL-terminated
 };
@@ -75,7 +77,7 @@ struct object {
         struct {
             const struct objects_custom_ops *ops;
             void *custom;
-            // Points to the flag in struct objects that marks a failed snapshot.
+            // Points to objects.has_save_failed, which is set if saving this object fails.
             bool *has_save_failed;
             // Memory usage that the custom object last reported through ops->bytes().
             size_t custom_bytes;
@@ -95,8 +97,8 @@ struct objects {
     struct objects_config config;
     struct allocator allocator;
     size_t bytes; // memory accounted to all objects and cached responses
-    // The memory limit set by a log entry; 0: none yet, so config.bytes_max applies as in release
-    // 0.2.0.
+    // The memory limit in bytes, as set by a replicated command. While it is 0, the local
+    // config.bytes_max applies, as in release 0.2.0.
     size_t limit;
     bool has_save_failed;
     uint64_t index;

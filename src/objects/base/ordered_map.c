@@ -31,7 +31,8 @@ static uint32_t slot_of(const struct ordered_map *map, uint32_t position)
     return slot;
 }
 
-// Backward-shift deletion: moves up later slots that the hole would make unreachable.
+// Frees a slot of the hash table. Later slots are moved back into the gap if a lookup would
+// otherwise stop at the gap and miss them (backward-shift deletion).
 static void empty_slot(struct ordered_map *map, uint32_t slot)
 {
     uint32_t mask = mask_of(map);

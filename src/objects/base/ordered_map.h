@@ -30,11 +30,11 @@ uint32_t ordered_map_find(const struct ordered_map *map, struct span key);
 // Appends an entry for a key, which must not be in the map already.
 struct map_entry *ordered_map_add(const struct allocator *allocator, struct ordered_map *map,
                                   struct span key);
-// Removes an entry, whose lease must have been ended. Other entries may move; the positions stored
-// in their leases are updated.
+// Removes an entry. The caller must first stop the entry's TTL timer (ttl_end()). Other entries may
+// move; `position` in their TTL timers is updated.
 void ordered_map_remove(const struct allocator *allocator, struct ordered_map *map,
                         uint32_t position);
-// Removes all entries. Their leases must have been ended.
+// Removes all entries. The caller must first stop their TTL timers (ttl_end()).
 void ordered_map_clear(const struct allocator *allocator, struct ordered_map *map);
 // Returns the position of the first live entry at or after `position`, or ORDERED_MAP_END.
 uint32_t ordered_map_next(const struct ordered_map *map, uint32_t position);

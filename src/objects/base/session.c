@@ -180,7 +180,8 @@ void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t num
     }
     const struct cached_response *previous = session_cached_response(session, number);
     if (previous != NULL && previous->result != OBJECTS_WAITING) {
-        return; // a loaded snapshot listed this call both as blocked and as answered
+        // Do not answer twice: a loaded snapshot may list a call as both blocked and answered.
+        return;
     }
     struct cached_response *cached = number > session->confirmed
                                          ? cached_at(session, number)

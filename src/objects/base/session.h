@@ -26,8 +26,8 @@ const struct cached_response *session_cached_response(const struct session *sess
 // Records the session's next call as executed and caches its response.
 void session_cache_response(struct objects *objects, struct session *session,
                             const struct cached_response *cached, struct span value);
-// Counts a newly blocked call. The first such call starts `wait_ttl`, the timer that cancels the
-// blocked calls of a silent session.
+// Records that one more call of the session is blocked. The first blocked call starts the timer
+// `wait_ttl`, which cancels the blocked calls if the client stops sending keepalives.
 void session_wait(struct objects *objects, struct session *session);
 // Restarts the expired timer `wait_ttl` if the session still has blocked calls.
 void session_restart_wait_ttl(struct objects *objects, struct session *session);

@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-// Bytes copied at a time from a part that was serialized early (copy-on-write).
+// An object or session that changes during a snapshot is first serialized to a buffer. That buffer
+// is later copied to the snapshot in chunks of this size.
 enum { CHUNK_BYTES = 64 * 1024 };
 
 static size_t smaller(size_t a, size_t b)
@@ -64,7 +65,8 @@ static bool write_part(struct snapshot *snapshot, struct snapshot_slot *slot)
         return false;
     }
     size_t left = slot->copied.len - (size_t)snapshot->at, chunk = smaller(left, CHUNK_BYTES);
-    if (chunk > 0) { // 0 if the part was modified only after its last record was written
+    // The copy is empty if all records had been written before the object or session changed.
+    if (chunk > 0) {
         bytes_add(&snapshot->out, (struct span){slot->copied.bytes + snapshot->at, chunk});
     }
     snapshot->at += chunk;

@@ -14,12 +14,14 @@ struct snapshot_part {
     // Encodes the part's next record, or returns false if none remains. *at is the function's own
     // cursor, initially 0.
     bool (*write)(const struct snapshot_part *part, uint64_t *at, struct buffer *record);
-    // Index + 1 of this part's slot in the running snapshot; 0: not waiting to be written.
+    // 1 + the index of this session or object in snapshot.slots; 0 if no running snapshot still has
+    // to write it.
     uint32_t position;
 };
 
 struct snapshot_slot {
-    // The session or object to write; NULL: its remaining records were copied to `copied`.
+    // The session or object to write. NULL if it changed during the snapshot; `copied` then holds
+    // its remaining records as they were before the change.
     struct snapshot_part *part;
     struct buffer copied;
 };
@@ -29,8 +31,11 @@ struct snapshot {
     struct snapshot_slot *slots;
     // Number of slots used and allocated, and the index of the slot being written.
     uint32_t count, capacity, next;
-    uint64_t at; // write progress of the current slot: its part's cursor, or an offset in `copied`
-    // The record being encoded, and the output, whose unread bytes start at `consumed`.
+    // Position within the slot being written: the cursor of its `write` function, or a byte offset
+    // in its `copied` buffer.
+    uint64_t at;
+    // `record` holds the record being encoded. `out` holds the snapshot's output, of which the
+    // caller has already read `consumed` bytes.
     struct buffer record, out;
     size_t consumed;
     uint64_t checksum;

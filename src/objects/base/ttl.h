@@ -16,17 +16,19 @@ struct keepalive {
     // Number of the session's leases whose expiry the leader has proposed to the log.
     uint32_t expiring_count;
     struct ttl *first;
-    // The shortest TTL among the session's leases since it last had none; 0: none.
+    // The shortest TTL of the session's leases, including leases that have since ended. Reset to 0
+    // when the session has no lease left.
     uint32_t shortest_ms;
 };
 
 struct ttl {
-    // The lock or dict that has the lease; NULL: the lease is the session's own.
+    // The lock or dict that this lease belongs to; NULL for a timer of the session itself.
     struct object *object;
-    uint32_t position;           // for the lease of a dict entry: the entry's position in the dict
-    uint32_t ttl_ms;             // the lease's duration; 0: the lease ends only with the session
-    uint64_t session;            // the owning session, whose keepalives renew the lease; 0: none
-    uint64_t token;              // log index at which the lease started; 0: no lease
+    uint32_t position; // for the lease of a dict entry: the entry's position in the dict
+    uint32_t ttl_ms;   // the lease's duration; 0: the lease ends only with the session
+    uint64_t session;  // the owning session, whose keepalives renew the lease; 0: none
+    // identifies the lease by the log index at which it started; 0: no lease
+    uint64_t token;
     struct keepalive *keepalive; // keepalive state of `session`
     // The remaining fields are local to this member and are not replicated.
     struct ttl *next, **link; // list of the session's leases
@@ -46,7 +48,8 @@ struct ttl_heap {
     bool is_leader;
 };
 
-// Starts a lease at the current time. The caller must have set the fields up to `keepalive`.
+// Starts a lease's timer at the current time. The caller must have set the fields from `object` to
+// `keepalive`.
 void ttl_begin(struct ttl_heap *ttls, struct ttl *ttl);
 void ttl_end(struct ttl_heap *ttls, struct ttl *ttl); // unlinks and zeroes the lease
 
@@ -55,8 +58,8 @@ void ttl_set_time(struct ttl_heap *ttls, int64_t now_ns);
 // member has already proposed in `term` are left alone.
 void ttl_restart_all(struct ttl_heap *ttls, uint64_t term);
 struct ttl *ttl_first(struct ttl_heap *ttls); // the next lease to expire, or NULL
-// Marks an expired lease as proposed for removal. Keepalives no longer renew the lease, and the
-// proposal is not repeated before `retry_ns`.
+// Records that the leader has proposed the log command that ends this expired lease. Keepalives no
+// longer renew the lease, and the command is not proposed again before `retry_ns`.
 void ttl_mark_expiring(struct ttl_heap *ttls, struct ttl *ttl, int64_t retry_ns);
 
 #endif

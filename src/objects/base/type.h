@@ -20,10 +20,12 @@ struct argument {
 
 struct call {
     struct objects *objects;
-    struct object *object;   // a read of a missing object gets a temporary empty object
+    // the target of the call; a temporary empty object if a read names a missing one
+    struct object *object;
     struct session *session; // the caller's session; NULL for a read without a session
     uint64_t number;
-    // The object was created for this call beyond a limit, so the call must leave it empty.
+    // The object was newly created for this call although the object count or memory limit is
+    // reached. The call must not add anything, so that the object is deleted again.
     bool is_over_limit;
     uint32_t count; // number of arguments that the caller gave
     // The decoded arguments, in an array of OBJECTS_ARGUMENTS_MAX. Of a repeated argument, only the
@@ -77,8 +79,8 @@ static inline bool call_may_grow(const struct call *call, size_t more)
     return !call->is_over_limit && (more == 0 || has_memory(call->objects, more));
 }
 
-// Returns whether a call that adds `added` bytes and frees `removed` bytes is exempt from the
-// memory limit.
+// Returns whether a call is allowed even at the memory limit because it frees at least as many
+// bytes as it adds. This exception applies only once a log entry has set the limit.
 static inline bool call_is_overwrite(const struct call *call, size_t added, size_t removed)
 {
     return call->objects->limit != 0 && !call->is_over_limit && added <= removed;

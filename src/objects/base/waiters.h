@@ -9,7 +9,8 @@
 // OBJECTS_WAITING_MAX calls that are blocked or whose final response is unacknowledged.
 bool waiters_add(struct objects *objects, struct object *object, struct session *session,
                  const struct waiter *waiter);
-// Dequeues the first waiter, which the caller must answer. Returns false if the queue is empty.
+// Removes the oldest blocked call from the wait queue and stores it in *first. The caller must
+// answer that call. Returns false if the queue is empty.
 bool waiters_dequeue(struct object *object, struct waiter *first);
 // Cancels a blocked call, whose final response is OBJECTS_NONE. Returns OBJECTS_DONE, or
 // OBJECTS_NONE if the call is not in the queue.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The dict type: a map in insertion order. An entry may have a lease that expires after a TTL, with
-// a session, or both. With both, the session's keepalives renew the TTL.
+// The dict type: a map in insertion order. An entry may expire after a TTL, when the client's
+// session ends, or both. With both, the session's keepalives restart the TTL.
 #include "objects/base/canonical.h"
 #include "objects/base/registry.h"
 #include "objects/base/reply.h"

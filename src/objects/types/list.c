@@ -5,9 +5,9 @@
 #include "objects/base/reply.h"
 #include "types.h"
 
-// VALUE_COST is the bytes that each value counts against the memory limit beyond its length.
-// SORT_MAX limits the length of a list to sort, because sorting blocks all members at once (10 to
-// 40 ms at the limit).
+// VALUE_COST: the overhead in bytes that each value counts against the memory limit. SORT_MAX: the
+// most values that `sort` accepts, because every member pauses while it sorts (10 to 40 ms at this
+// limit).
 enum { VALUE_COST = 32, SORT_MAX = 65536 };
 
 static size_t cost_of(struct span values, uint32_t count)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The queue and priority queue types, which differ only in where a value is inserted. A blocking
-// `take` waits in FIFO order, so a queue never has both values and waiters.
+// The queue and priority queue types, which differ only in where a value is inserted. Blocked
+// `take` calls receive new values at once, oldest call first, so a queue never has both values and
+// blocked calls.
 #include "objects/base/canonical.h"
 #include "objects/base/reply.h"
 #include "objects/base/session.h"
@@ -11,8 +12,8 @@
 
 #include <string.h>
 
-// VALUE_COST is the bytes that each value counts against the memory limit beyond its length. A
-// priority queue stores each value with a prefix of PRIORITY_BYTES.
+// VALUE_COST: the overhead in bytes that each value counts against the memory limit.
+// PRIORITY_BYTES: the size of the priority that a priority queue stores in front of each value.
 enum { VALUE_COST = 32, PRIORITY_BYTES = 8 };
 
 static size_t cost_of(struct span values, uint32_t count)

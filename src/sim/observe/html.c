@@ -125,7 +125,7 @@ static json_t *details_of(const struct html *html, const struct world_event *wor
     case EVENT_PING:
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
-    case EVENT_JOIN: // omitted, because every node reports every other node
+    case EVENT_JOIN: // the page omits this event, because every node emits it for every other node
     case EVENT_LEAVE:
     case EVENT_SEND_ONLY:
     case EVENT_SETTLING:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Renders a run as a self-contained HTML page: a timeline, the events, and the decisions behind
-// them.
+// Renders a simulation run as a self-contained HTML page with a timeline, the nodes' events, and
+// the protocol decisions that caused each event.
 #ifndef SIM_OBSERVE_HTML_H
 #define SIM_OBSERVE_HTML_H
 

@@ -9,9 +9,9 @@
 
 struct node_stats {
     uint64_t turns;
-    uint64_t head; // hash of the name of the turn holder that this node last reported
+    uint64_t head; // hash of the name of the node that this node last reported as leader
     bool full;
-    // number of members when the node got its shard index; 0 without a shard index (rule S2)
+    // The group size that the node reported with its shard index; 0 if it has no index (rule S2).
     size_t total;
 };
 
@@ -19,13 +19,13 @@ struct node_stats {
 struct run {
     const struct world *world;
     struct params params;
-    // Turn counts; restarted once every node's turn order has reached its full size.
+    // Counts leadership turns. The count restarts once every node knows the full leader rotation.
     struct slots slots;
     uint64_t ring_full_slots;
     struct node_stats *nodes;
     int node_count;
-    int64_t healed_ns; // when a partition healed; NEVER once all nodes agree on the turn holder
-    // time of the last membership change; NEVER once all nodes have a shard index
+    int64_t healed_ns; // when a network partition ended; NEVER once all nodes agree on the leader
+    // When a node last started, died or changed partition; NEVER once all nodes have a shard index.
     int64_t changed_ns;
 };
 
@@ -33,7 +33,8 @@ struct measure {
     struct run run;
     struct role_stats tags, steady;
     uint64_t slots, beacons, collided, bytes, deliveries;
-    // Most turns that any run needed to fill the turn order; UINT64_MAX if one never did.
+    // The most leadership turns that any run needed until all nodes knew the full leader rotation;
+    // UINT64_MAX if some run never got there.
     uint64_t ring_full_slots;
     double node_seconds, virtual_s;
     struct samples heals, settled, turns;
@@ -51,7 +52,8 @@ static uint64_t text_bytes(size_t len)
     return header_bytes(len) + len;
 }
 
-// Returns the size of a key with its list of per-member numbers. Trailing zeros are omitted.
+// Returns the encoded size of a CBOR map key and its value, an array with one number per member.
+// Trailing zeros in the array are not sent.
 static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t count)
 {
     while (count > 0 && (numbers == NULL || numbers[count - 1] == 0)) {
@@ -64,7 +66,7 @@ static uint64_t list_bytes(const char *key, const uint32_t *numbers, size_t coun
     return bytes;
 }
 
-// Returns the size of the fields that are specific to a member list.
+// Returns the encoded size of the fields that occur only in a member list message.
 static uint64_t view_bytes(const struct message *m)
 {
     uint64_t bytes = 5 + header_bytes((uint64_t)m->view) + 9 + 8 + header_bytes(m->members.count);
@@ -86,7 +88,8 @@ static uint64_t preference_bytes(const struct preference *wish)
            (wish->preempt ? 9 : 0);
 }
 
-// Estimates the size of a lease message, counting nonce and epoch at their usual nine bytes.
+// Estimates the encoded size of a message about the leader's lease. The nonce and the epoch are
+// assumed to take nine bytes each, as they usually do.
 static uint64_t lease_bytes(const struct message *m)
 {
     const struct lease_fields *lease = &m->lease;
@@ -101,8 +104,8 @@ static uint64_t lease_bytes(const struct message *m)
            (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
-// Returns a message's size in CBOR, with the keys of PROTOCOL.md. The key `t` and a four-letter
-// type take 7 bytes.
+// Returns the size of a message when encoded in CBOR as PROTOCOL.md specifies. The message type
+// takes 7 bytes: the key "t" and a four-letter name.
 static uint64_t message_bytes(const struct message *m)
 {
     uint64_t bytes = 1 + 7, node = 5 + text_bytes(m->node.len);
@@ -158,9 +161,9 @@ static double seconds(int64_t ns)
     return (double)ns / 1e9;
 }
 
-// --- Rings ---------------------------------------------------------------------------------------
+// --- Leader rotation -----------------------------------------------------------------------------
 
-// Returns whether all nodes that are up and not frozen agree that `head` holds the turn.
+// Returns whether all connected, unfrozen nodes report the same leader, whose name hash is `head`.
 static bool is_one_ring(const struct run *run, uint64_t head)
 {
     for (int i = 0; i < run->node_count; i++) {
@@ -210,7 +213,7 @@ static void on_slot(struct measure *m, const struct world_event *world_event)
     }
 }
 
-// --- Indexes -------------------------------------------------------------------------------------
+// --- Shard indexes -------------------------------------------------------------------------------
 
 static size_t count_up(const struct run *run, int partition)
 {

@@ -7,24 +7,27 @@
 #include "sim/world/world.h"
 
 struct run_stats {
-    // Counts of turns, beacons, and turns with more than one beacon. Counting starts once the turn
-    // order has reached its full size.
+    // The numbers of leadership turns, of beacons (the broadcasts that claim a turn), and of turns
+    // claimed by more than one beacon. Counting starts once all nodes know the full leader
+    // rotation.
     uint64_t slots, beacons, collided;
-    // Fraction of time with zero, one and several turn holders, after the first turn.
+    // Fractions of the time with zero, one and several rotating leaders, counted from the first
+    // leader.
     double tagged_share[3];
-    struct distribution first_tag_s; // time from the first node's start to the first turn
-    // Number of turns until every node's list of rotating leaders was full, in the worst run; 0 if
-    // never.
+    struct distribution first_tag_s; // time from the first node's start to the first leader
+    // Number of leadership turns until every node knew the full leader rotation, in the slowest
+    // run; 0 if some run never got there.
     uint64_t ring_full_slots;
-    struct distribution takeover_s; // time from a turn holder's exit to the next turn
-    double steady_share[3];         // fraction of time with zero, one and several steady leaders
+    struct distribution takeover_s; // time from the leader's exit until the next node leads
+    // Fractions of the time with zero, one and several steady (non-rotating) leaders.
+    double steady_share[3];
     struct distribution first_steady_s, steady_takeover_s;
-    // Time from the end of a partition until all agree on the turn holder.
+    // Time from the end of a network partition until all nodes agree on the leader.
     struct distribution heal_s;
     // time from a membership change until all nodes have a shard index
     struct distribution settled_s;
-    struct distribution turns; // number of turns that each ready node got
-    double bytes_per_day;      // average sent per node
+    struct distribution turns; // how many turns as leader each eligible node got
+    double bytes_per_day;      // average number of bytes that a node sends per day
     uint64_t deliveries;
     double virtual_s;
 };
@@ -39,7 +42,7 @@ void measure_begin(struct measure *measure, const struct world *world, const str
 void measure_end(struct measure *measure, int64_t now_ns);
 
 void measure_observe(struct measure *measure, const struct world_event *world_event);
-void measure_heal(struct measure *measure, int64_t now_ns); // a partition has healed
+void measure_heal(struct measure *measure, int64_t now_ns); // call when a network partition ends
 
 void measure_stats(struct measure *measure, struct run_stats *figures);
 

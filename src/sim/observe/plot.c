@@ -15,7 +15,8 @@ struct span {
 
 struct plot {
     const struct world *world;
-    char (*names)[NAME_MAX_BYTES + 1]; // copied, because the world may be freed before printing
+    // The node names, copied because the simulation may be freed before the chart is printed.
+    char (*names)[NAME_MAX_BYTES + 1];
     int nodes;
     int64_t column_ns, end_ns;
     struct span *spans;
@@ -109,7 +110,8 @@ void plot_observe(struct plot *plot, const struct world_event *world_event)
     }
 }
 
-// Draws one node's row of the chart, marking each column at whose midpoint the node held the turn.
+// Draws one node's row of the chart. A column gets '#' if the node was leader in the middle of that
+// column's time span.
 static void draw_node(const struct plot *plot, int node, int64_t first_ns, char line[COLUMNS + 1])
 {
     memset(line, '.', COLUMNS);

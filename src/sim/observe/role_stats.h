@@ -13,12 +13,13 @@ struct role_stats { // zero-initialize before use
     const struct world *world;
     struct term *nodes;
     int node_count;
-    int *holders; // the current leaders
+    int *holders; // the numbers of the nodes that are leader now
     int holder_count;
-    // When this run's first node started and its first leader began, or NEVER.
+    // When the first node of this run started, and when a node first became leader; NEVER until
+    // then.
     int64_t started_ns, first_ns;
     int64_t counted_ns;  // the time up to which `held_ns` has been accumulated
-    int64_t orphaned_ns; // when the leader exited, if not yet replaced; or NEVER
+    int64_t orphaned_ns; // when the leader exited; NEVER once another node has taken over
     // Totals over all runs: the time with zero, one and several leaders, and samples in seconds of
     // the time from the start to the first leader and from a leader's exit to its successor.
     int64_t held_ns[3];
@@ -30,14 +31,15 @@ void role_stats_begin(struct role_stats *stats, const struct world *world);
 void role_stats_end(struct role_stats *stats);
 void role_stats_free(struct role_stats *stats);
 
-// Call before handling any event. Ends the leadership of nodes whose time is up, even if they are
-// frozen and cannot report that.
+// Advances the statistics to `now_ns`; call before handling any event. A node stops counting as
+// leader when its lease expires, even if the node is frozen and cannot report that.
 void role_stats_advance(struct role_stats *stats, int64_t now_ns);
 void role_stats_node_started(struct role_stats *stats, int64_t now_ns);
-// Records that the node acquired or renewed the role until `until_ns` on its own clock.
+// Records that the node has become leader or renewed its lease. The lease ends at `until_ns` on the
+// node's own clock.
 void role_stats_acquired(struct role_stats *stats, int node, int64_t now_ns, int64_t until_ns);
 void role_stats_released(struct role_stats *stats, int node);
-// Records that the node has exited. Returns whether it had the role.
+// Records that the node has exited. Returns whether it was leader.
 bool role_stats_node_exited(struct role_stats *stats, int node, int64_t now_ns);
 
 // Computes the fractions of time since the first leader with zero, one and several leaders. All are

@@ -32,7 +32,8 @@ void trace_free(struct trace *trace)
     xfree(trace);
 }
 
-// Formats the time in seconds with six decimals. Avoids printf because every line has a time.
+// Formats the time in seconds with six decimals. Avoids printf() for speed, because this runs for
+// every trace line.
 static size_t put_time(char *to, int64_t now_ns)
 {
     uint64_t us = (uint64_t)now_ns / 1000;
@@ -149,7 +150,8 @@ void trace_observe(struct trace *trace, const struct world_event *world_event)
     if (world_event->type == WORLD_EFFECT) {
         size_t used = put_prefix(trace->line, world_event->now_ns, node_name);
         end_line(trace, used + trace_text_effect(trace->line + used, world_event->effect));
-    } else if (world_event->type != WORLD_NOTIFIED_GONE) { // only the node's reaction is traced
+    } else if (world_event->type != WORLD_NOTIFIED_GONE) {
+        // A notification that a peer is gone is not traced; only the node's reaction to it is.
         char text[2 + TRACE_ACTION_MAX] = "* ";
         trace_describe_action(trace->world, world_event, text + 2);
         trace_add_line(trace, world_event->now_ns, node_name, text);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Tracks the state of each node, and dispatches every event and injected fault to the checks.
+// The core of the invariant checker: tracks the state of each simulated node, and passes every
+// event and injected fault to the individual checks.
 #include "referee_state.h"
 #include "sim/world/xalloc.h"
 
@@ -69,7 +70,8 @@ static bool is_among(const struct history *ring, struct name name)
     return i < ring->count;
 }
 
-// Checks that a reported turn order stays within its bounds (invariant I7).
+// Checks that the leader rotation that a node reports is not empty, has no duplicates and is not
+// too long, and that the member count fits the node table (invariant I7).
 static void check_ring(struct referee *r, int node, const struct event *event)
 {
     const struct history *ring = &event->ring;
@@ -101,8 +103,9 @@ static void disturb(struct referee *r, struct partition *partition, bool moved)
     }
 }
 
-// Handles a node's new parameters (rule V1). The guarantees hold only between nodes with the same
-// cycle and gap, so a node that changes either must converge with the others again.
+// Handles a node's report of new parameters (rule V1). The invariants hold only between nodes with
+// the same timing parameters (`cycle_ns` and `gap_ns`), so a node that changes either is exempt
+// from some checks until it has had time to synchronize again.
 static void on_params(struct referee *r, int node, const struct params *params)
 {
     struct node_state *node_state = &r->nodes[node];
@@ -155,8 +158,9 @@ static void on_slot(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     struct partition *partition = partition_of(r, node);
     uint64_t ring = ring_hash(&event->ring);
-    // Turn numbers must grow. The same number with a different turn order is allowed: it corrects a
-    // collision that was detected late.
+    // The turn numbers that a node reports must increase. A node may repeat a number only with a
+    // different leader rotation, which happens when it learns late that two nodes claimed that
+    // turn.
     if (event->slot < node_state->slot ||
         (event->slot == node_state->slot && ring == node_state->ring)) {
         add_violation(r, INVARIANT_I5, "%s reports the same time slot twice, or an earlier one",
@@ -257,8 +261,9 @@ static void reset_node(struct referee *r, int node)
                                       .linked_ns = node_state->linked_ns};
 }
 
-// Updates the tracked state when a node's process starts or dies. A dead node's work stops at once,
-// but its peers cannot know that and must still wait for the drain timeout.
+// Updates the tracked state when a node's process starts or dies. The work of a dead node stops at
+// once, but its peers cannot know that. They must still wait for the drain timeout (the time
+// allowed for stopping work) before they take that work over.
 static void on_process(struct referee *r, int node, bool starts)
 {
     struct node_state *node_state = &r->nodes[node];
@@ -277,13 +282,14 @@ static void on_freeze(struct referee *r, int node, bool frozen)
     node_state->untag_is_overdue =
         !frozen && node_state->tagged && node_state->until_ns <= r->now_ns;
     *(frozen ? &node_state->frozen_ns : &node_state->thawed_ns) = r->now_ns;
-    node_state->counts_ns =
-        frozen ? NEVER : r->now_ns; // a thawed node reads its queued input at once
+    // A node that resumes from a freeze reads its queued input at once, so it needs no grace
+    // period.
+    node_state->counts_ns = frozen ? NEVER : r->now_ns;
     r->index_check_ns = r->now_ns;
 }
 
-// Records whether the node can receive and send. After a change the node must converge with the
-// other nodes again.
+// Records that the node has lost or regained the ability to send or to receive. The node is then
+// exempt from some checks until it has had time to synchronize with the others.
 static void on_send_only(struct referee *r, int node)
 {
     struct node_state *node_state = &r->nodes[node];
@@ -292,16 +298,16 @@ static void on_send_only(struct referee *r, int node)
     } else if (node_state->cut_ns == NEVER) {
         node_state->cut_ns = r->now_ns;
     }
-    // Allow one more turn for recovery: peers believe that this node cannot receive until its
-    // beacon names one of them (rule F6).
+    // A node that could send but not receive gets one more turn to recover. Its peers ignore it
+    // until one of its broadcasts proves that it receives again (rule F6).
     int64_t trusted_ns = node_state->send_only ? r->config.params.cycle_ns + gaps_ns(r, 25) : 0;
     node_state->send_only = world_is_send_only(r->world, node);
     node_state->met_ns = r->now_ns + merge_bound_ns(r) + trusted_ns;
     r->index_check_ns = node_state->met_ns;
 }
 
-// Returns whether a network partition has run on its own long enough to be recognized as one when
-// it heals. A shorter split looks like a few lost messages.
+// Returns whether a network partition has lasted for enough leadership turns that the nodes must
+// detect the split when it ends. To the nodes, a shorter split looks like a few lost messages.
 static bool has_past(const struct referee *r, const struct partition *partition)
 {
     return partition->turns > 4 && partition->turns > (uint64_t)r->config.params.splits;
@@ -325,8 +331,9 @@ static void change_members(struct referee *r, struct partition *from, struct par
     disturb(r, from, true);
 }
 
-// Handles a node's move to another partition. The deadline for merging (invariant I4) applies only
-// if both partitions had a turn order, merged at one instant, and see no further faults.
+// Handles a node's move to another network partition. The merged nodes must agree on one leader by
+// a deadline (invariant I4). That deadline applies only if both sides had a leader rotation, all
+// nodes moved at the same instant, and no further fault occurs.
 static void on_move(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);
@@ -363,7 +370,8 @@ static void on_change(struct referee *r, const struct world_event *world_event)
         break;
     case WORLD_LINK_UP:
         r->nodes[world_event->node].linked_ns = r->now_ns;
-        // Keep the state of a current leader, which must still report the end of its turn.
+        // Reset the tracked state unless the node is leader: a leader must still report the end of
+        // its turn.
         if (!r->nodes[world_event->node].tagged) {
             reset_node(r, world_event->node);
         }
@@ -439,7 +447,9 @@ void referee_check_deadlines(struct referee *r, int64_t now_ns)
     if (now_ns > r->now_ns) {
         check_indices(r);
         check_steady_leaders(r);
-        check_tagged(r); // checked only when time advances, so zero-length overlaps pass
+        // The check for two leaders runs only when time advances, so an overlap of zero length
+        // passes.
+        check_tagged(r);
         check_ready(r);
     }
     r->now_ns = now_ns;
@@ -484,8 +494,8 @@ void referee_observe(struct referee *r, const struct world_event *world_event)
     grow_nodes(r);
     referee_check_deadlines(r, world_event->now_ns);
     if (world_event->type == WORLD_DRAINED) {
-        r->nodes[world_event->node].drain_start_ns =
-            NEVER; // other nodes cannot see this change, so it does not disturb the group
+        // Peers cannot observe that the node's work has stopped, so no deadline is restarted.
+        r->nodes[world_event->node].drain_start_ns = NEVER;
     } else if (world_event->type == WORLD_NOTIFIED_GONE) {
         observe_gone_notification(r, world_event->node, world_event->about);
     } else if (world_event->type != WORLD_EFFECT) {

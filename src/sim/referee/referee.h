@@ -1,35 +1,40 @@
 // SPDX-License-Identifier: MIT
-// Checks the invariants of PROTOCOL.md as a black box: from the events and messages of the nodes,
-// never from engine internals. In traces, an "island" is a network partition. Each enumerator below
-// describes a violation.
+// Checks the invariants of PROTOCOL.md, using only the events and messages of the nodes and never
+// their internal state. The comment on each enumerator below describes a violation of that
+// invariant. Trace files call a network partition an "island".
 #ifndef SIM_REFEREE_REFEREE_H
 #define SIM_REFEREE_REFEREE_H
 
 #include "sim/world/world.h"
 
 enum invariant {
-    INVARIANT_I1, // two nodes of one partition hold the turn
-    INVARIANT_I2, // no node held the turn for longer than allowed
-    INVARIANT_I3, // more than one beacon per turn in a stable group
-    INVARIANT_I4, // merged partitions do not agree on one turn holder in time
-    // The event sequence is invalid: turn starts and ends do not alternate, an event repeats, or a
-    // node leads while not ready.
+    INVARIANT_I1, // two nodes in one network partition are the rotating leader at once
+    INVARIANT_I2, // the group has had no rotating leader for longer than allowed
+    INVARIANT_I3, // several nodes claim the same leadership turn although the group is stable
+    INVARIANT_I4, // after a network partition ends, the nodes do not agree on a leader in time
+    // A node's events are inconsistent: the starts and ends of its leadership do not alternate, an
+    // event is repeated, or the node leads although it is not eligible.
     INVARIANT_I5,
-    INVARIANT_I6,  // a frozen or cut-off node did not step down first, or in time
+    // A leader that was frozen or cut off from the network steps down too late, or reports another
+    // event first.
+    INVARIANT_I6,
     INVARIANT_I7,  // the node table or a list of rotating leaders exceeds its size limit
-    INVARIANT_I8,  // with message loss: two nodes hold the turn for more than a cycle
+    INVARIANT_I8,  // on a lossy network, two nodes are both leader for longer than one turn
     INVARIANT_I10, // two nodes have the same shard index
-    INVARIANT_I11, // a node waits too long for its turn
+    INVARIANT_I11, // a node waits too long for its turn as leader
     INVARIANT_I12, // a node waits too long for its shard index
-    INVARIANT_I13, // shard index 1 changes owner, or fails to, against the nodes' preferences
+    // The wrong node has shard index 1: the index moved without a reason, or its owner contradicts
+    // the nodes' configured preferences.
+    INVARIANT_I13,
     // A shard index is assigned before earlier owners have stopped their work or timed out.
     INVARIANT_I14,
     INVARIANT_I15, // no successor in time after the leader died or ended its turn
-    INVARIANT_I16, // a newcomer changes the group's parameters, or parameters do not converge
-    INVARIANT_I17, // two steady leaders in one partition
+    // A newly started node overrides the group's parameters, or the nodes fail to agree on them.
+    INVARIANT_I16,
+    INVARIANT_I17, // two steady (non-rotating) leaders in one network partition
     INVARIANT_I18, // no leader after many nodes started at once on a slow broker
-    INVARIANT_I19, // no steady leader for too long
-    INVARIANT_I20, // a steady leader's epoch does not exceed all earlier epochs
+    INVARIANT_I19, // the group has had no steady (non-rotating) leader for too long
+    INVARIANT_I20, // a new steady leader's epoch (fencing token) is not higher than all before
     INVARIANTS
 };
 
@@ -38,26 +43,28 @@ const char *invariant_name(enum invariant invariant); // e.g. "I1"
 struct referee_config {
     struct params params; // the largest value that each parameter takes during the run
     int64_t latency_max_ns;
-    int64_t late_ns; // maximum timer delay
+    int64_t late_ns; // the most by which a node's timer may fire late
     int64_t lease_ns;
-    int64_t steady_lease_ns; // the steady leader's lease; 0 selects the shortest (rule L1)
+    // Lease duration of the steady (non-rotating) leader; 0 selects the shortest allowed (rule L1).
+    int64_t steady_lease_ns;
     // Nodes publish member lists, so shard indexes are checked for duplicates (invariant I10).
     bool has_roster;
-    bool has_presence; // presence notifications arrive in time
+    bool has_presence; // the transport tells nodes promptly when a peer connects or disconnects
     // How long membership must be stable before shard indexes are assigned; 0 derives it from the
     // parameters (rule S1).
     int64_t settle_ns;
-    int64_t drain_ns; // how long members may take to stop their old work (rule S4)
+    // how long a node may take to stop working after it loses its shard index (rule S4)
+    int64_t drain_ns;
     uint32_t capacity;
     // The deadline for a successor (invariant I15) is checked only with TAKEOVER_AT_ONCE.
     enum takeover takeover;
     bool is_crowded; // all nodes start at once on a slow broker (invariant I18)
-    // Messages may be lost or exceed the maximum latency. Only a bound on overlapping turns
-    // (invariant I8) is then checked, not the stricter invariants I1 to I4 and I11.
+    // Messages may be lost or arrive later than the maximum latency. Invariants I1 to I4 and I11
+    // are then skipped; the weaker invariant I8 limits how long two leaders may overlap.
     bool lossy;
     unsigned waived; // bit mask of invariants to skip
-    // For how many turns two steady leaders may overlap in runs where messages reach only some
-    // nodes (invariant I17). 0 allows no overlap.
+    // For how many cycles two steady (non-rotating) leaders may coexist, in runs where messages
+    // reach only some nodes (invariant I17). 0 allows no overlap.
     int tolerated_overlap_turns;
 };
 

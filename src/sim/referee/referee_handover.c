@@ -16,9 +16,9 @@ static bool has_another(const struct referee *r, const struct partition *partiti
     return i < r->node_count;
 }
 
-// Returns the hand-over to expect when this node stops. A fast takeover is required only if the
-// node was the undisputed leader of a stable group, because only then do all nodes agree on who is
-// next.
+// Returns the takeover that must follow when `node` stops leading. A fast takeover is required only
+// if the node was the sole leader of a stable group, because only then do all nodes agree on the
+// next leader. Otherwise `holder` in the result is NOBODY.
 static struct handover begin_handover(struct referee *r, int node)
 {
     const struct partition *partition = partition_of(r, node);
@@ -77,8 +77,8 @@ static bool is_successor_present(const struct referee *r, struct name heir)
     return heir.len == 0 || (i < r->node_count && may_lead(r, i));
 }
 
-// Whether reordering could deliver the leader's beacon after its "not ready" message. Peers would
-// then believe that it can still lead.
+// Returns whether the network could deliver the leader's "not ready" message before the leader's
+// last beacon (its claim of the turn). Peers would then believe that the node can still lead.
 static bool may_be_overtaken(const struct referee *r, const struct handover *handover,
                              const struct message *vers)
 {
@@ -116,10 +116,11 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-// Returns the deadline for a new leader, if the other nodes learned of the old leader's death
-// between `first_ns` and `last_ns`. The first candidate acts once notified, but at least one
-// maximum latency after the last beacon. The bound also covers a collision with the second
-// candidate, which waits one latency longer but may have been notified earlier.
+// Returns the time by which a new leader must have taken over, given that the other nodes learned
+// of the old leader's end between `first_ns` and `last_ns`. The first candidate claims leadership
+// when it is notified, but no sooner than one maximum latency after the old leader's last
+// broadcast. The second candidate waits one maximum latency longer. If it was notified earlier,
+// both may claim at once, and the deadline allows for that.
 static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns, int64_t first_ns,
                                      int64_t last_ns)
 {
@@ -131,13 +132,14 @@ static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns,
     if (late_ns - early_ns + tolerance_ns(r) > gap_ns - latency_ns) {
         by_ns += latency_ns;
     }
-    // Very late timers make nodes pause before they send or lead (rule J4), so allow extra time.
+    // If timers can fire very late, a node pauses briefly before it sends or leads (rule J4). Allow
+    // extra time for that pause.
     bool quiet = r->config.late_ns > params_slack_ns(params);
     return by_ns + tolerance_ns(r) + (quiet ? gap_ns / 5 : 0);
 }
 
-// Returns the deadline that follows from presence notifications, or NEVER if a candidate has not
-// been notified or no candidate remains.
+// Returns the deadline for a new leader, based on when the candidates were notified that the old
+// leader is gone. Returns NEVER if a candidate has not been notified yet or no candidate remains.
 static int64_t notified_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     int64_t first_ns = NEVER, last_ns = 0;
@@ -153,9 +155,9 @@ static int64_t notified_deadline_ns(const struct referee *r, const struct partit
                : successor_deadline_ns(r, partition->handover.beacon_ns, first_ns, last_ns);
 }
 
-// Returns the deadline for a new leader after the old one announced its resignation. A named
-// successor must take over one maximum latency sooner than other nodes, unless a regular beacon
-// crosses the announcement.
+// Returns the deadline for a new leader after the old leader announced that it resigns. If the
+// announcement names a successor, the deadline is one maximum latency earlier, unless another node
+// has claimed the next turn in the meantime.
 static int64_t resigned_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     const struct handover *handover = &partition->handover;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Checks the adoption of parameters, and that connected nodes converge on the same parameters
-// (invariant I16).
+// Checks that connected nodes agree on the protocol parameters in time, and that a newly started
+// node does not impose its parameters on a running group (invariant I16).
 #include "referee_state.h"
 
 static bool has_params(const struct referee *r, int node, const struct params *params)
@@ -8,7 +8,7 @@ static bool has_params(const struct referee *r, int node, const struct params *p
     return r->nodes[node].gap_ns > 0 && params_compare(&r->nodes[node].params, params) == 0;
 }
 
-// Returns whether the node has reported its parameters and is ready.
+// Returns whether the node has reported its parameters and is eligible to lead.
 static bool takes_part(const struct referee *r, int node)
 {
     return r->nodes[node].gap_ns > 0 && r->nodes[node].ready_ns != NEVER;
@@ -26,7 +26,8 @@ static bool is_settled_in(const struct referee *r, int node)
     return takes_part(r, node) && !is_newcomer(r, node) && r->now_ns > r->nodes[node].met_ns;
 }
 
-// Returns whether the node and another established node of its partition use the same parameters.
+// Returns whether the node shares its parameters with another node in its network partition, and
+// both have been connected long enough not to count as new.
 static bool is_in_group(const struct referee *r, int node)
 {
     for (int i = 0; i < r->node_count && is_settled_in(r, node); i++) {

@@ -3,10 +3,10 @@
 // to I14).
 #include "referee_state.h"
 
-// --- I10: no duplicate indexes ---------
+// --- No duplicate shard indexes (invariant I10) --------------------------------------------------
 
-// Returns how long shard indexes may take to be assigned after a change: the members must be
-// discovered, the list must become stable, and a turn holder must publish it.
+// Returns how long the assignment of shard indexes may take after a change. In that time the nodes
+// discover each other, the member list becomes stable, and the leader publishes the list.
 static int64_t settling_ns(const struct referee *r)
 {
     const struct params *params = &r->config.params;
@@ -62,7 +62,7 @@ void check_indices(struct referee *r)
     }
 }
 
-// --- Ownership of index 1, and draining (invariants I13, I14) ------------------------------------
+// --- Ownership of shard index 1, and stopping old work (invariants I13, I14) ---------------------
 
 // Checks that shard index 1 belongs to the node that the configured preferences select. Called once
 // all nodes have an index and the group is stable.
@@ -74,7 +74,9 @@ static void check_first(struct referee *r, const struct partition *partition, in
         first++;
     }
     if (first == r->node_count || !world_is_ready(r->world, first)) {
-        return; // no reachable owner, or its preference may be unknown to the group
+        // Nothing to check: no reachable node has index 1, or its owner is disabled and may not
+        // have announced its preference.
+        return;
     }
     struct preference leader = world_preference(r->world, first);
     for (int i = 0; i < r->node_count; i++) {
@@ -92,9 +94,9 @@ static void check_first(struct referee *r, const struct partition *partition, in
     }
 }
 
-// Checks that a published member list does not reassign shard index 1 while its holder remains
-// eligible. Disconnected and disabled holders are exempt, because the group may not know them or
-// their preference.
+// Checks that a newly published member list does not take shard index 1 from a node that may keep
+// it. The check is skipped if that node is disconnected or disabled, because the others may then
+// not know the node or its preference.
 void observe_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
@@ -121,7 +123,8 @@ void observe_leave(struct referee *r, struct name name)
     }
 }
 
-// Hashes a member list. The same members in the same order divide the work in the same way.
+// Returns a hash of a member list. Lists with the same members in the same order assign the same
+// shard indexes, and get the same hash.
 static uint64_t shares_hash(const struct members *members)
 {
     uint64_t hash = 1;
@@ -144,9 +147,9 @@ static bool has_met_since(const struct referee *r, const struct partition *parti
     return met;
 }
 
-// Returns whether `node` can be expected to know that `owner` had a shard index, and so must wait
-// for its work to stop. Not after a partition merge, and not if `node` is a newcomer that never
-// heard from a disabled or dead owner (rule J1).
+// Returns whether `node` must know that `owner` had a shard index, and must therefore wait for the
+// work of `owner` to stop. The result is false after network partitions have merged, and if `node`
+// started too recently to have heard from an `owner` that is now disabled or dead (rule J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
     const struct node_state *node_state = &r->nodes[owner], *observer = &r->nodes[node];
@@ -158,8 +161,9 @@ static bool knows_of(const struct referee *r, int node, int owner)
            !has_met_since(r, &r->partitions[node_state->at], node_state->settled_ns);
 }
 
-// Checks that earlier shard index owners have stopped their work or timed out. A frozen or cut-off
-// node gives up its shard index by timeout, so it is not waited for.
+// Called when `node` gets a shard index. Checks that the nodes that had an index under a different
+// member list have stopped their work, or that the time for stopping has run out. Frozen and
+// cut-off nodes are skipped, because they give up their index by a timeout of their own.
 static void check_drained(struct referee *r, int node, const struct event *event)
 {
     bool is_claimed = !r->config.lossy && r->now_ns > r->nodes[node].thawed_ns;
@@ -179,10 +183,11 @@ static void check_drained(struct referee *r, int node, const struct event *event
     }
 }
 
-// --- An index in time (invariant I12) ------------------------------------------------------------
+// --- Every node gets a shard index in time (invariant I12) ---------------------------------------
 
-// Returns whether any node may be first in the member list; otherwise no node gets a shard index. A
-// node that is not ready may have been forgotten (rule H4).
+// Returns whether some node is allowed to have shard index 1; otherwise no node gets any index.
+// Only nodes that are eligible to lead count, because the group may have forgotten the others (rule
+// H4).
 static bool may_lead_any(const struct referee *r, const struct partition *partition)
 {
     bool any = false;
@@ -193,8 +198,9 @@ static bool may_lead_any(const struct referee *r, const struct partition *partit
     return any;
 }
 
-// Returns whether a node that should have a shard index has none. A node that was never enabled
-// sends nothing, so without presence it is unknown to the group.
+// Returns whether a node that should have a shard index has none. Only nodes that have been
+// eligible to lead since `since_ns` count: a node that was never enabled sends nothing, so the
+// group may not know it.
 static bool lacks_index(const struct referee *r, int node, const struct partition *partition,
                         int64_t since_ns)
 {
@@ -209,7 +215,7 @@ void check_settled(struct referee *r, struct partition *partition)
     }
     int64_t since_ns = partition->settles_ns - settling_ns(r);
     if (!r->config.has_presence && !is_steady(r, partition)) {
-        expect_settled(r, partition); // the membership is not yet known to all nodes
+        expect_settled(r, partition); // the nodes may not all know each other yet, so check later
         return;
     }
     partition->settles_ns = NEVER;
@@ -251,7 +257,8 @@ void observe_settling(struct referee *r, int node)
                       name_at(r, node));
     }
     if (r->nodes[node].index > 0) {
-        // The node has just thawed; its work stopped when it froze.
+        // If the node has just resumed from a freeze, its work already stopped when the freeze
+        // began.
         bool slept = r->nodes[node].thawed_ns == r->now_ns;
         r->nodes[node].drain_start_ns = slept ? r->nodes[node].frozen_ns : r->now_ns;
     }

@@ -46,8 +46,8 @@ int64_t gaps_ns(const struct referee *r, int tenths)
     return r->config.params.gap_ns / 10 * tenths;
 }
 
-// The longest allowed time between the starts of two turns, extended to `cycles` cycles (invariant
-// I2).
+// Returns the longest allowed time from the start of one leader's turn to the start of the next,
+// plus `cycles` - 1 further cycles (invariant I2).
 int64_t leaderless_bound_ns(const struct referee *r, int cycles)
 {
     return (cycles - 1) * r->config.params.cycle_ns +
@@ -55,7 +55,8 @@ int64_t leaderless_bound_ns(const struct referee *r, int cycles)
            4 * r->config.late_ns;
 }
 
-// Returns how long two partitions need, without presence, to discover each other and converge.
+// Returns how long two reconnected network partitions may take to discover each other and agree on
+// a leader, without help from the transport's presence notifications.
 int64_t merge_bound_ns(const struct referee *r)
 {
     int cycles = r->config.latency_max_ns <= r->config.params.gap_ns / 2 ? 1 : 2;
@@ -65,8 +66,8 @@ int64_t merge_bound_ns(const struct referee *r)
 
 // --- Node state ----------------------------------------------------------------------------------
 
-// Returns whether the node is cut off or send-only. The guarantees cover only nodes that can reach
-// each other.
+// Returns whether the node is cut off from the network, or can send but not receive. The invariants
+// cover only nodes that can reach each other.
 bool is_apart(const struct referee *r, int node)
 {
     return r->nodes[node].cut_ns != NEVER || r->nodes[node].send_only;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Internals shared by the referee's files: the observed state of each node and partition, the time
-// bounds, and the checks. Each check is called when its inputs change.
+// Internals shared by the files of the invariant checker: the observed state of each node and
+// network partition, the time bounds, and the individual checks. Each check is called when its
+// inputs change.
 #ifndef SIM_REFEREE_REFEREE_STATE_H
 #define SIM_REFEREE_REFEREE_STATE_H
 
@@ -13,80 +14,94 @@ enum { PARTITIONS_MAX = 64, NOBODY = -1 };
 // The externally observed state of a node.
 struct node_state {
     bool tagged;
-    int64_t until_ns; // when the node's turn ends, on the simulation's clock
-    uint64_t slot;    // number of the last turn that the node reported
-    // The check for two leaders (invariant I1) ignores this node before this time, while it may
-    // still have unread input.
+    int64_t until_ns; // when the node's turn as leader ends, on the simulation's clock
+    uint64_t slot;    // sequence number of the last leadership turn that the node reported
+    // The check for two simultaneous leaders (invariant I1) ignores this node before this time,
+    // because the node may not have read its queued messages yet.
     int64_t counts_ns;
     // The check for two leaders ignores this node before this time, to let it catch up with its
     // partition after a network change.
     int64_t met_ns;
-    int64_t ready_ns;      // eligible to lead since this time, or NEVER
-    bool unable;           // running, but not eligible to lead
-    int64_t cut_ns;        // cut off since this time, or NEVER
-    bool send_only;        // the node can send but receives nothing
-    bool untag_is_overdue; // the node was frozen past the end of its turn
-    // Hashes of the turn order and of the turn holder that the node last reported, or 0.
+    int64_t ready_ns; // the time since which the node is eligible to lead, or NEVER
+    bool unable;      // running, but not eligible to lead
+    int64_t cut_ns;   // the time since which the node is cut off from the network, or NEVER
+    bool send_only;   // the node can send but receives nothing
+    // The node's turn as leader ended while it was frozen, so its next event must report that.
+    bool untag_is_overdue;
+    // Hashes of the leader rotation and of the leader's name that the node last reported, or 0.
     uint64_t ring, head;
-    int64_t cycle_ns, gap_ns; // the node's current cycle and gap; 0 until reported
+    int64_t cycle_ns, gap_ns; // the node's turn length and maximum latency; 0 until it reports them
     struct params params;     // all of the node's current parameters
-    // The partition's turn counter when this node last led, or at the last injected fault. Used to
-    // detect starvation.
+    // The partition's count of leadership turns when this node last led, or when the last fault was
+    // injected. Used to detect a node that never gets a turn.
     uint64_t slots_seen;
-    int64_t led_ns;          // when the node's last turn started
-    int64_t beacon_ns;       // time of the last beacon
-    int64_t notified_ns;     // when notified that the last leader is gone, or NEVER
-    bool on_ring;            // the node believes that it is in the turn order
-    int at, side;            // the node's current and previous network partition
-    bool recovered;          // the node has reported a healed partition since it moved here
-    int64_t steady_ns;       // end of the steady leader's lease; 0 if not the leader
-    int64_t promised_ns;     // end of the last reported lease, kept even after the process dies
-    int64_t reported_ns;     // when the node last reported its lease
-    int64_t epoch, epoch_ns; // the node's last epoch as leader, and when that epoch began
+    int64_t led_ns;      // when the node last started a turn as leader
+    int64_t beacon_ns;   // when the node last broadcast a claim of the turn (a beacon)
+    int64_t notified_ns; // when the node was notified that the last leader is gone, or NEVER
+    bool on_ring;        // the node believes that it is part of the leader rotation
+    int at, side;        // the node's current and previous network partition
+    // since its last change of partition, the node has reported that partitions merged
+    bool recovered;
+    // when the node's lease as steady (non-rotating) leader ends; 0 if it has none
+    int64_t steady_ns;
+    // when the node's last reported lease ends; kept even if the process dies
+    int64_t promised_ns;
+    int64_t reported_ns;     // when the node last reported that it acquired or renewed its lease
+    int64_t epoch, epoch_ns; // the node's last epoch (fencing token) as leader, and its start
     uint32_t index;          // the node's shard index, or 0 if it has none (rule S2)
     bool settling;           // the node last reported that it is waiting for a shard index
     uint64_t shares; // hash of the member list in which the node last had a shard index (rule S4)
     int64_t settled_ns; // when the node last got a shard index
-    int64_t began_ns;   // start of the process
-    int64_t linked_ns;  // when the link last came up
+    int64_t began_ns;   // when the node's process started
+    int64_t linked_ns;  // when the node last connected to the network
     int64_t frozen_ns, thawed_ns;
-    int64_t left_ns;        // when a peer last reported that this node left
-    int64_t gone_ns;        // when a transport last reported this node gone, or 0
-    int64_t touched_ns;     // time of the last fault or action on this node
-    int64_t drain_start_ns; // when the node began to stop its old work; NEVER if it has none
+    int64_t left_ns;    // when a peer last reported that this node left
+    int64_t gone_ns;    // when a peer was last notified that this node is gone, or 0
+    int64_t touched_ns; // when the simulation last injected a fault or an action on this node
+    // When the node lost its shard index and began to stop the work for that index; NEVER if no
+    // such work is left.
+    int64_t drain_start_ns;
 };
 
-// A turn that ends early, after which a successor must lead in time (invariant I15).
+// An expected takeover: a leader's turn has ended early, and a successor must lead in time
+// (invariant I15).
 struct handover {
     int holder;          // the outgoing leader; NOBODY if no handover is expected
-    int64_t beacon_ns;   // when the outgoing leader sent its beacon
-    int64_t resigned_ns; // when it announced the end of its turn, or NEVER
-    bool has_successor;  // the announcement named a successor
+    int64_t beacon_ns;   // when the outgoing leader sent the broadcast that claimed its turn
+    int64_t resigned_ns; // when the outgoing leader announced that it resigns, or NEVER
+    bool has_successor;  // the outgoing leader named a successor when it resigned
 };
 
 // A network partition: a set of nodes that can reach each other.
 struct partition {
-    int64_t turn_ns;      // when the last turn started or was renewed, or NEVER
-    int64_t disturbed_ns; // time of the last fault or action on a node
+    int64_t turn_ns;      // when a node last became or was renewed as rotating leader, or NEVER
+    int64_t disturbed_ns; // when the simulation last injected a fault or an action on a node here
     // When to check next that the partition has not been leaderless too long (invariant I2).
     int64_t check_ns;
-    // Deadline for merged partitions to agree on one turn holder, or NEVER (invariant I4).
+    // After network partitions have merged: the deadline for all nodes to agree on one leader;
+    // otherwise NEVER (invariant I4).
     int64_t merge_by_ns;
     int64_t moved_ns; // when nodes last entered or left the partition
-    uint64_t turns;   // turns taken since nodes last entered or left
-    // both sides ran apart long enough that they must report the merge (invariant I4)
+    uint64_t turns;   // number of leadership turns since nodes last entered or left the partition
+    // The merged partitions were separate for so long that a node must detect and report the merge
+    // (invariant I4).
     bool can_detect_merge;
-    int64_t overlap_ns; // since when two nodes hold the turn at once, or NEVER (invariant I8)
-    uint64_t left_slot; // number of the turn in which a node last dropped out
-    int last_sender;    // sender of the last beacon, or NOBODY
+    int64_t overlap_ns; // the time since which two nodes are both leader, or NEVER (invariant I8)
+    // number of the leadership turn in which a node last failed or became ineligible
+    uint64_t left_slot;
+    int last_sender; // the node that last claimed a leadership turn, or NOBODY
     struct handover handover;
-    struct slots slots;        // turn counts for the whole run
-    struct slots steady;       // turn counts since the last fault
-    bool is_late;              // the current turn began late because a node stayed silent
-    int64_t settles_ns;        // deadline for all nodes to have a shard index (invariant I12)
-    int64_t converge_by_ns;    // deadline for the parameters to converge (invariant I16)
-    int64_t steady_overlap_ns; // two steady leaders since this time, or NEVER (invariant I17)
-    // When a steady leader last reported that it leads or has stopped (invariant I19).
+    struct slots slots; // counts of leadership turns and of their claims, for the whole run
+    // counts of leadership turns and of their claims, since the group became stable
+    struct slots steady;
+    // the current turn began late because the expected leader did not claim it
+    bool is_late;
+    int64_t settles_ns;     // deadline for all nodes to have a shard index (invariant I12)
+    int64_t converge_by_ns; // deadline for all nodes to have the same parameters (invariant I16)
+    // The time since which there are two steady (non-rotating) leaders, or NEVER (invariant I17).
+    int64_t steady_overlap_ns;
+    // When a node last reported gaining, renewing or losing its lease as steady (non-rotating)
+    // leader (invariant I19).
     int64_t led_ns;
     int64_t failover_by_ns; // deadline for the next steady leader, or NEVER (invariant I19)
 };
@@ -103,7 +118,7 @@ struct referee {
     // A node has become the steady leader, so check for a second one (invariant I17).
     bool steady_check_is_due;
     int *holders; // scratch array: the owner of each shard index
-    int *tagged;  // the nodes that hold a turn now
+    int *tagged;  // the nodes that are the rotating leader now
     int tagged_count;
     int64_t begin_ns, now_ns;
     uint64_t violations;
@@ -170,8 +185,8 @@ void observe_settling(struct referee *r, int node);
 // --- referee_steady.c ---
 void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
 void observe_unsteady(struct referee *r, int node);
-// Sets the deadline for a new steady leader after a fault or action on the node. Call before its
-// partition is marked as disturbed.
+// Sets the deadline for a new steady (non-rotating) leader after a fault or action on the node.
+// Call it before the partition's `disturbed_ns` is updated for that fault.
 void expect_failover(struct referee *r, int node);
 void check_failover(struct referee *r, struct partition *partition);
 void check_steady_leaders(struct referee *r);

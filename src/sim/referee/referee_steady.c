@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The steady leader: at most one (invariant I17), a successor in time (invariant I19), and growing
-// epochs (invariant I20).
+// Checks the steady leader, which leads until it fails: there is at most one (invariant I17), a
+// successor takes over in time (invariant I19), and each has a higher epoch than the last
+// (invariant I20).
 #include "referee_state.h"
 
 static int64_t latest(int64_t a_ns, int64_t b_ns)
@@ -13,14 +14,15 @@ static int64_t lease_ns(const struct referee *r)
     return params_lease_ns(&r->config.params, latest(r->config.steady_lease_ns, 1));
 }
 
-// Returns whether the network is reliable enough for the steady leader's guarantees. Messages that
-// are lost, or that reach only some nodes, void them.
+// Returns whether this run delivers every message to every node. The invariants of the steady
+// (non-rotating) leader hold only in such runs.
 static bool is_reliable(const struct referee *r)
 {
     return !r->config.lossy && r->config.tolerated_overlap_turns == 0;
 }
 
-// Returns whether the node had converged with the rest of its partition by `by_ns`.
+// Returns whether, by `by_ns`, the node had had enough time since the last network change to
+// synchronize with the rest of its partition.
 static bool has_met(const struct referee *r, int node, int64_t by_ns)
 {
     const struct node_state *node_state = &r->nodes[node];
@@ -43,9 +45,10 @@ static bool counts(const struct referee *r, int node)
            has_met(r, node, r->now_ns);
 }
 
-// Returns whether the new leader had to wait for the old leader's lease to expire. Exceptions: the
-// old leader was reported as gone (rule L6), or the new one joined too late to know of a lease
-// longer than two maximum latencies (rule L1).
+// Returns whether `successor` must still wait for the lease of the previous leader `old` to expire.
+// No wait is required if `old` was reported as gone (rule L6). Nor is it required if `successor`
+// joined too late to learn of the lease and the lease is longer than two maximum latencies (rule
+// L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct node_state *node_state = &r->nodes[old];
@@ -106,7 +109,7 @@ void check_steady_leaders(struct referee *r)
     }
 }
 
-// --- I20: epochs grow ---------
+// --- Epochs increase (invariant I20) -------------------------------------------------------------
 
 static void check_epoch(struct referee *r, int node, int64_t epoch)
 {
@@ -145,7 +148,7 @@ void observe_unsteady(struct referee *r, int node)
     partition_of(r, node)->led_ns = r->now_ns;
 }
 
-// --- I19: a successor in time ---------
+// --- A new leader takes over in time (invariant I19) ---------------------------------------------
 
 static bool may_lead(const struct referee *r, int node)
 {
@@ -160,15 +163,17 @@ static int64_t failover_ns(const struct referee *r, bool has_absent)
            (has_absent ? gaps_ns(r, 23) : 0) + tolerance_ns(r);
 }
 
-// The time allowed for electing a steady leader in a group that is not yet stable. A candidate may
-// first need a turn, and a member list that lists it.
+// Returns the time allowed for electing a steady (non-rotating) leader in a group that is not yet
+// stable. That includes time for a candidate to get a turn as rotating leader and to appear in the
+// member list.
 static int64_t election_ns(const struct referee *r)
 {
     return leaderless_bound_ns(r, 3) + merge_bound_ns(r) + failover_ns(r, true);
 }
 
-// Sets the deadline for the next steady leader. It applies only if the leader alone fails, in a
-// stable group that has a successor. Candidates that failed unnoticed extend it.
+// Sets the deadline for the next steady (non-rotating) leader. There is a deadline only if `node`
+// is the leader, its failure is the only recent fault, and another node can take over. The deadline
+// is later if other candidates may have failed without being noticed.
 void expect_failover(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Checks turns: which node holds the turn, when, and for how long (invariants I1 to I6, I8, I11).
+// Checks the rotating leadership: which node leads, when, and for how long (invariants I1 to I6,
+// I8, I11).
 #include "referee_state.h"
 
-enum { STEADY_SLOTS = 100 }; // minimum number of turns for judging the collision rate
+// Minimum number of leadership turns for computing the percentage that several nodes claimed.
+enum { STEADY_SLOTS = 100 };
 
 // --- Overlapping turns (invariants I1, I8) -------------------------------------------------------
 
@@ -84,8 +86,9 @@ void check_ready(struct referee *r)
 
 // --- The time between turns (invariant I2) -------------------------------------------------------
 
-// Returns the extra turns allowed for send-only nodes. Such a node takes three turns before its
-// peers detect the condition, and the next such node may start right afterwards.
+// Returns how many extra turns without a valid leader are allowed because some nodes can send but
+// not receive. Such a node takes three turns before its peers detect the fault, and the next such
+// node may then do the same.
 static int send_only_turns(const struct referee *r, const struct partition *partition)
 {
     int count = 0;
@@ -103,9 +106,8 @@ void expect_turn(struct referee *r, struct partition *partition)
                                 : partition->disturbed_ns + leaderless_bound_ns(r, 2 + more);
     if (partition->merge_by_ns != NEVER &&
         partition->check_ns < partition->merge_by_ns + leaderless_bound_ns(r, 1)) {
-        partition->check_ns =
-            // First allow time for the partitions to merge (invariant I4).
-            partition->merge_by_ns + leaderless_bound_ns(r, 1);
+        // First allow time for the partitions to merge (invariant I4).
+        partition->check_ns = partition->merge_by_ns + leaderless_bound_ns(r, 1);
     }
 }
 
@@ -136,8 +138,8 @@ void check_leaderless(struct referee *r, struct partition *partition)
 
 // --- The first leader after a mass start (invariant I18) -----------------------------------------
 
-// The first leader must appear within ten gaps (maximum latencies), plus one for each doubling of
-// the node count.
+// Returns the deadline for the first leader: ten maximum latencies after the start, plus one for
+// each doubling of the node count.
 static int64_t first_leader_ns(const struct referee *r)
 {
     int gaps = 10;
@@ -156,10 +158,10 @@ void check_first_leader(struct referee *r)
     }
 }
 
-// --- One beacon per turn (invariant I3) ----------------------------------------------------------
+// --- Only one node claims each turn (invariant I3) -----------------------------------------------
 
-// Checks the rate of turns that two nodes claim at once. None is allowed if latency stays within
-// half of its configured bound, and otherwise under 3%.
+// Checks how often two nodes claim the same leadership turn. That must never happen if the actual
+// latency is at most half the configured maximum, and otherwise in fewer than 3% of the turns.
 static void check_steady(struct referee *r, const struct partition *partition)
 {
     const struct slots *steady = &partition->steady;
@@ -174,8 +176,9 @@ static void check_steady(struct referee *r, const struct partition *partition)
     }
 }
 
-// Returns whether the group has stabilized since the last fault: every ready node has had a turn,
-// so that all know of it, and every node that left silently has missed its turn twice.
+// Returns whether the group has become stable since the last fault. Every eligible node must have
+// led once, so that all others know it. Every node that left without notice must have missed its
+// turn twice, so that the others no longer wait for it.
 bool is_steady(const struct referee *r, const struct partition *partition)
 {
     uint64_t ring_size = (uint64_t)params_ring_size(&r->config.params);
@@ -213,7 +216,7 @@ void observe_beacon(struct referee *r, struct partition *partition)
 
 // --- Two partitions merge (invariant I4) ---------------------------------------------------------
 
-// Returns whether all nodes agree on who holds the turn.
+// Returns whether all reachable nodes of the partition report the same leader.
 static bool is_one_ring(const struct referee *r, const struct partition *partition)
 {
     uint64_t head = 0;
@@ -229,15 +232,15 @@ static bool is_one_ring(const struct referee *r, const struct partition *partiti
     return true;
 }
 
-// Returns whether the node believes that it is in the leader rotation. Only such nodes report a
-// healed partition (rule F3).
+// Returns whether the node believes that it is part of the leader rotation. Only such nodes report
+// that two network partitions have merged (rule F3).
 bool has_ring(const struct referee *r, int node)
 {
     return is_present(r, node) && world_is_ready(r->world, node) && r->nodes[node].on_ring;
 }
 
-// Returns whether the healed partition was reported as required: by any node, or by none if one
-// side has no node left that could report it.
+// Returns whether some node has reported that two network partitions merged. Also returns true if
+// no report can be expected, because one side has no node left in the leader rotation.
 static bool is_merge_reported(const struct referee *r, const struct partition *partition)
 {
     int sides[2] = {-1, -1};
@@ -286,8 +289,8 @@ void check_merge(struct referee *r, struct partition *partition)
 void check_turns(struct referee *r, const struct partition *partition)
 {
     uint64_t ready = (uint64_t)count_ready(r, partition);
-    // While the group is not stable, a node may wait more rounds, because newcomers may not have
-    // heard from it yet.
+    // While the group is not stable, allow a node to wait longer for its turn, because newly
+    // started nodes may not know it yet.
     uint64_t rounds = is_steady(r, partition) ? 2 : 6;
     uint64_t max = rounds * ready * (uint64_t)params_ring_size(&r->config.params) + 2;
     if (r->config.lossy) {

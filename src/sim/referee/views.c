@@ -3,10 +3,11 @@
 
 #include "sim/world/xalloc.h"
 
-enum { VIEWS_MAX = 64 }; // history size; more lists than can be in flight at once
+// Number of member lists to remember; more than can be in transit at the same time.
+enum { VIEWS_MAX = 64 };
 
 struct published {
-    int64_t view; // 0 for an unused entry
+    int64_t view; // the member list's sequence number; 0 for an unused entry
     uint64_t publisher;
     int first; // the node that has shard index 1 in this member list
     int64_t at_ns;
@@ -57,8 +58,9 @@ static bool may_follow(const struct views *views, int first, int second)
     return first == second || before.never || (after.preempt && after.prefer > before.prefer);
 }
 
-// Returns the node that wrongly loses shard index 1 in this member list, or -1. If several lists
-// have the preceding number, the change is legal if any of them allows it.
+// Returns the node from which this member list wrongly takes shard index 1, or -1. The list is
+// compared with its predecessor. If several lists have the predecessor's sequence number, the
+// change is legal if it is legal for any of them.
 static int find_displaced(const struct views *views, const struct message *view, int first,
                           int64_t *since_ns)
 {

@@ -11,8 +11,8 @@ struct views;
 struct views *views_new(const struct world *world);
 void views_free(struct views *views); // NULL is allowed
 
-// Records a published member list. If the list reassigns shard index 1 although its holder remains
-// eligible (invariant I13), returns that holder and sets *since_ns to when it got the index.
+// Records a published member list. If the list takes shard index 1 from a node that should keep it
+// (invariant I13), returns that node and sets *since_ns to when the previous list was published.
 // Otherwise returns -1.
 int views_observe(struct views *views, const struct message *view, int64_t now_ns,
                   int64_t *since_ns);

@@ -26,7 +26,8 @@ char *lexer_join(struct lexer *lines, int first);
 
 // Each of these functions parses one word, and returns false if the word is not valid for the type.
 bool lexer_parse_count(const char *word, uint64_t max, uint64_t *count);
-bool lexer_parse_time(const char *word, int64_t *ns); // seconds below 1e6
-bool lexer_parse_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns); // S or S:S
+bool lexer_parse_time(const char *word, int64_t *ns); // parses a number of seconds below 1e6
+// Parses a range of seconds, "MIN:MAX", or a single number that sets both bounds.
+bool lexer_parse_range(const char *word, int64_t *shortest_ns, int64_t *longest_ns);
 
 #endif

@@ -25,7 +25,7 @@ struct play {
     struct latency latency;
     // Latency by [sender][receiver]; USUAL for the default, -1 to drop messages.
     int64_t delays_ns[SCENARIO_NODES][SCENARIO_NODES];
-    // The turn order that each node last reported, as text, or "".
+    // For each node, the leader rotation that it last reported, as space-separated names, or "".
     char rings[SCENARIO_NODES][RING_TEXT];
     int done; // number of actions executed
     // The expectations to check next are the actions from `first` up to, but excluding, `last`.
@@ -54,7 +54,8 @@ __attribute__((format(printf, 2, 3))) static void fail(struct play *p, const cha
 
 // --- Observing events ----------------------------------------------------------------------------
 
-// Finds the next run of expectations that share one time.
+// Finds the next consecutive "expect" actions that have the same time, and stores their range in
+// `first` and `last`.
 static void look_ahead(struct play *p)
 {
     const struct action *actions = p->scenario->actions;
@@ -70,7 +71,7 @@ static void look_ahead(struct play *p)
     p->last = at;
 }
 
-// Matches whole words: "ping a" is not a prefix of "ping ab".
+// Returns whether `line` starts with the whole words of `text`: "ping a" does not match "ping ab".
 static bool starts_with(const char *line, const char *text)
 {
     size_t len = strlen(text);
@@ -359,7 +360,8 @@ static void act(struct play *p, const struct action *action)
 
 // --- Running a scenario --------------------------------------------------------------------------
 
-// Advances time in slices, so that the event limit can stop a runaway group.
+// Runs the simulation up to `until_ns` in short steps. The event limit is checked after each step,
+// which stops a group that produces events endlessly.
 static void advance(struct play *p, int64_t until_ns)
 {
     int64_t slice_ns = p->scenario->params.cycle_ns / SLICES_A_CYCLE;
@@ -398,7 +400,8 @@ static int64_t longer_ns(int64_t a_ns, int64_t b_ns)
     return a_ns > b_ns ? a_ns : b_ns;
 }
 
-// Configures the referee with the largest value that each setting takes during the scenario.
+// Returns the configuration of the invariant checker, using the largest value that each setting
+// takes during the scenario.
 static struct referee_config referee_config_of(const struct scenario *s)
 {
     struct referee_config config = {

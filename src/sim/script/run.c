@@ -7,10 +7,11 @@
 
 #include <inttypes.h>
 
-// Groups larger than STARTS_AT_ONCE start staggered, because every start is broadcast to all nodes.
+// In groups larger than STARTS_AT_ONCE, the nodes start one after another, because every start is
+// broadcast to all nodes. A killed leader restarts after DOWN_CYCLES cycles.
 enum { STARTS_AT_ONCE = 100, DOWN_CYCLES = 3 };
 
-// The default keepalive, used in runs with a broker, which acknowledges packets.
+// The keepalive period in runs with a simulated broker; the same as actord's default.
 #define LEASE_NS (5 * NS_PER_S)
 
 struct run {
@@ -61,7 +62,8 @@ static void start_all(struct run *r)
 {
     const struct plan *plan = r->plan;
     char name[NAME_MAX_BYTES + 1];
-    // Space the starts to match the broker's speed.
+    // Delay between node starts: the broker's time per message if there is a broker, otherwise a
+    // fraction of a cycle for large groups.
     int64_t delay_ns = plan->broker_ns > 0            ? plan->broker_ns
                        : plan->nodes > STARTS_AT_ONCE ? plan->params.cycle_ns / STARTS_AT_ONCE
                                                       : 0;

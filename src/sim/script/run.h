@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Executes one run from a plan: a group starts, runs for a number of cycles, loses leaders, and is
-// partitioned and healed. The referee checks the run and the observers record it.
+// Executes one generated simulation run. A group starts and runs for a number of cycles;
+// optionally, leaders are killed and the network is partitioned. The invariants are checked
+// throughout, and the observers record the run.
 #ifndef SIM_SCRIPT_RUN_H
 #define SIM_SCRIPT_RUN_H
 
@@ -23,7 +24,7 @@ struct plan {
     bool has_roster;
     int64_t settle_ns, drain_ns;
     uint64_t kill_every; // kill the leader once in this many cycles; 0 means never
-    bool kill_steady;    // kill the steady leader instead of the turn holder
+    bool kill_steady;    // kill the steady (non-rotating) leader instead of the rotating leader
     // Start and length of a network partition, in cycles; 0 means none.
     uint64_t split_at, split_for;
 };
@@ -42,8 +43,8 @@ struct observers {
     FILE *trace;
 };
 
-// The same plan and seed give the same outcome. At the first violation, the end of the trace is
-// printed to standard error.
+// Runs one simulation; the same plan and seed always give the same outcome. At the first invariant
+// violation, the end of the trace is printed to standard error.
 void run(const struct plan *plan, uint64_t seed, const struct observers *observers,
          struct outcome *outcome);
 

@@ -25,8 +25,8 @@ struct reader {
     unsigned states[SCENARIO_NODES];
     struct params params; // the most recently set parameters
     int64_t cycle_min_ns;
-    int64_t now_ns;    // time of the last timed line, or 0
-    unsigned settings; // bit mask of the settings already given, by table position
+    int64_t now_ns;    // the time on the last "at" or "until" line, or 0
+    unsigned settings; // a bit for each entry of the `settings` table that the file has already set
 };
 
 // Stores an error message for the current line. Returns false, so that a parser can return the
@@ -135,7 +135,8 @@ static bool read_nodes(struct reader *r, struct action *action)
     return read;
 }
 
-// Parses the names of a turn order or history, which need not be nodes of the scenario.
+// Parses the rest of the line as a list of node names, such as a leader rotation. The names need
+// not belong to nodes of the scenario.
 static bool read_names(struct reader *r, struct action *action)
 {
     char **words = r->lines.words;
@@ -219,7 +220,8 @@ static bool set_takeover(struct reader *r)
                 word != NULL ? word : "");
 }
 
-// Enables member lists, with an optional settle time.
+// Parses the "roster" setting, which makes the nodes publish member lists. The optional argument is
+// how long membership must be stable before shard indexes are assigned.
 static bool set_roster(struct reader *r)
 {
     r->scenario->has_roster = true;
@@ -277,7 +279,8 @@ static bool read_setting(struct reader *r, int position)
     return setting->read(r) && end_line(r, setting->usage);
 }
 
-// By default a silent node is detected after 1.5 keepalives, as on an MQTT broker.
+// Validates the "hints" setting (presence notifications). By default, a silent node is reported as
+// gone after 1.5 keepalive periods, as on an MQTT broker.
 static bool check_hints(struct reader *r)
 {
     struct scenario *s = r->scenario;
@@ -291,7 +294,7 @@ static bool check_hints(struct reader *r)
                    "silent node) must be at most 10 cycles");
 }
 
-// Validates each node's initial cycle (rule V1).
+// Validates the initial cycle length that each node may set for itself (rule V1).
 static bool check_cycles(struct reader *r)
 {
     struct scenario *s = r->scenario;
@@ -336,7 +339,8 @@ static bool check_settings(struct reader *r)
     return check_cycles(r) && check_hints(r);
 }
 
-// Parses the preference keywords, in any order, up to the end of the line (rule S3).
+// Parses a node's leadership preferences ("prefer N", "never", "preempt"), in any order, up to the
+// end of the line (rule S3).
 static bool read_preference(struct reader *r, struct preference *preference)
 {
     while (r->next < r->lines.count) {
@@ -417,7 +421,8 @@ static bool read_set(struct reader *r, struct action *action)
     return read_node(r, action) && read_value(r, &action->value);
 }
 
-// Parses a node that is an argument of the action, not a target, into action->value.
+// Parses a node name and stores the node's number in action->value, instead of adding it to the
+// action's target nodes.
 static bool read_other(struct reader *r, struct action *action)
 {
     bool read = read_node(r, action);
@@ -471,8 +476,8 @@ static bool read_param(struct reader *r, struct action *action)
     return true;
 }
 
-// Parses the action that injects a status message with the group's current parameters. Without a
-// nonce, the message imitates a Python peer.
+// Parses "hear vers NAME [NONCE]", which injects a status message with the group's current
+// parameters. Without a nonce, the message looks like one from the Python implementation.
 static bool read_inject_vers(struct reader *r, struct action *action)
 {
     action->message = MESSAGE_VERS;
@@ -584,7 +589,8 @@ static const struct verb {
     const char *name, *usage;
     bool (*read)(struct reader *r, struct action *action);
     enum action_type type;
-    unsigned required, forbidden; // node states that are required and forbidden
+    // the states that a node must have, and must not have, for this action
+    unsigned required, forbidden;
     unsigned sets, clears;
 } verbs[] = {
     {"start", "start NAME...", read_nodes, ACTION_START, 0, RUNNING, RUNNING, 0},
@@ -642,7 +648,8 @@ static bool change_states(struct reader *r, const struct verb *verb, const struc
     return true;
 }
 
-// Parses the time of a line. The first timed line also ends and validates the settings and nodes.
+// Parses the time of an "at" or "until" line. No settings or nodes may follow the first such line,
+// so that line also triggers their validation.
 static bool read_line_time(struct reader *r)
 {
     int64_t at_ns = 0;

@@ -12,14 +12,14 @@
 enum {
     SCENARIO_NODES = 64,
     SCENARIO_BYTES = 65536,
-    SCENARIO_CYCLES = 1000,     // maximum duration
-    SCENARIO_DELAY_CYCLES = 10, // maximum latency
+    SCENARIO_CYCLES = 1000,     // maximum duration of a scenario, in cycles
+    SCENARIO_DELAY_CYCLES = 10, // maximum message latency, in cycles
     SCENARIO_SKEW_PPM = 10000,
 };
 
 // Action types. Each comment lists the fields of `struct action` that the type uses.
 enum action_type {
-    ACTION_START, // starts `nodes`
+    ACTION_START, // starts the nodes listed in `nodes`
     ACTION_KILL,
     ACTION_STOP,
     ACTION_FREEZE,
@@ -30,16 +30,17 @@ enum action_type {
     ACTION_LINK_UP,
     ACTION_SPLIT,
     ACTION_HEAL,      // ends all partitions; has no arguments
-    ACTION_SET_VALUE, // gives nodes[0] the value `value`
+    ACTION_SET_VALUE, // sets the election value (tie-breaker) of nodes[0] to `value`
     ACTION_ENABLE,
     ACTION_DISABLE,
-    ACTION_PARAM, // makes nodes[0] set `params`
+    ACTION_PARAM, // makes nodes[0] change the group's parameters to `params`
     // Injects a message, built from `message`, `value`, `params`, `nonce` and `text` (the recent
     // leaders, newest first).
     ACTION_INJECT,
-    ACTION_HAND_OVER,      // nodes[0] hands over to the node with the number `value`
-    ACTION_AWAY,           // nodes[0] announces an absence of `span_ns`
-    ACTION_DRAINED,        // `nodes` report that their old work has stopped
+    ACTION_HAND_OVER, // nodes[0] hands leadership to the node with the number `value`
+    ACTION_AWAY,      // nodes[0] announces that it will be absent for `span_ns`
+    // `nodes` report that they have stopped the work for their old shard index
+    ACTION_DRAINED,
     ACTION_NOTIFY_GONE,    // tells `nodes` that the node with the number `value` is gone
     ACTION_NOTIFY_PRESENT, // tells `nodes` that the node with the number `value` is present
     ACTION_LATENCY,        // sets the network's latency to `latency`
@@ -47,9 +48,9 @@ enum action_type {
     // the messages.
     ACTION_DELAY,
     ACTION_RESET_DELAY,   // restores the normal latency from nodes[0] to the other `nodes`
-    ACTION_EXPECT_TAGGED, // exactly `nodes` hold the turn; with `not`, none of them does
-    ACTION_EXPECT_RING,   // the turn order of nodes[0] is `text`, newest first
-    ACTION_EXPECT_EVENT,  // nodes[0] emits an event whose trace line begins with `text`
+    ACTION_EXPECT_TAGGED, // expects exactly `nodes` to be leader; with `not`, none of them
+    ACTION_EXPECT_RING,   // expects nodes[0] to report `text` as the recent leaders, newest first
+    ACTION_EXPECT_EVENT,  // expects an event of nodes[0] whose trace line begins with `text`
 };
 
 struct action {
@@ -58,7 +59,7 @@ struct action {
     int64_t at_ns;
     uint8_t nodes[SCENARIO_NODES];
     int count;
-    int value; // a node's value (negative for null), or a node number
+    int value; // a node's election value (negative for null), or a node number
     bool not ;
     enum message_type message;
     struct latency latency;

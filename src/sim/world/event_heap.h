@@ -10,7 +10,7 @@
 struct heap_entry {
     int64_t at_ns;
     uint64_t order;
-    void *packet; // NULL for a timer
+    void *packet; // the packet to deliver; NULL if the entry is a timer
     uint32_t node;
     // The node's restart count when the entry was queued, to discard entries from before a restart.
     uint32_t incarnation;

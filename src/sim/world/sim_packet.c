@@ -9,9 +9,10 @@ struct sim_packet {
     int references;
     enum input_type type;
     uint64_t incarnation; // in a presence notification: the id of the process
-    uint64_t works;       // in a drain report: see sim_packet_new_drained(); otherwise 0 (rule S4)
-    int64_t sent_ns;      // on the sender's clock
-    uint64_t receivers;   // a bit for each node that has received the packet
+    // nonzero if the packet reports that work has stopped; see sim_packet_new_drained()
+    uint64_t works;
+    int64_t sent_ns;    // when the packet was sent, on the sender's clock
+    uint64_t receivers; // a bit for each node that has received the packet
     struct message message;
     uint8_t value[VALUE_MAX_BYTES];
     struct name *members;              // the names, if the message is a member list

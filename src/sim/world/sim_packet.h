@@ -10,15 +10,17 @@ struct sim_packet;
 struct sim_packet *sim_packet_new(const struct message *message); // the caller owns one reference
 struct sim_packet *sim_packet_new_presence(const struct peer *peer,
                                            bool here); // creates a presence notification
-// Creates a pseudo-packet by which the simulated application reports that its old work has stopped
-// (rule S4). `works` identifies the report: it counts how often the node has lost its shard index.
+// Creates a pseudo-packet by which the simulated application reports that it has stopped the work
+// for a lost shard index (rule S4). `works` says which loss is meant: 1 for the node's first, and
+// so on.
 struct sim_packet *sim_packet_new_drained(uint64_t works);
 // The number given to sim_packet_new_drained(); 0 for other packets.
 uint64_t sim_packet_drain_id(const struct sim_packet *packet);
-// Creates a control packet between a node and its broker: INPUT_ACK, a request for an
-// acknowledgement (rule J3), or INPUT_LINK_UP.
+// Creates a packet without a message, exchanged between a node and its broker. `type` is INPUT_ACK,
+// to request an acknowledgement (rule J3), or INPUT_LINK_UP.
 struct sim_packet *sim_packet_new_control(enum input_type type);
-// The send time on the sender's clock, which the broker's acknowledgement reports.
+// These functions set and get the packet's send time on the sender's clock. The broker's
+// acknowledgement returns that time to the sender.
 void sim_packet_set_sent_ns(struct sim_packet *packet, int64_t sent_ns);
 int64_t sim_packet_sent_ns(const struct sim_packet *packet);
 // Records that a node receives the packet; works for the first 64 nodes. Returns false for a second

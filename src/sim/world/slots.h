@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Counts turns as an outside observer would, from beacons alone.
+// Counts leadership turns as an outside observer would, using only the beacons (the broadcasts with
+// which nodes claim a turn).
 #ifndef SIM_WORLD_SLOTS_H
 #define SIM_WORLD_SLOTS_H
 
@@ -15,11 +16,12 @@ struct slots {
     bool is_over; // the current turn ended early
 };
 
-// Records that the leader has exited, so the next beacon starts a new turn.
+// Records that the leader has exited, so that the next claim of leadership counts as a new turn.
 void slots_end(struct slots *slots);
 
-// Records a beacon. Returns true if the beacon starts a new turn. Colliding beacons of one turn
-// arrive long before the next turn is due.
+// Records a beacon, the broadcast with which a node claims a leadership turn. Returns true if the
+// beacon starts a new turn. A beacon long before the next turn is due counts as a competing claim
+// of the current turn.
 bool slots_beacon(struct slots *slots, const struct params *params, int64_t now_ns);
 
 #endif

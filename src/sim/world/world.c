@@ -55,7 +55,9 @@ static void arm_timer(struct world *w, int index)
         at_ns += prng_between(&w->prng, 0, w->config.late_ns);
     }
     if (at_ns >= member->timer_ns) {
-        return; // an earlier timer is queued, and rearms this one when it fires
+        // An earlier timer is already queued; when it fires, the timer is set again for this
+        // deadline.
+        return;
     }
     member->timer_ns = at_ns;
     event_heap_push(&w->queue, (struct heap_entry){.at_ns = at_ns,
@@ -73,8 +75,9 @@ static void deliver_ack(struct world *w, int index, int64_t sent_ns)
     }
 }
 
-// Acknowledges a node's packet. Without a slow broker that happens at once, because a round trip is
-// short compared with the lease.
+// Simulates the network's acknowledgement of a node's packet. With one link and no simulated
+// broker, the acknowledgement arrives at once, because a round trip is short compared with the
+// keepalive period.
 static void acknowledge(struct world *w, int index, bool is_requested)
 {
     if (w->config.links > 0) {
@@ -90,8 +93,8 @@ static void acknowledge(struct world *w, int index, bool is_requested)
     }
 }
 
-// Lets the simulated application of a node that has lost its shard index begin to stop its work
-// (rule S4).
+// Called when a node has lost its shard index. Schedules the simulated application's report that it
+// has stopped the work for that index (rule S4).
 static void start_drain(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -165,8 +168,8 @@ static void step(struct world *w, int index, struct input input)
 
 // --- Links ---------------------------------------------------------------------------------------
 
-// Brings a node's link up. With a slow broker, the node first receives its peers' presence
-// notifications.
+// Connects a node to the network. With a simulated broker, the node is told which peers are present
+// before it is told that the link is up.
 static void raise_link(struct world *w, int index)
 {
     if (w->config.broker_ns == 0) {
@@ -182,7 +185,8 @@ static void raise_link(struct world *w, int index)
                                                    .incarnation = w->nodes[index].incarnation});
 }
 
-// If the broker timed the node out while it was silent, the node now loses its link and reconnects.
+// If the broker dropped the node's connection while the node was frozen or cut off, tells the node
+// that its link went down and came up again.
 static void reconnect_if_dropped(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
@@ -375,9 +379,9 @@ void world_freeze(struct world *w, int index)
     network_schedule_check(w, index);
 }
 
-// Returns whether the node was frozen well past its deadline. On a thaw, queued messages normally
-// precede the timer (assumption A2). After such a long freeze the order is random, so that the
-// handling of late timers is tested too (rule J4).
+// Returns whether the node was frozen until well after its timer was due. A resumed node normally
+// reads its queued messages before its timer fires (assumption A2). After such a long freeze,
+// world_thaw() picks the order at random, to test the handling of late timers too (rule J4).
 static bool has_overslept(const struct world *w, const struct member *member)
 {
     int64_t due_ns = engine_deadline_ns(member->engine);
@@ -577,10 +581,10 @@ static void run_timer(struct world *w, int index)
     struct member *member = &w->nodes[index];
     member->timer_ns = NEVER;
     if (member->frozen) {
-        return; // world_thaw() runs the timer
+        return; // the timer of a frozen node fires later, in world_thaw()
     }
     if (engine_deadline_ns(member->engine) > local_ns(member, w->now_ns)) {
-        arm_timer(w, index); // the deadline was postponed
+        arm_timer(w, index); // the node has postponed its deadline since this timer was set
         return;
     }
     step(w, index, (struct input){.type = INPUT_TIMER});

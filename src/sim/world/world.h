@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The simulated world: engines with their own clocks, and the network between them, in virtual
-// time. The world only reports events; referee.h, measure.h and trace.h observe them.
+// The simulated world: nodes that each run the protocol engine on their own clock, and the network
+// between them, in virtual time. The world only reports events; referee.h, measure.h and trace.h
+// evaluate them.
 #ifndef SIM_WORLD_WORLD_H
 #define SIM_WORLD_WORLD_H
 
@@ -13,7 +14,8 @@ struct latency {
     bool tailed; // if set, latency is mostly near `min_ns`, with a long tail up to `max_ns`
 };
 
-// Presence notifications (rule H1). Starts, exits and link losses are detected immediately.
+// Models presence notifications, by which the transport tells nodes that a peer has connected or is
+// gone (rule H1). The transport detects starts, exits and link losses immediately.
 struct presence_model {
     bool given; // enables presence notifications
     struct latency latency;
@@ -26,7 +28,7 @@ struct presence_model {
 struct drain_model {
     bool given; // enables this model
     struct latency span;
-    double silent; // probability that the application never reports
+    double silent; // probability that the application never reports that its work has stopped
 };
 
 enum world_event_type {
@@ -36,7 +38,7 @@ enum world_event_type {
     WORLD_FROZEN,
     WORLD_THAWED,
     WORLD_CUT,         // the node can neither send nor receive, and is not notified
-    WORLD_RECONNECTED, // the cut has ended
+    WORLD_RECONNECTED, // the node can send and receive again after WORLD_CUT
     WORLD_SEND_ONLY,   // the node stops receiving but can still send, and is not notified
     WORLD_RECEIVES_AGAIN,
     // The channel for member lists and leases was partitioned; see world_split_view_channel().
@@ -48,9 +50,9 @@ enum world_event_type {
     WORLD_ENABLED,
     WORLD_DISABLED,
     WORLD_PARAMS,
-    WORLD_HANDS_OVER, // the node hands over its turn or its steady role
+    WORLD_HANDS_OVER, // the leader hands its leadership to another node
     WORLD_AWAY,       // the node announces an absence (rule S5)
-    WORLD_DRAINED,    // the application reported that it has drained (rule S4)
+    WORLD_DRAINED,    // the application has stopped the work for its old shard index (rule S4)
     // the test injected a possibly false presence notification about the node
     WORLD_PRESENCE_INJECTED,
     WORLD_NOTIFIED_GONE, // the node is notified that `about` is gone
@@ -77,24 +79,27 @@ struct world_config {
     double duplicates; // probability that a delivery is duplicated
     int64_t broker_ns; // broker's service time per message; 0 means no queueing
     int skew_ppm;      // maximum clock rate error
-    int64_t late_ns;   // maximum timer delay
+    int64_t late_ns;   // the most by which a node's timer may fire late
     // Keepalive period; 0 means that the network sends no acknowledgements (rule J3).
     int64_t lease_ns;
-    // The steady leader's lease; 0 selects the shortest, as in actord (rule L1).
+    // Lease duration of the steady (non-rotating) leader; 0 selects the shortest allowed, as in
+    // actord (rule L1).
     int64_t steady_lease_ns;
-    // Number of redundant links per node: 2 to 4, for at most 64 nodes; 0 means one (rule B1).
-    // Several links have only uniform latency and the faults of world_bond_*(), and no presence
-    // notifications.
+    // Number of redundant network links per node: 2 to 4, for at most 64 nodes; 0 means a single
+    // link (rule B1). With several links, latency is always uniform, faults are injected only with
+    // world_bond_*(), and there are no presence notifications.
     int links;
-    unsigned acknowledging_links; // a bit for each link that acknowledges, like a broker
-    bool echoes;                  // senders receive their own messages
+    // bit mask of the links that acknowledge packets, as a broker does
+    unsigned acknowledging_links;
+    bool echoes; // senders receive their own messages
     struct presence_model hints;
     bool manual_presence;   // world_notify_presence() may be called
-    enum takeover takeover; // when a node may take over from a turn holder that is gone (rule H2)
+    enum takeover takeover; // when a node may take over from a leader that is gone (rule H2)
     bool has_roster;        // nodes publish member lists (rule S1)
     // how long membership must be stable before shard indexes are assigned (rule S1)
     int64_t settle_ns;
-    int64_t drain_ns; // how long members may take to stop their old work (rule S4)
+    // how long a node may take to stop working after it loses its shard index (rule S4)
+    int64_t drain_ns;
     struct drain_model work;
     uint32_t capacity;                // size of each node table; 0 means ENGINE_NODES_MIN
     world_latency_fn *choose_latency; // if NULL, latency is random
@@ -116,15 +121,15 @@ int world_add(struct world *world, const char *name, int value);
 
 void world_start(struct world *world, int node); // starts a new process, with its link up
 void world_kill(struct world *world, int node);
-void world_stop(struct world *world, int node); // graceful shutdown
+void world_stop(struct world *world, int node); // shuts the node down gracefully
 void world_freeze(struct world *world, int node);
 void world_thaw(struct world *world, int node);
 void world_cut(struct world *world, int node, bool cut);
 // Makes a node send-only: it receives nothing, not even presence notifications, but its messages
 // are delivered.
 void world_set_send_only(struct world *world, int node, bool send_only);
-// Partitions only the channel for member lists and leases: its packets pass only between nodes with
-// the same `part`. All nodes start in part 0.
+// Simulates a network partition that affects only member lists and lease messages: those pass only
+// between nodes with the same `part`. All nodes start in part 0.
 void world_split_view_channel(struct world *world, int node, int part);
 void world_link(struct world *world, int node, bool up);
 // Connects or disconnects one of several links of a node that is not frozen. The node is notified.
@@ -136,15 +141,14 @@ void world_bond_route(struct world *world, int node, int link, int segment, bool
 // start in partition 0.
 void world_set_partition(struct world *world, int node, int partition);
 void world_set_value(struct world *world, int node, int value);
-void world_set_preference(struct world *world, int node,
-                          // The preference takes effect at the node's next start (rule S3).
-                          struct preference preference);
+// Sets the node's leadership preference, which applies from its next start (rule S3).
+void world_set_preference(struct world *world, int node, struct preference preference);
 // Sets the node's initial parameters, which apply at its next start (rule V1).
 void world_set_initial_params(struct world *world, int node, const struct params *params);
 void world_enable(struct world *world, int node, bool enabled);
 // Makes the node announce an absence of `span_ns` (rule S5).
 void world_away(struct world *world, int node, int64_t span_ns);
-// Reports that the node's old work has stopped (rule S4).
+// Tells the node that its application has stopped the work for its old shard index (rule S4).
 void world_drained(struct world *world, int node);
 // Makes the node hand its turn as rotating leader over to `successor` (rule H2).
 void world_hand_over_turn(struct world *world, int node, int successor);
@@ -170,13 +174,15 @@ bool world_is_send_only(const struct world *world, int node);
 bool world_is_up(const struct world *world, int node); // running, with its link up
 bool world_is_ready(const struct world *world, int node);
 struct preference world_preference(const struct world *world, int node);
-// Returns when the node's turn ends, on the simulation's clock, or 0 if it does not hold the turn.
+// Returns when the node's turn as rotating leader ends, on the simulation's clock, or 0 if the node
+// is not that leader.
 int64_t world_tagged_until_ns(const struct world *world, int node);
 // Returns when the node's lease as steady leader ends, or 0.
 int64_t world_steady_until_ns(const struct world *world, int node);
 // Converts a time on the node's clock to the world's clock.
 int64_t world_time_of(const struct world *world, int node, int64_t local_ns);
-uint64_t world_deliveries(const struct world *world); // counts each message once per receiver
+// Returns the number of message deliveries so far, counting each receiver of a message.
+uint64_t world_deliveries(const struct world *world);
 struct prng *world_prng(struct world *world);
 
 // Parses the name of a takeover mode (rule H2). Returns false if the name is unknown.

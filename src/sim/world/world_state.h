@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state of the simulated world, shared by world.c and the networks.
+// The state of the simulated world, shared by world.c, sim_network.c and sim_bond.c.
 #ifndef SIM_WORLD_WORLD_STATE_H
 #define SIM_WORLD_WORLD_STATE_H
 
@@ -8,8 +8,8 @@
 #include "sim_packet.h"
 #include "world.h"
 
-// Special `incarnation` values for queue entries that belong to the network and not to a node. A
-// node's own values count up from 1.
+// Values of heap_entry.incarnation that mark an event of the network itself: a check for a silent
+// node, or a packet in the broker's queue. Events of a node carry its restart count, starting at 1.
 #define INCARNATION_CHECK 0u
 #define INCARNATION_BROKER UINT32_MAX
 
@@ -17,7 +17,8 @@
 struct member_link {
     bool is_down, is_cut;
     int segment;
-    uint32_t connection; // packets for an earlier connection are dropped
+    // counts connects and disconnects; packets from an earlier connection are dropped
+    uint32_t connection;
 };
 
 struct member {
@@ -25,8 +26,10 @@ struct member {
     uint64_t nonce;
     bool *notified; // for each peer, whether it was last told that this node is present (rule H1)
     int notified_capacity;
-    bool dropped; // the network timed the node out; its link drops when it resumes (rule H1)
-    void *memory; // the memory that holds the engine
+    // The broker has dropped the connection of this silent node. The node notices that when it
+    // resumes (rule H1).
+    bool dropped;
+    void *memory;          // the memory that holds the engine
     struct engine *engine; // NULL while not running
     uint8_t value[2];
     struct preference preference;
@@ -37,7 +40,7 @@ struct member {
     int partition, part;
     int skew_ppm;
     uint32_t incarnation;        // counts restarts; packets sent before a restart are dropped
-    int64_t timer_ns;            // earliest queued timer of this incarnation, or NEVER
+    int64_t timer_ns;            // when the node's earliest queued timer fires, or NEVER
     struct sim_packet **waiting; // packets that arrived while frozen
     size_t waiting_count, waiting_capacity;
     struct member_link links[BOND_MAX];
@@ -46,7 +49,8 @@ struct member {
 
 struct world {
     struct world_config config;
-    // Two generators, so that enabling member lists does not alter the rest of a run.
+    // Random number generators. `view_prng` serves only member lists and related messages, so that
+    // enabling them does not change the random numbers of the rest of a run.
     struct prng prng, view_prng;
     struct event_heap queue;
     int64_t now_ns;
