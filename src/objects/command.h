@@ -30,7 +30,7 @@ struct command {
     // the lease started.
     uint64_t token;
     struct span object, key;
-    uint64_t version; // for COMMAND_VERSION: the new version of the custom objects' commands
+    uint64_t version; // COMMAND_VERSION: the command set of custom objects to enable
     uint64_t limit;   // for a limit command: the new memory limit in bytes
 };
 

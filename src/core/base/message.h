@@ -90,8 +90,8 @@ struct members {
     size_t count;
     const struct name *names;
     const uint32_t *wishes; // each member's leadership preference, as a number (rule S3)
-    // Per member: 1 if the member has yet to confirm that its old work has stopped (rule S4). An
-    // extra first element covers all nodes outside the member list.
+    // Per member: 1 if the member has yet to confirm that its previous shard has stopped (rule S4).
+    // An extra first element covers all nodes outside the member list.
     const uint32_t *waits;
     const uint32_t *away_s; // each member's remaining planned absence, in seconds (rule S5)
 };

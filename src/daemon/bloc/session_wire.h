@@ -32,7 +32,7 @@ struct session_packet {
     uint64_t digest; // table, piece, request
     enum session_packet_type kind;
     uint32_t timeout_ms, settle_ms; // table
-    uint32_t count, first;          // count: size of the table; first: 0-based offset of a piece
+    uint32_t count, first;          // sessions in the table; table index of this packet's first key
     uint32_t key_count;             // polled, left, piece
     session_key keys[SESSION_WIRE_KEYS_MAX];
     bool settled; // table

@@ -60,7 +60,7 @@ bool directory_add_legacy(struct directory *directory, const char *uuid, const c
                           int64_t now_ms);
 bool directory_touch_legacy(struct directory *directory, const char *uuid, const char *ip,
                             int64_t now_ms, int64_t clock_ms);
-// Like directory_touch_legacy(), for data from an unauthenticated HTTP request. The request is
+// Records a node without an agent from an unauthenticated HTTP request. The request is
 // ignored if it uses the name or UUID of a present or former member, or gives another address than
 // the one that Redis lists for the node.
 bool directory_touch_caller(struct directory *directory, const char *uuid, const char *ip,

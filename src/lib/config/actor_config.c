@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The public setters of a group's configuration, their validation, and the derived times.
+// Sets and validates a group's configuration, and computes the resulting time bounds.
 #include "actor_config.h"
 #include "value_json.h"
 
