@@ -215,19 +215,39 @@ static void on_accepted(struct raft *r, struct progress *peer, uint64_t index)
     r->leader.has_unsent |= peer->next <= r->durable.log.last || needs_commit_update(r, peer);
 }
 
-// Finds the latest heartbeat round that a majority has acknowledged, and the time until which a
-// majority has promised to elect no other leader (rule Q5). Both stay valid after a membership
-// change, because the majorities of consecutive configurations overlap.
-static void update_quorum_round(struct raft *r)
+// Returns the time until which a majority of the current voters has promised to elect no other
+// leader (rule Q5).
+static int64_t quorum_promise_ns(const struct raft *r)
 {
-    uint64_t rounds[RAFT_VOTERS_MAX], promises[RAFT_VOTERS_MAX];
+    uint64_t promises[RAFT_VOTERS_MAX];
     int64_t own_ns = lease_end_ns(r->leader.round_ns, r->config.election_ns);
     uint32_t count = 0;
     for (uint32_t i = 0; i < r->configuration.members.count; i++) {
         const struct raft_member *member = &r->configuration.members.list[i];
         if (member->votes) {
             const struct progress *peer = leader_progress(r, member->id);
-            promises[count] = (uint64_t)(peer != NULL ? peer->promised_ns : own_ns);
+            promises[count++] = (uint64_t)(peer != NULL ? peer->promised_ns : own_ns);
+        }
+    }
+    return (int64_t)configuration_quorum_value(promises, count);
+}
+
+bool leader_voters_back_lease(const struct raft *r)
+{
+    return r->leader.lease_ns <= r->now_ns || quorum_promise_ns(r) >= r->leader.lease_ns;
+}
+
+// Finds the latest heartbeat round that a majority has acknowledged, and extends the lease. Both
+// stay valid after one membership change, because the majorities of consecutive configurations
+// overlap.
+static void update_quorum_round(struct raft *r)
+{
+    uint64_t rounds[RAFT_VOTERS_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < r->configuration.members.count; i++) {
+        const struct raft_member *member = &r->configuration.members.list[i];
+        if (member->votes) {
+            const struct progress *peer = leader_progress(r, member->id);
             rounds[count++] = (uint64_t)(peer != NULL ? peer->round_ns : r->leader.round_ns);
         }
     }
@@ -235,7 +255,7 @@ static void update_quorum_round(struct raft *r)
     if (quorum_round_ns > r->leader.quorum_round_ns) {
         r->leader.quorum_round_ns = quorum_round_ns;
     }
-    int64_t lease_ns = (int64_t)configuration_quorum_value(promises, count);
+    int64_t lease_ns = quorum_promise_ns(r);
     if (lease_ns > r->leader.lease_ns) {
         r->leader.lease_ns = lease_ns;
     }

@@ -42,6 +42,8 @@ bool leader_is_disk_stalled(const struct raft *r);
 const struct progress *leader_progress(const struct raft *r, uint64_t id); // NULL: unknown peer
 // Returns whether this member is the leader and has committed an entry of the current term.
 bool leader_has_committed_in_term(const struct raft *r);
+// Returns whether a majority of the current voters has promised the whole remaining lease.
+bool leader_voters_back_lease(const struct raft *r);
 // Returns whether a committed configuration excludes this member as a voter.
 bool leader_is_removed(const struct raft *r);
 // Returns the end of the lease, before which no other member can lead (rule Q5).

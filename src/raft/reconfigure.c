@@ -7,11 +7,12 @@
 // Returns whether a membership change may start. The majorities of two configurations overlap only
 // if they differ by at most one voter, so the previous change must be committed. An entry of this
 // term must be committed too, because another member's log may hold a competing uncommitted change
-// from an earlier leader.
+// from an earlier leader. A lease that only an earlier configuration has promised would not survive
+// a second change (rule Q11).
 static bool may_change(const struct raft *r)
 {
     return leader_has_committed_in_term(r) && r->committed >= r->configuration.index &&
-           r->transfer.to == 0;
+           r->transfer.to == 0 && leader_voters_back_lease(r);
 }
 
 // Returns whether a majority of the voters in `members` have intact data. Voters that are
