@@ -241,24 +241,27 @@ static void reset_node(struct referee *r, int node)
 {
     struct node_state *node_state = &r->nodes[node];
     int64_t cut_ns = world_is_cut(r->world, node) ? r->now_ns : NEVER;
-    *node_state = (struct node_state){.counts_ns = r->now_ns,
-                                      .cut_ns = cut_ns,
-                                      .send_only = node_state->send_only,
-                                      .cycle_ns = node_state->cycle_ns,
-                                      .gap_ns = node_state->gap_ns,
-                                      .params = node_state->params,
-                                      .at = node_state->at,
-                                      .side = node_state->side,
-                                      .shares = node_state->shares,
-                                      .drain_start_ns = node_state->drain_start_ns,
-                                      .settled_ns = node_state->settled_ns,
-                                      .began_ns = node_state->began_ns,
-                                      .gone_ns = node_state->gone_ns,
-                                      .promised_ns = node_state->promised_ns,
-                                      .reported_ns = node_state->reported_ns,
-                                      .epoch = node_state->epoch,
-                                      .epoch_ns = node_state->epoch_ns,
-                                      .linked_ns = node_state->linked_ns};
+    *node_state = (struct node_state){
+        .counts_ns = r->now_ns,
+        .cut_ns = cut_ns,
+        .send_only = node_state->send_only,
+        .cycle_ns = node_state->cycle_ns,
+        .gap_ns = node_state->gap_ns,
+        .params = node_state->params,
+        .at = node_state->at,
+        .side = node_state->side,
+        .shares = node_state->shares,
+        .drain_start_ns = node_state->drain_start_ns,
+        .settled_ns = node_state->settled_ns,
+        .began_ns = node_state->began_ns,
+        .gone_ns = node_state->gone_ns,
+        .former_met_ns = node_state->met_ns > node_state->former_met_ns ? node_state->met_ns
+                                                                        : node_state->former_met_ns,
+        .promised_ns = node_state->promised_ns,
+        .reported_ns = node_state->reported_ns,
+        .epoch = node_state->epoch,
+        .epoch_ns = node_state->epoch_ns,
+        .linked_ns = node_state->linked_ns};
 }
 
 // Updates the tracked state when a node's process starts or dies. The work of a dead node stops at

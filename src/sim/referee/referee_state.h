@@ -44,6 +44,7 @@ struct node_state {
     bool recovered;
     // when the node's lease as steady (non-rotating) leader ends; 0 if it has none
     int64_t steady_ns;
+    int64_t former_met_ns; // met_ns of this node's earlier processes, whose lease may still run
     // when the node's last reported lease ends; kept even if the process dies
     int64_t promised_ns;
     int64_t reported_ns;     // when the node last reported that it acquired or renewed its lease

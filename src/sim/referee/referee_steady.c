@@ -58,7 +58,7 @@ static bool is_owed_time(const struct referee *r, int old, int successor)
         node_state->gone_ns != 0 && node_state->gone_ns >= node_state->reported_ns - gaps_ns(r, 30);
     return node_state->promised_ns > r->now_ns && is_known && !is_reported &&
            node_state->at == r->nodes[successor].at && has_met(r, old, sent_ns) &&
-           has_met(r, successor, sent_ns);
+           sent_ns >= node_state->former_met_ns && has_met(r, successor, sent_ns);
 }
 
 static void check_until(struct referee *r, int successor)
