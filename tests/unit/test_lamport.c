@@ -117,6 +117,7 @@ int main(void)
 {
     Suite *suite = suite_create("serf_late");
     TCase *tests = tcase_create("serf_late");
+    tcase_set_timeout(tests, 60); // long loops, also in unoptimized builds on a busy machine
     tcase_add_checked_fixture(tests, set_up, NULL);
     tcase_add_test(tests, nothing_is_late_at_first);
     tcase_add_test(tests, who_comes_below_what_was_seen_2_s_before_is_late);

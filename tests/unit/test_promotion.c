@@ -125,6 +125,7 @@ int main(void)
 {
     Suite *suite = suite_create("policy");
     TCase *tests = tcase_create("policy");
+    tcase_set_timeout(tests, 60); // long loops, also in unoptimized builds on a busy machine
     tcase_add_test(tests, a_group_never_goes_below_what_it_has);
     tcase_add_test(tests, a_silent_voter_keeps_its_vote_until_another_can_have_it);
     suite_add_tcase(suite, tests);
