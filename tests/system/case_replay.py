@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Encrypted groups against a broker client that records, replays and forges (K2 to K7), and members
-that are heard without a presence (H5)."""
+that are heard without a presence (S7)."""
 
 import json
 import os

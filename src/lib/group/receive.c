@@ -107,7 +107,7 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-// Notes the sender, so that its metadata is requested if it is missing (PROTOCOL.md H5). Only
+// Notes the sender, so that its metadata is requested if it is missing (PROTOCOL.md S7). Only
 // message types that Python nodes never send are considered, because those nodes have no metadata.
 static void note_sender(struct actor *actor, const struct message *m)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requests a node's metadata if its messages arrive but its metadata is unknown (PROTOCOL.md H5).
+// Requests a node's metadata if its messages arrive but its metadata is unknown (PROTOCOL.md S7).
 #ifndef LIB_LINK_PEER_QUERY_H
 #define LIB_LINK_PEER_QUERY_H
 

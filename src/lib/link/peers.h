@@ -88,7 +88,7 @@ void peers_on_report(struct peers *peers, const char *group,
 void peers_store_metadata(struct peers *peers, const char *name, const char *about);
 
 // Records which process (`incarnation`) of a node has passed the encrypted handshake. Metadata from
-// another process of that node stays readable, but is requested again (PROTOCOL.md H5).
+// another process of that node stays readable, but is requested again (PROTOCOL.md S7).
 void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation);
 
 // Removes an entry stored by peers_store_metadata(), which the transport will never report as gone.
