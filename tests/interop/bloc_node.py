@@ -29,10 +29,18 @@ class Client(BlocClient):
         self.name = name
         self.number = number
         self.told: Any = ()
-        reactor.addSystemEventTrigger("before", "shutdown", self.stopService)
+        reactor.addSystemEventTrigger("before", "shutdown", self.leave)
+        self.has_left = False
+
+    def leave(self) -> Any:
+        """Gives the index up once the session is deleted. The interpreter may take seconds longer to exit."""
+        def on_deleted(_: Any) -> None:
+            self.has_left = True
+            self.tell()
+        return self.stopService().addBoth(on_deleted)
 
     def tell(self) -> None:
-        place = self.get_index_total()
+        place = None if self.has_left else self.get_index_total()
         if place != self.told:
             self.told = place
             index, total = place or (None, None)
