@@ -93,6 +93,7 @@ void emit_ack_request(struct effects *fx)
 
 // --- Texts for logs, events and traces -----------------------------------------------------------
 
+// NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts are split into adjacent literals
 static const char *const note_texts[] = {
     [NOTE_JOIN_LISTEN] = "J1: link is up; listening for the current leader",
     [NOTE_JOIN_FIRST] = "J1: no beacon received from a leader; starting the first turn",
@@ -144,6 +145,7 @@ static const char *const note_texts[] = {
         "L6: another node was notified that this one is gone; stepping down as leader",
     [NOTE_NO_SUCCESSOR] = "L5: the successor does not answer; this node remains the leader",
 };
+// NOLINTEND(bugprone-suspicious-missing-comma)
 
 const char *note_text(enum note note)
 {
