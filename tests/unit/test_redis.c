@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What a Redis is told and what it answers: where it is, commands, and answers that are bounded
 // whoever sends them.
-#include "daemon/config/redis_place.h"
+#include "daemon/config/redis_url.h"
 #include "daemon/redis/resp.h"
 
 #include <check.h>

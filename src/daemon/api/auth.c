@@ -2,7 +2,7 @@
 #include "auth.h"
 
 #include "daemon/base/secret_file.h"
-#include "daemon/http/http_place.h"
+#include "daemon/http/http_endpoint.h"
 #include "os/endpoint.h"
 
 #include <microhttpd.h>

@@ -3,7 +3,7 @@
 
 #include "daemon/bloc/bloc_check.h"
 #include "daemon/config/raw_values.h"
-#include "daemon/http/http_place.h"
+#include "daemon/http/http_endpoint.h"
 
 #include <errno.h>
 #include <string.h>

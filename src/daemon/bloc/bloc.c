@@ -6,7 +6,7 @@
 #include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
 #include "daemon/base/log.h"
-#include "daemon/http/http_place.h"
+#include "daemon/http/http_endpoint.h"
 #include "daemon/http/server.h"
 #include "os/clock.h"
 #include "sessions.h"

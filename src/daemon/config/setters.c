@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "setters.h"
 
-#include "redis_place.h"
+#include "redis_url.h"
 #include "spelling.h"
 #include "util/time_units.h"
 

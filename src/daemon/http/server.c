@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "server.h"
 
-#include "http_place.h"
+#include "http_endpoint.h"
 #include "os/endpoint.h"
 #include "page/page.h"
 #include "stream.h"

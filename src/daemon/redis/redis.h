@@ -6,7 +6,7 @@
 
 #include "resp.h"
 
-#include "daemon/config/redis_place.h"
+#include "daemon/config/redis_url.h"
 
 struct uv_loop_s;
 struct redis;

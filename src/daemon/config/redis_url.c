@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "redis_place.h"
+#include "redis_url.h"
 
 #include "format/url.h"
 

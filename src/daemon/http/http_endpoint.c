@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "http_place.h"
+#include "http_endpoint.h"
 
 #include "format/url.h"
 #include "os/endpoint.h"
