@@ -64,10 +64,10 @@ int actor_strict_config_set_renamed_from(struct actor_strict_config *config, con
 // Sets the endpoint on which this member accepts other members: "ADDRESS:PORT", "[IPV6]:PORT" (port
 // 0: any) or "unix:PATH". Default: any port, on all addresses if a key is set, else on 127.0.0.1.
 // With port 0, a member that has a store first tries the port of its previous run.
-int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place);
+int actor_strict_config_set_listen(struct actor_strict_config *config, const char *endpoint);
 // Sets the endpoint to advertise if it differs from the listening endpoint (NAT): "HOST[:PORT]",
 // where HOST may be a name. Default: the node's address (actor_link_config_set_address()).
-int actor_strict_config_set_address(struct actor_strict_config *config, const char *place);
+int actor_strict_config_set_address(struct actor_strict_config *config, const char *endpoint);
 // Sets the 32-byte key that all members share. Without a key, only members on this host can
 // connect.
 int actor_strict_config_set_key(struct actor_strict_config *config, const unsigned char key[32]);

@@ -82,9 +82,9 @@ static const struct field engine_fields[] = {
     FLAG(config.has_roster),
     NUMBER(config.crowd, ENGINE_NODES_MAX),
     TIME(config.settle_ns),
-    NUMBER(config.wish.prefer, PREFER_MAX),
-    FLAG(config.wish.never),
-    FLAG(config.wish.preempt),
+    NUMBER(config.preference.prefer, PREFER_MAX),
+    FLAG(config.preference.never),
+    FLAG(config.preference.preempt),
     TIME(config.drain_ns),
     NUMBER(config.packet_max, MESSAGE_MAX_BYTES),
     NUMBER(config.view_max, MESSAGE_MAX_BYTES),
@@ -144,7 +144,7 @@ static const struct field engine_fields[] = {
     NODE(order.expected),
     FLAG(order.is_certain),
     TIME(order.expected_by_ns),
-    FLAG(order.lost_draw),
+    FLAG(order.lost_random_entry),
     NUMBER(turn_lease.state, TURN_LEASE_RENEWING),
     NUMBER(turn_lease.tag_slot, 0),
     DUE(turn_lease.tag_end_ns),
@@ -305,9 +305,9 @@ static const struct field node_fields[] = {
     FLAG(seen),
     FLAG(excluded),
     NUMBER(viewless, 0),
-    NUMBER(wish.prefer, PREFER_MAX),
-    FLAG(wish.never),
-    FLAG(wish.preempt),
+    NUMBER(preference.prefer, PREFER_MAX),
+    FLAG(preference.never),
+    FLAG(preference.preempt),
     TIME(back_by_ns),
     TIME(silent_ns),
     TIME(named_end_ns),
@@ -332,7 +332,7 @@ static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t cou
 // This constant is XORed into the format hash to cancel the effect of renamed fields, so that
 // existing recordings stay readable. After a pure rename, adjust it to keep the hash unchanged. Do
 // not touch it when fields are added, removed or reordered.
-#define RENAME_CORRECTION UINT64_C(0x2fe158a9b526c6e5)
+#define RENAME_CORRECTION UINT64_C(0xb2baf82b1e2a8c41)
 
 uint64_t checkpoint_format_hash(void)
 {
@@ -615,7 +615,7 @@ static bool ranks_are_consistent(const struct engine *e)
 }
 
 struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
-                               uint32_t (*draw)(void *context), void *draw_context)
+                               uint32_t (*get_random)(void *context), void *random_context)
 {
     struct engine *e = memory;
     struct in in = {.at = bytes, .end = bytes + len};
@@ -630,8 +630,8 @@ struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
     }
     e->config.name = nodes_name(&e->nodes, SELF);
     e->config.capacity = e->nodes.capacity;
-    e->config.draw = draw;
-    e->config.draw_context = draw_context;
+    e->config.get_random = get_random;
+    e->config.random_context = random_context;
     return e;
 }
 

@@ -18,7 +18,7 @@ size_t checkpoint_write(const struct engine *engine, uint8_t *bytes, size_t size
 // bytes. Each field is range-checked on its own, so the engine stays within its memory, but
 // inconsistent fields may still fail an assertion later.
 struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
-                               uint32_t (*draw)(void *context), void *draw_context);
+                               uint32_t (*get_random)(void *context), void *random_context);
 
 // Time of the last step; INT64_MIN before the first step.
 int64_t checkpoint_time_ns(const struct engine *engine);

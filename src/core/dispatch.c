@@ -66,14 +66,14 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         turn_lease_superseded(e, fx);
     }
     beacon_recv_note_vers(e, nodes_find(&e->nodes, m->node), fx);
-    if (!name_is_none(m->heir)) {
+    if (!name_is_none(m->successor)) {
         handle_successor(e, m);
     }
 }
 
 static void handle_leave(struct engine *e, const struct message *m, struct effects *fx)
 {
-    if (!name_is_none(m->heir)) {
+    if (!name_is_none(m->successor)) {
         handle_successor(e, m);
     }
     if (failure_detector_left(e, m, fx)) {

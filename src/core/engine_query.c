@@ -56,7 +56,7 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
         const struct node *node = nodes_get(&e->nodes, id);
         if (id != SELF && (node->member || node->is_away)) {
             *other = (struct member_status){.name = nodes_name(&e->nodes, id),
-                                            .place = node->rank,
+                                            .rank = node->rank,
                                             .heard_ns = node->last_message_ns,
                                             .back_by_ns = node->is_away ? node->back_by_ns : 0,
                                             .is_unready = node->ready == READY_NO};
@@ -89,8 +89,8 @@ static bool is_new(const struct engine *e, struct name name)
 }
 
 // Counts the node names in a message that are not yet in the node table. As a shortcut, returns 0
-// if the table has room even if all names are new. The 3 stands for the fields `node`, `heir` and
-// `follows`.
+// if the table has room even if all names are new. The 3 stands for the fields `node`, `successor`
+// and `follows`.
 static size_t count_new(const struct engine *e, const struct message *m)
 {
     size_t most = 3 + m->history.count + m->members.count, count = 0;
@@ -103,7 +103,7 @@ static size_t count_new(const struct engine *e, const struct message *m)
     for (size_t i = 0; i < m->members.count; i++) {
         count += is_new(e, m->members.names[i]);
     }
-    return count + is_new(e, m->node) + is_new(e, m->heir) + is_new(e, m->follows);
+    return count + is_new(e, m->node) + is_new(e, m->successor) + is_new(e, m->follows);
 }
 
 uint32_t engine_entries_needed(const struct engine *e, const struct input *input)
@@ -131,7 +131,7 @@ bool engine_can_hold_names(const struct engine *e, const struct message *m)
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         needed += node_cache_is_referenced(e, e->nodes.order[i]);
     }
-    int added = entries_for(e, m->node) + entries_for(e, m->heir) + entries_for(e, m->follows);
+    int added = entries_for(e, m->node) + entries_for(e, m->successor) + entries_for(e, m->follows);
     for (size_t i = 0; i < m->history.count; i++) {
         added += entries_for(e, m->history.names[i]);
     }

@@ -144,7 +144,7 @@ static void restore_participation(struct agent_group *group)
         stored == PARTICIPATION_DRAINED || settings->participation == PARTICIPATION_DRAINED;
     group->disable_reasons =
         stored != PARTICIPATION_UNSET || settings_is_disabled(settings) ? DISABLED_BY_OPERATOR : 0;
-    group->drained = is_drained && (all->bloc.place == NULL || settings != &all->groups[0]);
+    group->drained = is_drained && (all->bloc.endpoint == NULL || settings != &all->groups[0]);
 }
 
 enum status groups_join(struct agent *agent, const struct group_settings *settings,

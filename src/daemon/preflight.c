@@ -119,7 +119,7 @@ void preflight_links(const struct settings *settings, struct diagnostics *errors
 
 void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors)
 {
-    const char *endpoints[LISTEN_MAX + 2] = {settings->bloc.place, settings->sync_listen};
+    const char *endpoints[LISTEN_MAX + 2] = {settings->bloc.endpoint, settings->sync_listen};
     memcpy(endpoints + 2, settings->listen, (size_t)settings->listen_count * sizeof *endpoints);
     for (int i = 0; i < settings->listen_count + 2; i++) {
         for (int j = 0; j < i && endpoints[i] != NULL && strcmp(endpoints[i], "none") != 0; j++) {

@@ -47,7 +47,7 @@ static const char *find_restart_cause(const struct settings *old, const struct s
     if (changed != NULL) {
         return changed->name;
     }
-    if (next->bloc.place != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {
+    if (next->bloc.endpoint != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {
         return "the group that serves --bloc";
     }
     return listener_is_any_moved(old, next) ? "the assignment of ports to listeners" : NULL;
@@ -91,7 +91,7 @@ static void check_joins(const struct settings *old, struct settings *next, bool 
     if (restarts) {
         preflight_links(next, errors);
     }
-    if (restarts || (next->bloc.place != NULL && must_join(old, next, next->groups[0].name))) {
+    if (restarts || (next->bloc.endpoint != NULL && must_join(old, next, next->groups[0].name))) {
         listener_check(next, errors);
     }
 }

@@ -155,8 +155,8 @@ struct actor_core *actor_core_init(void *memory, const struct actor_core_config 
         .takeover = TAKEOVER_AT_ONCE,
         .packet_max = MESSAGE_MAX_BYTES,
         .capacity = clamp_capacity(config->nodes),
-        .draw = config->draw,
-        .draw_context = config->context,
+        .get_random = config->draw,
+        .random_context = config->context,
     };
     core->engine = engine_init((char *)memory + aligned(sizeof *core), &to);
     return core;

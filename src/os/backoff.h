@@ -43,11 +43,11 @@ static inline bool backoff_is_active(const struct backoff *backoff)
 // is not ready yet.
 static inline uint64_t jitter_within_ms(uint64_t max_ms)
 {
-    uint16_t draw = 0;
-    if (getrandom(&draw, sizeof draw, GRND_NONBLOCK) != sizeof draw) {
-        draw = UINT16_MAX / 2;
+    uint16_t bits = 0;
+    if (getrandom(&bits, sizeof bits, GRND_NONBLOCK) != sizeof bits) {
+        bits = UINT16_MAX / 2;
     }
-    return max_ms * draw / UINT16_MAX;
+    return max_ms * bits / UINT16_MAX;
 }
 
 // Returns `delay_ms` with up to 25% of jitter either way, so that nodes do not retry all at once.

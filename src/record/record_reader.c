@@ -28,16 +28,16 @@ static bool next_line(struct record_reader *reader)
 // --- Header line ---------------------------------------------------------------------------------
 
 static int load_checkpoint(struct record_reader *reader, const char *hex,
-                           uint32_t (*draw)(void *context), void *draw_context)
+                           uint32_t (*get_random)(void *context), void *random_context)
 {
     size_t size = strlen(hex) / 2 + 1;
     uint8_t *image = malloc(size);
     reader->memory = calloc(1, engine_bytes(ENGINE_NODES_MAX));
     if (image != NULL && reader->memory != NULL) {
         size_t len = hex[strspn(hex, HEX_DIGITS)] == '\0' ? hex_decode(hex, image, size) : SIZE_MAX;
-        reader->engine = len != SIZE_MAX
-                             ? checkpoint_read(reader->memory, image, len, draw, draw_context)
-                             : NULL;
+        reader->engine = len != SIZE_MAX ? checkpoint_read(reader->memory, image, len, get_random,
+                                                           random_context)
+                                         : NULL;
     }
     free(image);
     return reader->engine != NULL ? 0
@@ -45,7 +45,7 @@ static int load_checkpoint(struct record_reader *reader, const char *hex,
 }
 
 static int read_header(struct record_reader *reader, const json_t *header,
-                       uint32_t (*draw)(void *context), void *draw_context)
+                       uint32_t (*get_random)(void *context), void *random_context)
 {
     const char *version = json_string_value(json_object_get(header, "record"));
     const char *node = json_string_value(json_object_get(header, "node"));
@@ -63,16 +63,16 @@ static int read_header(struct record_reader *reader, const json_t *header,
     reader->steps = json_integer_value(json_object_get(header, "steps"));
     bool has_same_format = strcmp(form, current) == 0;
     reader->is_foreign = !has_same_format || strcmp(version, PACKAGE_VERSION) != 0;
-    int status = has_same_format ? load_checkpoint(reader, image, draw, draw_context) : 0;
+    int status = has_same_format ? load_checkpoint(reader, image, get_random, random_context) : 0;
     return reader->is_foreign ? 0 : status;
 }
 
-int record_reader_open(struct record_reader *reader, FILE *file, uint32_t (*draw)(void *context),
-                       void *draw_context)
+int record_reader_open(struct record_reader *reader, FILE *file,
+                       uint32_t (*get_random)(void *context), void *random_context)
 {
     *reader = (struct record_reader){.file = file};
     json_t *header = next_line(reader) ? json_loads(reader->line, 0, NULL) : NULL;
-    int status = read_header(reader, header, draw, draw_context);
+    int status = read_header(reader, header, get_random, random_context);
     json_decref(header);
     reader->now_ns = reader->engine != NULL ? checkpoint_time_ns(reader->engine) : 0;
     return status;

@@ -27,8 +27,8 @@ struct record_reader {
 
 // Reads the header line. Returns 0, or -1 with a message in `why`; call record_reader_close() in
 // both cases. A record of another version opens even if its state cannot be loaded.
-int record_reader_open(struct record_reader *reader, FILE *file, uint32_t (*draw)(void *context),
-                       void *draw_context);
+int record_reader_open(struct record_reader *reader, FILE *file,
+                       uint32_t (*get_random)(void *context), void *random_context);
 void record_reader_close(struct record_reader *reader);
 
 // Reads the next step; `step` and `input` are valid until the next call. Returns 1, 0 at the end of

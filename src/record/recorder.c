@@ -93,7 +93,7 @@ void recorder_add_random(struct recorder *recorder, uint32_t number)
 {
     struct step *step = &recorder->step;
     if (step->random_count < STEP_RANDOMS_MAX) {
-        step->draws[step->random_count++] = number;
+        step->randoms[step->random_count++] = number;
     }
 }
 
@@ -121,7 +121,7 @@ void recorder_end(struct recorder *recorder, const struct engine *engine,
     };
     append(segment, &header, sizeof header);
     append(segment, recorded->numbers, count_numbers(recorded->type) * sizeof *recorded->numbers);
-    append(segment, step->draws, step->random_count * sizeof *step->draws);
+    append(segment, step->randoms, step->random_count * sizeof *step->randoms);
     append(segment, recorded->bytes, recorded->len);
     append(segment, recorder->did, header.effects_len);
     segment->steps++;
@@ -143,7 +143,7 @@ static const uint8_t *read_step(const uint8_t *at, struct step *step)
     step->taken =
         (struct record_input){.type = (enum input_type)header.type, .now_ns = header.now_ns};
     at = read_bytes(at, step->taken.numbers, count_numbers(step->taken.type) * sizeof(int64_t));
-    at = read_bytes(at, step->draws, header.random_count * sizeof *step->draws);
+    at = read_bytes(at, step->randoms, header.random_count * sizeof *step->randoms);
     step->taken.bytes = at;
     step->taken.len = header.len;
     step->did = (const char *)at + header.len;

@@ -42,11 +42,11 @@ static void write_decoded(json_t *line, const struct record_input *recorded)
 
 static json_t *list_randoms(const struct step *step)
 {
-    json_t *draws = json_array();
+    json_t *randoms = json_array();
     for (size_t i = 0; i < step->random_count; i++) {
-        json_array_append_new(draws, json_integer(step->draws[i]));
+        json_array_append_new(randoms, json_integer(step->randoms[i]));
     }
-    return draws;
+    return randoms;
 }
 
 static json_t *list_effects(const struct step *step)
@@ -165,13 +165,13 @@ static int check_decoded(const json_t *line, const struct message *message, char
 
 static int read_randoms(const json_t *line, struct step *step, char *error)
 {
-    const json_t *draws = json_object_get(line, "draws");
-    step->random_count = json_array_size(draws);
+    const json_t *randoms = json_object_get(line, "draws");
+    step->random_count = json_array_size(randoms);
     if (step->random_count > STEP_RANDOMS_MAX) {
         return fail(error, "the field \"draws\" must have at most %d numbers", STEP_RANDOMS_MAX);
     }
     for (size_t i = 0; i < step->random_count; i++) {
-        step->draws[i] = (uint32_t)json_integer_value(json_array_get(draws, i));
+        step->randoms[i] = (uint32_t)json_integer_value(json_array_get(randoms, i));
     }
     return 0;
 }

@@ -12,7 +12,7 @@ enum { STEP_RANDOMS_MAX = 16, STEP_ERROR_MAX = 256 };
 struct step {
     struct record_input taken;
     size_t random_count;
-    uint32_t draws[STEP_RANDOMS_MAX];
+    uint32_t randoms[STEP_RANDOMS_MAX];
     int64_t next_ns; // the engine's next deadline
     // The step's outputs as text, from trace_text_effects(); not necessarily NUL-terminated.
     const char *did;

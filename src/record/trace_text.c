@@ -79,11 +79,11 @@ static void put_number(struct out *out, const char *label, uint32_t number)
     }
 }
 
-static void put_preference(struct out *out, const struct preference *wish)
+static void put_preference(struct out *out, const struct preference *preference)
 {
-    put_number(out, " prefer", wish->prefer);
-    put(out, wish->never ? " never" : "");
-    put(out, wish->preempt ? " preempt" : "");
+    put_number(out, " prefer", preference->prefer);
+    put(out, preference->never ? " never" : "");
+    put(out, preference->preempt ? " preempt" : "");
 }
 
 // Formats a lease message. Epochs and sequence numbers are derived from the clocks, and are left
@@ -93,7 +93,7 @@ static void put_lease(struct out *out, const struct message *m)
     put_name(out, m->type == MESSAGE_WAIT ? " for " : "",
              m->type == MESSAGE_WAIT ? m->node : NAME_NONE);
     put_name(out, m->lease.deputy.len > 0 ? " deputy " : "", m->lease.deputy);
-    put_name(out, m->heir.len > 0 ? " heir " : "", m->heir);
+    put_name(out, m->successor.len > 0 ? " heir " : "", m->successor);
     put(out, m->lease.forced ? " forced" : "");
     put(out, m->lease.confirm ? " late" : "");
     put(out, m->lease.offer ? " offer" : m->lease.heard > 0 ? " heard" : "");
@@ -107,7 +107,7 @@ static void put_message(struct out *out, const struct message *m)
     put_history(out, &m->history);
     if (m->type == MESSAGE_VIEW) {
         put_view(out, m->view, m->node, m->settled, &m->members);
-        put_numbers(out, " wishes", m->members.wishes, m->members.count);
+        put_numbers(out, " wishes", m->members.preferences, m->members.count);
         put_numbers(out, " waits", m->members.waits, m->members.count + 1);
         put_numbers(out, " away", m->members.away_s, m->members.count);
         put(out, m->shared ? " shared" : "");
@@ -119,9 +119,9 @@ static void put_message(struct out *out, const struct message *m)
         put(out, " asks");
     } else if (m->type == MESSAGE_VERS && m->left) {
         put(out, " left");
-        put_name(out, m->heir.len > 0 ? " heir " : "", m->heir);
-    } else if (m->type == MESSAGE_VERS && m->heir.len > 0) {
-        put_name(out, " heir ", m->heir);
+        put_name(out, m->successor.len > 0 ? " heir " : "", m->successor);
+    } else if (m->type == MESSAGE_VERS && m->successor.len > 0) {
+        put_name(out, " heir ", m->successor);
     } else if (m->type == MESSAGE_VERS && m->follows.len > 0) {
         put_name(out, " follows ", m->follows);
     } else if (m->type == MESSAGE_VERS && m->params.version != 0) {
@@ -129,7 +129,7 @@ static void put_message(struct out *out, const struct message *m)
     }
     if (m->type == MESSAGE_VERS) {
         put(out, m->resigns ? " resigns" : "");
-        put_preference(out, &m->wish);
+        put_preference(out, &m->preference);
         put_number(out, " away", m->away_s);
     }
 }

@@ -12,16 +12,16 @@ struct player {
     struct step step;
     struct input input;
     // how many random numbers the engine has requested in this step; may exceed the recorded count
-    size_t drawn;
+    size_t randoms_used;
     struct effects effects;
     char did[TRACE_TEXT_EFFECTS_MAX];
 };
 
-static uint32_t draw(void *context)
+static uint32_t get_random(void *context)
 {
     struct player *player = context;
-    size_t number = player->drawn++;
-    return number < player->step.random_count ? player->step.draws[number] : 0;
+    size_t number = player->randoms_used++;
+    return number < player->step.random_count ? player->step.randoms[number] : 0;
 }
 
 // --- Output --------------------------------------------------------------------------------------
@@ -62,8 +62,8 @@ static void print_difference(const struct player *player, size_t len, FILE *out)
     fprintf(out, "  - %zu random numbers drawn, next timer at %" PRId64 " ns\nReplayed:\n",
             step->random_count, step->next_ns);
     print_effects("  +", player->did, len, out);
-    fprintf(out, "  + %zu random numbers drawn, next timer at %" PRId64 " ns\n", player->drawn,
-            engine_deadline_ns(player->reader.engine));
+    fprintf(out, "  + %zu random numbers drawn, next timer at %" PRId64 " ns\n",
+            player->randoms_used, engine_deadline_ns(player->reader.engine));
 }
 
 // --- Replay --------------------------------------------------------------------------------------
@@ -72,14 +72,14 @@ static bool play_step(struct player *player, FILE *out)
 {
     const struct step *step = &player->step;
     char time[32];
-    player->drawn = 0;
+    player->randoms_used = 0;
     engine_step(player->reader.engine, &player->input, &player->effects);
     size_t len = trace_text_effects(player->did, &player->effects);
     snprintf(time, sizeof time, "%.6f", (double)player->input.now_ns / 1e9);
     print_input(player, out);
     print_effects(time, step->did, step->effects_len, out);
     if (len != step->effects_len || memcmp(player->did, step->did, len) != 0 ||
-        player->drawn != step->random_count ||
+        player->randoms_used != step->random_count ||
         engine_deadline_ns(player->reader.engine) != step->next_ns) {
         print_difference(player, len, out);
         return false;
@@ -131,7 +131,7 @@ enum replay replay(FILE *file, const char *path, FILE *out, FILE *errors)
 {
     static struct player player;
     player = (struct player){0};
-    enum replay result = record_reader_open(&player.reader, file, draw, &player) == 0
+    enum replay result = record_reader_open(&player.reader, file, get_random, &player) == 0
                              ? play_all(&player, out)
                              : REPLAY_UNREADABLE;
     if (result == REPLAY_SAME) {

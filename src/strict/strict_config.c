@@ -78,9 +78,9 @@ int actor_strict_config_set_renamed_from(struct actor_strict_config *config, con
     return set_text(config, "a node name", config->former_name, sizeof config->former_name, name);
 }
 
-int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)
+int actor_strict_config_set_listen(struct actor_strict_config *config, const char *endpoint)
 {
-    return set_text(config, "the listen endpoint", config->listen, sizeof config->listen, place);
+    return set_text(config, "the listen endpoint", config->listen, sizeof config->listen, endpoint);
 }
 
 // Returns whether the text is a valid address to advertise; its port is optional.
@@ -93,13 +93,13 @@ static bool is_address(const char *text)
                                          mesh_target_parse(&target, with_port));
 }
 
-int actor_strict_config_set_address(struct actor_strict_config *config, const char *place)
+int actor_strict_config_set_address(struct actor_strict_config *config, const char *endpoint)
 {
-    if (place != NULL && place[0] != '\0' && !is_address(place)) {
+    if (endpoint != NULL && endpoint[0] != '\0' && !is_address(endpoint)) {
         return set_error(config, "an address must be HOST:PORT, without spaces; HOST is a name, an "
                                  "IPv4 address, or an IPv6 address in brackets");
     }
-    return set_text(config, "an address", config->address, sizeof config->address, place);
+    return set_text(config, "an address", config->address, sizeof config->address, endpoint);
 }
 
 int actor_strict_config_set_key(struct actor_strict_config *config, const unsigned char key[32])

@@ -49,17 +49,17 @@ int actor_strict_config_set_renamed_from(struct actor_strict_config *config, con
     return ACTOR_EUNSUPPORTED;
 }
 
-int actor_strict_config_set_listen(struct actor_strict_config *config, const char *place)
+int actor_strict_config_set_listen(struct actor_strict_config *config, const char *endpoint)
 {
     (void)config;
-    (void)place;
+    (void)endpoint;
     return ACTOR_EUNSUPPORTED;
 }
 
-int actor_strict_config_set_address(struct actor_strict_config *config, const char *place)
+int actor_strict_config_set_address(struct actor_strict_config *config, const char *endpoint)
 {
     (void)config;
-    (void)place;
+    (void)endpoint;
     return ACTOR_EUNSUPPORTED;
 }
 

@@ -349,8 +349,9 @@ static enum drop read_numbers(struct reader *r, uint32_t most, size_t most_count
 static enum drop read_view_numbers(struct reader *r, enum key key, struct members_buffer *buffer,
                                    struct members *members)
 {
-    if (key == KEY_WISHES) {
-        return read_numbers(r, PREFERENCE_MAX, MEMBERS_MAX, buffer->wishes, &members->wishes);
+    if (key == KEY_PREFERENCES) {
+        return read_numbers(r, PREFERENCE_MAX, MEMBERS_MAX, buffer->preferences,
+                            &members->preferences);
     }
     return key == KEY_WAITS
                ? read_numbers(r, 1, MEMBERS_MAX + 1, buffer->waits, &members->waits)
@@ -466,16 +467,16 @@ static enum drop read_entry(struct reader *r, enum key key, struct members_buffe
         return read_negated(r, &m->unready);
     case KEY_LEFT:
         return read_bool(r, &m->left);
-    case KEY_HEIR:
-        return read_name(r, &m->heir);
+    case KEY_SUCCESSOR:
+        return read_name(r, &m->successor);
     case KEY_FOLLOWS:
         return read_name(r, &m->follows);
     case KEY_PREFER:
-        return read_prefer(r, &m->wish.prefer);
+        return read_prefer(r, &m->preference.prefer);
     case KEY_NEVER:
-        return read_bool(r, &m->wish.never);
+        return read_bool(r, &m->preference.never);
     case KEY_PREEMPT:
-        return read_bool(r, &m->wish.preempt);
+        return read_bool(r, &m->preference.preempt);
     case KEY_AWAY:
         return buffer == NULL ? read_uint32(r, 0, AWAY_MAX_S, &m->away_s)
                               : read_view_channel_key(r, key, buffer, m);
@@ -486,7 +487,7 @@ static enum drop read_entry(struct reader *r, enum key key, struct members_buffe
     case KEY_VIEW:
     case KEY_SETTLED:
     case KEY_MEMBERS:
-    case KEY_WISHES:
+    case KEY_PREFERENCES:
     case KEY_WAITS:
     case KEY_SHARED:
     case KEY_TURN:
@@ -557,7 +558,7 @@ static bool has_stray_number(const struct message *m)
 {
     const struct members *members = &m->members;
     return m->turn > members->count || m->steady > members->count ||
-           count_numbers(members->wishes, MEMBERS_MAX) > members->count ||
+           count_numbers(members->preferences, MEMBERS_MAX) > members->count ||
            count_numbers(members->waits, MEMBERS_MAX + 1) > members->count + 1 ||
            count_numbers(members->away_s, MEMBERS_MAX) > members->count;
 }
@@ -579,7 +580,7 @@ static enum drop check_message(const struct message *m, key_set seen)
         return DROP_BOUNDS;
     }
 #if CORE_HAS_LEASE
-    if (message_is_lease_type(m->type) && !name_is_none(m->heir) && m->lease.for_ms == 0) {
+    if (message_is_lease_type(m->type) && !name_is_none(m->successor) && m->lease.for_ms == 0) {
         return DROP_MISSING;
     }
 #endif

@@ -106,8 +106,8 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
         write_bool(w, m->settled);
     } else if (key == KEY_MEMBERS) {
         write_names(w, members->names, members->count);
-    } else if (key == KEY_WISHES) {
-        write_numbers(w, members->wishes, members->count);
+    } else if (key == KEY_PREFERENCES) {
+        write_numbers(w, members->preferences, members->count);
     } else if (key == KEY_WAITS) {
         write_numbers(w, members->waits, members->count + 1);
     } else if (key == KEY_STEADY) {
@@ -143,7 +143,7 @@ static void write_param(struct writer *w, enum key key, const struct params *par
 
 static int64_t number_of(enum key key, const struct message *m)
 {
-    return key == KEY_PREFER    ? m->wish.prefer
+    return key == KEY_PREFER    ? m->preference.prefer
            : key == KEY_TURN    ? m->turn
            : key == KEY_RULES   ? m->rules
            : m->use == USE_NONE ? 0
@@ -197,9 +197,9 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     case KEY_NONCE:
         write_int(w, (int64_t)m->nonce);
         break;
-    case KEY_HEIR:
+    case KEY_SUCCESSOR:
     case KEY_FOLLOWS:
-        write_text(w, key == KEY_HEIR ? m->heir : m->follows);
+        write_text(w, key == KEY_SUCCESSOR ? m->successor : m->follows);
         break;
     case KEY_PREFER:
     case KEY_TURN:
@@ -222,7 +222,7 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     case KEY_VIEW:
     case KEY_SETTLED:
     case KEY_MEMBERS:
-    case KEY_WISHES:
+    case KEY_PREFERENCES:
     case KEY_WAITS:
         write_view_value(w, key, m);
         break;
@@ -257,12 +257,12 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_NONCE, is_vers && m->nonce != 0},
         {KEY_READY, is_vers && m->unready},
         {KEY_LEFT, is_vers && m->left},
-        {KEY_HEIR, (is_vers || is_lease) && !name_is_none(m->heir)},
+        {KEY_SUCCESSOR, (is_vers || is_lease) && !name_is_none(m->successor)},
         {KEY_FOLLOWS, is_vers && !name_is_none(m->follows)},
-        {KEY_PREFER, is_vers && m->wish.prefer > 0},
-        {KEY_NEVER, is_vers && m->wish.never},
-        {KEY_PREEMPT, is_vers && m->wish.preempt},
-        {KEY_WISHES, is_view && m->members.wishes != NULL},
+        {KEY_PREFER, is_vers && m->preference.prefer > 0},
+        {KEY_NEVER, is_vers && m->preference.never},
+        {KEY_PREEMPT, is_vers && m->preference.preempt},
+        {KEY_PREFERENCES, is_view && m->members.preferences != NULL},
         {KEY_WAITS, is_view && m->members.waits != NULL},
         {KEY_SHARED, is_view && m->shared},
         {KEY_TURN, is_view && m->turn > 0},

@@ -50,7 +50,7 @@ static struct engine *new_engine(struct effects *fx)
         .nonce = 1,
         .params = params_default,
         .capacity = ENGINE_NODES_MAX,
-        .draw = draw,
+        .get_random = draw,
     };
     struct engine *engine = engine_init(calloc(1, engine_bytes(ENGINE_NODES_MAX)), &config);
     engine_step(engine, &(struct input){.type = INPUT_LINK_UP}, fx);

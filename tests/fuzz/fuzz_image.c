@@ -76,8 +76,8 @@ static size_t make_image(uint8_t image[IMAGE_MAX])
         .value = {(const uint8_t *)"\x05", 1},
         .has_roster = true,
         .capacity = ENGINE_NODES_MIN,
-        .draw = draw,
-        .draw_context = &chance,
+        .get_random = draw,
+        .random_context = &chance,
     };
     struct engine *engine = engine_init(memory, &config);
     run(engine);

@@ -55,7 +55,7 @@ static bool same_members(const struct members *a, const struct members *b)
     for (size_t i = 0; same && i < a->count; i++) {
         same = name_equal(a->names[i], b->names[i]);
     }
-    return same && same_numbers(a->wishes, b->wishes, a->count) &&
+    return same && same_numbers(a->preferences, b->preferences, a->count) &&
            same_numbers(a->waits, b->waits, a->count + 1) &&
            same_numbers(a->away_s, b->away_s, a->count);
 }
@@ -71,7 +71,7 @@ static bool same_lease(const struct message *a, const struct message *b)
 {
     const struct lease_fields *x = &a->lease, *y = &b->lease;
     return name_equal(a->node, b->node) && a->nonce == b->nonce && a->epoch == b->epoch &&
-           name_equal(a->heir, b->heir) && x->seq == y->seq && x->heard == y->heard &&
+           name_equal(a->successor, b->successor) && x->seq == y->seq && x->heard == y->heard &&
            x->for_ms == y->for_ms && x->forced == y->forced && x->confirm == y->confirm &&
            x->offer == y->offer && name_equal(x->deputy, y->deputy);
 }
@@ -88,8 +88,8 @@ bool same_message(const struct message *a, const struct message *b)
         return name_equal(a->node, b->node) && a->nonce == b->nonce && a->unready == b->unready &&
                a->asks == b->asks && a->left == b->left && a->resigns == b->resigns &&
                a->rules == b->rules && a->epoch == b->epoch && a->use == b->use &&
-               name_equal(a->heir, b->heir) && name_equal(a->follows, b->follows) &&
-               same_wish(a->wish, b->wish) && a->away_s == b->away_s &&
+               name_equal(a->successor, b->successor) && name_equal(a->follows, b->follows) &&
+               same_wish(a->preference, b->preference) && a->away_s == b->away_s &&
                params_compare(&a->params, &b->params) == 0;
     case MESSAGE_PING:
         return name_equal(a->node, b->node) && same_turn(a, b);
@@ -139,7 +139,7 @@ static bool legal_view(const struct message *m)
         for (size_t j = 0; j < i; j++) {
             legal = legal && !name_equal(members->names[i], members->names[j]);
         }
-        legal = legal && (members->wishes == NULL || members->wishes[i] <= UINT8_MAX) &&
+        legal = legal && (members->preferences == NULL || members->preferences[i] <= UINT8_MAX) &&
                 (members->away_s == NULL || members->away_s[i] <= AWAY_MAX_S);
     }
     return legal;
@@ -152,9 +152,9 @@ bool legal_message(const struct message *m)
         return name_is_valid(m->node);
     case MESSAGE_VERS:
         return name_is_valid(m->node) && m->nonce < UINT64_C(1) << 53 &&
-               (name_is_none(m->heir) || name_is_valid(m->heir)) &&
+               (name_is_none(m->successor) || name_is_valid(m->successor)) &&
                (name_is_none(m->follows) || name_is_valid(m->follows)) &&
-               m->wish.prefer <= PREFER_MAX && m->away_s <= AWAY_MAX_S &&
+               m->preference.prefer <= PREFER_MAX && m->away_s <= AWAY_MAX_S &&
                params_validate(&m->params) == NULL;
     case MESSAGE_PING:
         return name_equal(m->node, m->history.names[0]) && legal_turn(m);

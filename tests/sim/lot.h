@@ -80,7 +80,7 @@ struct lot {
     int crowd;                 // so many more, to which nothing is done
     int64_t broker_ns;         // of each message; 0: it takes no time
     int values[LOT_NODES_MAX]; // below 0: none
-    struct preference wishes[LOT_NODES_MAX];
+    struct preference preferences[LOT_NODES_MAX];
     int64_t drain_ns;
     struct drain_model work;
     struct act act[LOT_DEEDS_MAX];

@@ -1137,7 +1137,7 @@ static void i15_of_one_that_has_given_its_turn_away(bool broken)
     if (!broken) {
         world_freeze(w, 2);
     }
-    say(0, &(struct message){.type = MESSAGE_VERS, .heir = name_of("n2")});
+    say(0, &(struct message){.type = MESSAGE_VERS, .successor = name_of("n2")});
     pass(1.8);
     tag(2);
 }
@@ -1148,7 +1148,7 @@ static void i15_of_an_heir_that_does_not_lead_at_once(bool broken)
     begin_turn(4);
     tell(WORLD_HANDS_OVER, 0, NULL);
     untag(0);
-    say(0, &(struct message){.type = MESSAGE_VERS, .heir = name_of("n2")});
+    say(0, &(struct message){.type = MESSAGE_VERS, .successor = name_of("n2")});
     pass(broken ? 0.3 : 0.25);
     tag(2);
 }

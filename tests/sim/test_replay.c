@@ -44,7 +44,7 @@ static void set_up(void)
         .value = {(const uint8_t *)"\x05", 1},
         .has_roster = true,
         .capacity = ENGINE_NODES_MAX,
-        .draw = draw,
+        .get_random = draw,
     };
     now_ns = NS_PER_S;
     draws = 0;

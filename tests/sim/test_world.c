@@ -638,9 +638,9 @@ START_TEST(h2_a_holder_gives_its_turn_to_another)
     set_latency(0.5);
     for (uint64_t seed = 1; seed <= 20; seed++) {
         steady_group(seed, 5);
-        int holder = next_holder(slot_max_ns()), heir = (holder + 1 + (int)(seed % 4)) % 5;
-        world_hand_over_turn(w, holder, heir);
-        ck_assert_int_eq(next_holder(gaps_ns(1.51)), heir);
+        int holder = next_holder(slot_max_ns()), successor = (holder + 1 + (int)(seed % 4)) % 5;
+        world_hand_over_turn(w, holder, successor);
+        ck_assert_int_eq(next_holder(gaps_ns(1.51)), successor);
         ck_no_violation("the turn was given away");
     }
 }

@@ -158,8 +158,8 @@ static void withstand(void)
 
 static void begin(void)
 {
-    const char *wish = getenv("CONFORMANCE_SEED");
-    seed = state = wish != NULL ? strtoull(wish, NULL, 10) : 1;
+    const char *preference = getenv("CONFORMANCE_SEED");
+    seed = state = preference != NULL ? strtoull(preference, NULL, 10) : 1;
     host_prepare(&victim, fixture->ops, "a");
     victim.config.keepalive_ns = 1000000000;
     victim.in_message = note_message;

@@ -56,7 +56,7 @@ static struct engine *new_engine(void *memory, struct effects *fx)
         .enabled = true,
         .value = {(const uint8_t *)"\x01", 1},
         .capacity = ENGINE_NODES_MIN,
-        .draw = draw,
+        .get_random = draw,
     };
     struct engine *engine = engine_init(memory, &config);
     engine_step(engine, &(struct input){.type = INPUT_LINK_UP}, fx);

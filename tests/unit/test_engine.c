@@ -33,8 +33,8 @@ static void set_up(void)
     s = script_new();
     bare.config = *script_config(s);
     bare.config.value = (struct value){seven, 1};
-    bare.config.draw = draw_nothing;
-    bare.config.room = 1;
+    bare.config.get_random = draw_nothing;
+    bare.config.initial_capacity = 1;
     bare.memory = malloc(engine_bytes(1));
     bare.engine = engine_init(bare.memory, &bare.config);
     bare.now_ns = NS_PER_S;
@@ -666,7 +666,8 @@ static void hear_any(void)
     m.nonce = below(2) * (1 + below(2000));
     m.unready = m.type == MESSAGE_VERS && below(2) > 0;
     m.left = m.type == MESSAGE_VERS && below(8) == 0;
-    m.heir = m.type == MESSAGE_VERS && below(4) == 0 ? name_of(names[below(NAMES)]) : NAME_NONE;
+    m.successor =
+        m.type == MESSAGE_VERS && below(4) == 0 ? name_of(names[below(NAMES)]) : NAME_NONE;
     if (m.type == MESSAGE_VERS && name_equal(m.node, name_of("m"))) {
         return; // J5: it would be silent for good
     }
@@ -826,7 +827,7 @@ START_TEST(i7_no_sequence_of_inputs_breaks_the_promises_of_the_door)
     any.up = any.tagged = any.leaves = false;
     any.enabled = any.has_value = true;
     any.beacon_ns = INT64_MIN / 2;
-    bare.config.draw = draw_any;
+    bare.config.get_random = draw_any;
     bare.config.echoes = _i % 2 == 0;
     bare.config.lease_ns = _i % 3 * 6 * NS_PER_S;
     bare.engine = engine_init(bare.memory, &bare.config);

@@ -36,17 +36,17 @@ __attribute__((format(printf, 2, 3))) static void add(char *text, const char *fo
 static void add_vers(const struct message *m)
 {
     add(sent, " vers");
-    if (m->wish.prefer > 0) {
-        add(sent, " prefer %d", m->wish.prefer);
+    if (m->preference.prefer > 0) {
+        add(sent, " prefer %d", m->preference.prefer);
     }
     if (m->away_s > 0) {
         add(sent, " away %u", m->away_s);
     }
-    if (m->heir.len > 0) {
-        add(sent, " heir %.*s", (int)m->heir.len, m->heir.text);
+    if (m->successor.len > 0) {
+        add(sent, " heir %.*s", (int)m->successor.len, m->successor.text);
     }
-    add(sent, "%s%s%s\n", m->wish.never ? " never" : "", m->wish.preempt ? " preempt" : "",
-        m->left ? " left" : "");
+    add(sent, "%s%s%s\n", m->preference.never ? " never" : "",
+        m->preference.preempt ? " preempt" : "", m->left ? " left" : "");
 }
 
 static int64_t now_ns(void);

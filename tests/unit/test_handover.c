@@ -856,7 +856,7 @@ static void have_heard_of_its_readiness(void)
 
 static const struct {
     void (*become)(void);
-    const char *heir;
+    const char *successor;
     bool may;
 } heirs[] = {
     {be_tagged, "h", true},
@@ -877,14 +877,14 @@ START_TEST(h2_only_a_holder_gives_and_only_to_one_that_may_lead)
     hear_vers(s, "x", 5); // first heard in this slot: not expected
     heirs[_i].become();
     forget(s);
-    ck_assert(may_give(s, heirs[_i].heir) == heirs[_i].may);
-    give(s, heirs[_i].heir);
+    ck_assert(may_give(s, heirs[_i].successor) == heirs[_i].may);
+    give(s, heirs[_i].successor);
     ck_assert(has_line(transcript(s), "untag handover") == heirs[_i].may);
 }
 END_TEST
 
 static const struct {
-    const char *unready, *gone, *heir;
+    const char *unready, *gone, *successor;
     double at;
 } bequests[] = {
     {"", "", "m", 5},    // wherever it stands in the line
@@ -906,7 +906,7 @@ START_TEST(h2_the_heir_is_place_0_and_all_others_stand_one_further_back)
     if (*bequests[_i].gone != '\0') {
         gone(s, bequests[_i].gone);
     }
-    hear_heir(s, "h", bequests[_i].heir);
+    hear_heir(s, "h", bequests[_i].successor);
     ck_speaks_at(bequests[_i].at);
 }
 END_TEST

@@ -34,24 +34,24 @@ static struct preference preempts(int prefer)
 static const struct preference never = {.never = true};
 
 // Nobody spoke, but these have said `vers`: tagged from 6.25 on, and it is 7.
-static void tagged_beside(const char *names, const struct preference *wishes)
+static void tagged_beside(const char *names, const struct preference *preferences)
 {
     at(s, 1);
     link_up(s);
     for (; *names != '\0'; names++) {
-        hear_wish(s, (char[]){*names, '\0'}, *wishes++);
+        hear_wish(s, (char[]){*names, '\0'}, *preferences++);
     }
     at(s, 7);
 }
 
 // The same, with the view that this makes of a view with z, m, a, b that a was heard to publish.
-static void tagged_under_z(const struct preference wishes[3])
+static void tagged_under_z(const struct preference preferences[3])
 {
     at(s, 1);
     link_up(s);
     hear_view(s, 4, "a", false, "z m a b");
     for (int i = 0; i < 3; i++) {
-        hear_wish(s, (const char *[]){"z", "a", "b"}[i], wishes[i]);
+        hear_wish(s, (const char *[]){"z", "a", "b"}[i], preferences[i]);
     }
     at(s, 6);
 }
@@ -75,7 +75,7 @@ static const struct {
 
 START_TEST(s3_without_a_view_who_prefers_it_most_is_first)
 {
-    script_config(s)->wish = prefers(fresh[_i].mine);
+    script_config(s)->preference = prefers(fresh[_i].mine);
     tagged_beside("ab", (const struct preference[]){fresh[_i].of_a, fresh[_i].of_b});
     expect_line(s, fresh[_i].view);
 }
@@ -164,7 +164,7 @@ END_TEST
 
 START_TEST(s3_where_nobody_may_there_is_no_view_and_that_is_noted_once)
 {
-    script_config(s)->wish = never;
+    script_config(s)->preference = never;
     tagged_beside("a", &never);
     expect_line(s, "S3");
     hear_wish(s, "b", never);
@@ -177,7 +177,7 @@ END_TEST
 
 START_TEST(s3_until_somebody_may)
 {
-    script_config(s)->wish = never;
+    script_config(s)->preference = never;
     tagged_beside("a", &never);
     at(s, 9);
     hear_wish(s, "b", prefers(0));
@@ -200,7 +200,7 @@ END_TEST
 
 START_TEST(s3_every_vers_tells_ones_own)
 {
-    script_config(s)->wish = preempts(30);
+    script_config(s)->preference = preempts(30);
     at(s, 1);
     link_up(s);
     expect_line(s, "> vers prefer 30 preempt");
@@ -211,7 +211,8 @@ END_TEST
 
 START_TEST(s3_who_is_never_first_prefers_nothing)
 {
-    script_config(s)->wish = (struct preference){.prefer = 30, .never = true, .preempt = true};
+    script_config(s)->preference =
+        (struct preference){.prefer = 30, .never = true, .preempt = true};
     at(s, 1);
     link_up(s);
     expect_line(s, "> vers never");
@@ -223,7 +224,7 @@ START_TEST(s3_a_newcomer_takes_the_views_word_for_those_whom_it_has_not_heard)
     at(s, 1);
     link_up(s);
     hear_view_of(s, 4, "z", false, "z m y",
-                 &(struct members){.wishes = (const uint32_t[]){255, 0, 128 + 30}});
+                 &(struct members){.preferences = (const uint32_t[]){255, 0, 128 + 30}});
     at(s, 7);
     expect_line(s, "> view 5 by m: y z m wishes 158 255 0");
 }
@@ -234,11 +235,11 @@ START_TEST(s3_what_was_heard_last_stands)
     at(s, 1);
     link_up(s);
     hear_view_of(s, 4, "z", false, "z m y",
-                 &(struct members){.wishes = (const uint32_t[]){0, 0, 158}});
+                 &(struct members){.preferences = (const uint32_t[]){0, 0, 158}});
     hear_wish(s, "y", prefers(2));
     hear_wish(s, "z", prefers(2));
     hear_view_of(s, 4, "z", false, "z m y",
-                 &(struct members){.wishes = (const uint32_t[]){0, 0, 1}});
+                 &(struct members){.preferences = (const uint32_t[]){0, 0, 1}});
     at(s, 7);
     expect_line(s, "> view 4 by z: z m y wishes 0 0 1");
 }
@@ -250,7 +251,7 @@ START_TEST(s3_a_number_that_stands_for_nothing_is_the_nearest_that_does)
     at(s, 1);
     link_up(s);
     hear_view_of(s, 4, "z", false, "z m y",
-                 &(struct members){.wishes = (const uint32_t[]){127, 0, 254}});
+                 &(struct members){.preferences = (const uint32_t[]){127, 0, 254}});
     at(s, 7);
     expect_line(s, "> view 4 by z: z m y wishes 100 0 228");
 }
@@ -258,12 +259,12 @@ END_TEST
 
 START_TEST(s3_whose_wish_stands_wrongly_in_a_view_says_vers)
 {
-    script_config(s)->wish = prefers(5);
+    script_config(s)->preference = prefers(5);
     join(s, "ab", hear_ping, 0, "a b");
     at(s, 5);
     forget(s);
     hear_view_of(s, 4, "a", false, "a m b",
-                 &(struct members){.wishes = (const uint32_t[]){0, 5, 0}});
+                 &(struct members){.preferences = (const uint32_t[]){0, 5, 0}});
     at(s, 6.6);
     ck_assert(strstr(transcript(s), "> vers") == NULL);
     hear_view(s, 4, "a", false, "a m b");
@@ -275,7 +276,7 @@ END_TEST
 // m is not on the ring, so it sends no hist, and no `vers` before one.
 START_TEST(s3_a_newcomer_is_told_of_a_preference)
 {
-    script_config(s)->wish = prefers(_i);
+    script_config(s)->preference = prefers(_i);
     join(s, "ab", hear_ping, 0, "a b");
     at(s, 5);
     forget(s);

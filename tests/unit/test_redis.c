@@ -13,7 +13,7 @@
 
 static const struct {
     const char *url;
-    struct redis_place place;
+    struct redis_url place;
 } places[] = {
     {"redis://h", {.host = "h", .port = 6379}},
     {"redis://h/", {.host = "h", .port = 6379}},
@@ -27,8 +27,8 @@ static const struct {
 
 START_TEST(a_place_is_read)
 {
-    struct redis_place place;
-    const char *error = redis_place_read(places[_i].url, &place);
+    struct redis_url place;
+    const char *error = redis_url_parse(places[_i].url, &place);
     ck_assert_msg(error == NULL, "%s: %s", places[_i].url, error);
     ck_assert_str_eq(place.host, places[_i].place.host);
     ck_assert_str_eq(place.path, places[_i].place.path);
@@ -65,8 +65,8 @@ static const struct {
 
 START_TEST(what_is_no_place_is_refused)
 {
-    struct redis_place place;
-    const char *error = redis_place_read(no_places[_i].url, &place);
+    struct redis_url place;
+    const char *error = redis_url_parse(no_places[_i].url, &place);
     ck_assert_msg(error != NULL, "%s is taken", no_places[_i].url);
     ck_assert_msg(strstr(error, no_places[_i].error) != NULL, "%s: %s", no_places[_i].url, error);
 }
@@ -75,15 +75,15 @@ END_TEST
 START_TEST(a_part_may_have_255_bytes)
 {
     char url[400];
-    struct redis_place place;
+    struct redis_url place;
     snprintf(url, sizeof url, "redis://:%0255d@h", 7);
-    ck_assert_ptr_null(redis_place_read(url, &place));
+    ck_assert_ptr_null(redis_url_parse(url, &place));
     snprintf(url, sizeof url, "redis://:%0256d@h", 7);
-    ck_assert_ptr_nonnull(redis_place_read(url, &place));
+    ck_assert_ptr_nonnull(redis_url_parse(url, &place));
     snprintf(url, sizeof url, "unix:///%0106d", 7);
-    ck_assert_ptr_null(redis_place_read(url, &place));
+    ck_assert_ptr_null(redis_url_parse(url, &place));
     snprintf(url, sizeof url, "unix:///%0107d", 7);
-    ck_assert_ptr_nonnull(redis_place_read(url, &place));
+    ck_assert_ptr_nonnull(redis_url_parse(url, &place));
 }
 END_TEST
 

@@ -642,8 +642,8 @@ START_TEST(a_flipped_bit_is_refused_or_harmless)
 {
     static uint8_t bytes[2 * SNAPSHOT_BYTES];
     static struct content c;
-    const char *wish = getenv("FLIPS");
-    long flips = wish != NULL ? strtol(wish, NULL, 10) : 200, refused = 0;
+    const char *preference = getenv("FLIPS");
+    long flips = preference != NULL ? strtol(preference, NULL, 10) : 200, refused = 0;
     make_store();
     live_until(&c, 14);
     FILE *file = fopen(path, "r");
@@ -743,8 +743,8 @@ static bool survives(long at, unsigned seed)
 // Moments spread over a life. MOMENTS=7770 in the environment has all.
 START_TEST(a_loss_of_power_takes_nothing_that_was_stored)
 {
-    const char *wish = getenv("MOMENTS");
-    long moments = wish != NULL ? strtol(wish, NULL, 10) : 30;
+    const char *preference = getenv("MOMENTS");
+    long moments = preference != NULL ? strtol(preference, NULL, 10) : 30;
     for (long i = 0; i < moments; i++) {
         long at = 1 + i * LIFE_COUNT / moments;
         ck_assert_msg(survives(at, (unsigned)at), "power lost at %ld", at);

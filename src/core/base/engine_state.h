@@ -164,7 +164,7 @@ struct election_order {
     int64_t expected_by_ns;
     // This node has lost the random draw for joining the leader rotation in this turn. Only groups
     // with Python peers use such a draw (rule X1).
-    bool lost_draw;
+    bool lost_random_entry;
 };
 
 struct turn_lease {

@@ -10,8 +10,8 @@ void message_clear(struct message *m)
     m->epoch = 0;
     m->lease = (struct lease_fields){0};
 #endif
-    m->heir = m->follows = NAME_NONE;
-    m->wish = (struct preference){0};
+    m->successor = m->follows = NAME_NONE;
+    m->preference = (struct preference){0};
     m->away_s = m->rules = 0;
     m->use = USE_GROUP;
     m->value = VALUE_NULL;

@@ -89,7 +89,7 @@ enum { PREFER_MAX = 100 };
 struct members {
     size_t count;
     const struct name *names;
-    const uint32_t *wishes; // each member's leadership preference, as a number (rule S3)
+    const uint32_t *preferences; // each member's leadership preference, as a number (rule S3)
     // Per member: 1 if the member has yet to confirm that its previous shard has stopped (rule S4).
     // An extra first element covers all nodes outside the member list.
     const uint32_t *waits;
@@ -113,7 +113,7 @@ enum params_usage {
 // Storage for the arrays of a struct members.
 struct members_buffer {
     struct name names[MEMBERS_MAX];
-    uint32_t wishes[MEMBERS_MAX];
+    uint32_t preferences[MEMBERS_MAX];
     uint32_t waits[MEMBERS_MAX + 1];
     uint32_t away_s[MEMBERS_MAX];
 };
@@ -138,10 +138,10 @@ struct message {
     bool resigns; // the sender has ended its role as steady leader (rule O2)
     // The node that the sender hands over to: the turn in a status message (rule H2), or the lease
     // in a `release` message (rule L5).
-    struct name heir;
+    struct name successor;
     struct name follows; // the leader that the sender is about to replace early, if any (rule W2)
-    struct preference wish; // the sender's leadership preference
-    uint32_t away_s;        // seconds for which the sender may be absent, or 0 (rule S5)
+    struct preference preference; // the sender's leadership preference
+    uint32_t away_s;              // seconds for which the sender may be absent, or 0 (rule S5)
     // The sender's protocol version, or 0. In a member list: the version that all possible leaders
     // support (rule O1).
     uint32_t rules;

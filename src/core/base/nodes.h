@@ -98,7 +98,7 @@ struct node {
         uint8_t viewless;
     };
     PART(preference) struct {
-        struct preference wish; // last received preference (rule S3)
+        struct preference preference; // last received preference (rule S3)
     };
     PART(absence) struct {
         int64_t back_by_ns; // the announced end of the node's planned absence, or 0 (rule S5)

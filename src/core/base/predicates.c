@@ -107,7 +107,7 @@ int64_t stagger_ns(const struct engine *e, int position)
 
 int64_t random_up_to_ns(const struct engine *e, int64_t most_ns)
 {
-    uint32_t bits = e->config.draw(e->config.draw_context);
+    uint32_t bits = e->config.get_random(e->config.random_context);
     return (int64_t)((double)most_ns * (bits / 4294967296.0));
 }
 

@@ -29,7 +29,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns;
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
-    m->wish = e->config.wish;
+    m->preference = e->config.preference;
     m->rules = RULES_CURRENT;
     if (m->unready) {
         e->vers.last_end_ns = e->now_ns;
@@ -39,7 +39,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
 
 void vers_send_successor(struct engine *e, struct name successor, struct effects *fx)
 {
-    emit_vers(e, fx)->heir = successor;
+    emit_vers(e, fx)->successor = successor;
     e->vers.last_end_ns = e->now_ns;
 }
 
@@ -47,7 +47,7 @@ void vers_send_leave(struct engine *e, struct name successor, struct effects *fx
 {
     struct message *m = emit_vers(e, fx);
     m->left = m->unready = true;
-    m->heir = successor;
+    m->successor = successor;
 }
 
 void vers_send_probe(struct engine *e, struct effects *fx)

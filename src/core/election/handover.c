@@ -59,7 +59,8 @@ void handover_new_turn(struct engine *e)
 
 bool handover_received(struct engine *e, const struct message *m)
 {
-    node_id sender = nodes_find(&e->nodes, m->node), successor = nodes_find(&e->nodes, m->heir);
+    node_id sender = nodes_find(&e->nodes, m->node),
+            successor = nodes_find(&e->nodes, m->successor);
     if (sender == NODE_UNKNOWN || nodes_get(&e->nodes, sender)->incarnation != m->nonce) {
         return false;
     }
@@ -77,7 +78,7 @@ bool handover_may_go_to(const struct engine *e, struct name successor)
            order_can_lead(e, id);
 }
 
-// Only an actord node is named as successor, because Python nodes ignore the `heir` field.
+// Only an actord node is named as successor, because Python nodes ignore the `successor` field.
 struct name handover_successor(const struct engine *e)
 {
     node_id id = holds_tag(e) ? order_first(e) : NODE_ABSENT;

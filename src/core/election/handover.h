@@ -16,8 +16,8 @@ void handover_stop(struct engine *e);
 
 void handover_new_turn(struct engine *e);
 
-// Handles a message that names a successor (`heir`; rule H2). Returns whether the successor is this
-// node.
+// Handles a message that names a successor (`successor`; rule H2). Returns whether the successor is
+// this node.
 bool handover_received(struct engine *e, const struct message *m);
 
 // The successor that this node names when it stops as turn holder, or NAME_NONE.

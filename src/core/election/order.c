@@ -113,7 +113,7 @@ static bool wins_random_entry(const struct engine *e)
     if (e->params.force_in) {
         tickets += e->turn.slot - nodes_get(&e->nodes, SELF)->sent_slot;
     }
-    return e->config.draw(e->config.draw_context) % (uint32_t)candidates < tickets;
+    return e->config.get_random(e->config.random_context) % (uint32_t)candidates < tickets;
 }
 
 // Returns for how many turns the leader rotation has been open to a new node. A full rotation stays
@@ -129,13 +129,13 @@ static node_id find_expected(struct engine *e)
     int64_t turns = turns_open(e);
     bool full = ring_is_full(e);
 
-    e->order.lost_draw = false;
+    e->order.lost_random_entry = false;
     if (turns < 0) {
         return NODE_ABSENT;
     }
     node_id id = candidate_after_entry(e, (uint64_t)turns);
     if (id == SELF && full && python_in_order(e) && is_only_candidate(e, SELF)) {
-        e->order.lost_draw = !wins_random_entry(e);
+        e->order.lost_random_entry = !wins_random_entry(e);
     }
     return id;
 }
@@ -281,7 +281,7 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 static int position_in_order(const struct engine *e, bool last_turn)
 {
     if (e->order.expected == SELF) {
-        return e->order.lost_draw ? -1 : 0;
+        return e->order.lost_random_entry ? -1 : 0;
     }
     bool is_on_ring;
     int position = count_ahead(e, SELF, &is_on_ring);

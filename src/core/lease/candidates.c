@@ -8,7 +8,7 @@
 bool is_lease_candidate(const struct engine *e, node_id id)
 {
     if (id == SELF) {
-        return is_ready(e) && !e->config.wish.never;
+        return is_ready(e) && !e->config.preference.never;
     }
     if (id == NODE_ABSENT) {
         return false;
@@ -16,14 +16,14 @@ bool is_lease_candidate(const struct engine *e, node_id id)
     const struct node *node = nodes_get(&e->nodes, id);
     bool only_listens = node->present && !node->heard && id != e->legacy.named;
     return node->seen && !only_listens && !node->gone && node->send_only_ns == 0 &&
-           node->ready != READY_NO && !node->wish.never;
+           node->ready != READY_NO && !node->preference.never;
 }
 
 static bool precedes(const struct engine *e, node_id a, node_id b)
 {
     const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
-    if (first->wish.prefer != second->wish.prefer) {
-        return first->wish.prefer > second->wish.prefer;
+    if (first->preference.prefer != second->preference.prefer) {
+        return first->preference.prefer > second->preference.prefer;
     }
     return first->rank < second->rank;
 }

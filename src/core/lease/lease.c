@@ -239,7 +239,7 @@ static void release(struct engine *e, node_id successor, struct effects *fx)
     }
     struct message *m = lease_send_release(e, fx);
     if (successor != NODE_ABSENT) {
-        m->heir = nodes_name(&e->nodes, successor);
+        m->successor = nodes_name(&e->nodes, successor);
         m->lease.for_ms = length_ms(e);
         lease_waits_for_successor(e, successor, m);
     }

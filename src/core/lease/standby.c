@@ -121,8 +121,8 @@ static void send_response(struct engine *e, bool is_offer, struct effects *fx)
 
 static bool preempts(const struct engine *e, node_id leader)
 {
-    return e->config.wish.preempt &&
-           e->config.wish.prefer > nodes_get(&e->nodes, leader)->wish.prefer;
+    return e->config.preference.preempt &&
+           e->config.preference.prefer > nodes_get(&e->nodes, leader)->preference.prefer;
 }
 
 // Handles the leader's heartbeat as a follower. If this node is the backup leader, it also starts a
@@ -173,7 +173,7 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
         handle_heartbeat(e, sender, m);
     } else if (m->type == MESSAGE_WAIT) {
         e->standby.relay_ns = NEVER;
-    } else if (m->type == MESSAGE_RELEASE && name_equal(m->heir, e->config.name)) {
+    } else if (m->type == MESSAGE_RELEASE && name_equal(m->successor, e->config.name)) {
         handle_succession(e, m);
     }
 }

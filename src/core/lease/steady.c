@@ -92,8 +92,8 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
     }
     note_sender(e, sender, m, fx);
     bool is_current = lease_waits_received(e, sender, m);
-    if (m->type == MESSAGE_RELEASE && !name_is_none(m->heir)) {
-        lease_waits_for_successor(e, node_cache_intern(e, m->heir), m);
+    if (m->type == MESSAGE_RELEASE && !name_is_none(m->successor)) {
+        lease_waits_for_successor(e, node_cache_intern(e, m->successor), m);
     }
     epoch_seen(e, m);
     if (is_current || m->type == MESSAGE_WAIT) {

@@ -320,7 +320,7 @@ void failure_detector_note_sender(struct engine *e, const struct message *m, str
     note_alive(e, id, m, fx);
     order_note_message(e, id, is_new);
     if (m->type == MESSAGE_VERS) {
-        preference_received(e, id, m->wish);
+        preference_received(e, id, m->preference);
     }
     ranks_update_and_invalidate(e, id, fx);
 }

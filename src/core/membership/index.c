@@ -23,9 +23,9 @@ struct name view_publisher(const struct engine *e)
 struct members view_names(const struct engine *e, struct effects *fx)
 {
     for (uint32_t i = 0; i < e->ranks.count; i++) {
-        fx->room.names[i] = nodes_name(&e->nodes, e->ranks.ids[i]);
+        fx->scratch.names[i] = nodes_name(&e->nodes, e->ranks.ids[i]);
     }
-    return (struct members){.count = e->ranks.count, .names = fx->room.names};
+    return (struct members){.count = e->ranks.count, .names = fx->scratch.names};
 }
 
 struct event *emit_view(const struct engine *e, struct effects *fx, enum event_type type)

@@ -31,9 +31,9 @@ struct preference preference_normalize(struct preference preference)
 void preference_received(struct engine *e, node_id id, struct preference preference)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    uint32_t before = encode_preference(node->wish);
-    node->wish = preference_normalize(preference);
-    if (encode_preference(node->wish) != before) {
+    uint32_t before = encode_preference(node->preference);
+    node->preference = preference_normalize(preference);
+    if (encode_preference(node->preference) != before) {
         view_timer_publish_soon(e);
     }
 }
@@ -42,10 +42,10 @@ bool preference_adopt(struct engine *e, const struct members *members)
 {
     bool is_wrong = false;
     for (uint32_t i = 0; i < members->count; i++) {
-        uint32_t number = members->wishes != NULL ? members->wishes[i] : 0;
+        uint32_t number = members->preferences != NULL ? members->preferences[i] : 0;
         node_id id = e->ranks.ids[i];
         if (id == SELF) {
-            is_wrong = number != encode_preference(e->config.wish);
+            is_wrong = number != encode_preference(e->config.preference);
         } else if (id != NODE_ABSENT) {
             preference_received(e, id, decode_preference(number));
         }
@@ -57,7 +57,7 @@ const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[M
 {
     uint32_t any = 0;
     for (uint32_t i = 0; i < e->ranks.count; i++) {
-        numbers[i] = encode_preference(nodes_get(&e->nodes, e->ranks.ids[i])->wish);
+        numbers[i] = encode_preference(nodes_get(&e->nodes, e->ranks.ids[i])->preference);
         any |= numbers[i];
     }
     return any != 0 ? numbers : NULL;
@@ -65,18 +65,18 @@ const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[M
 
 bool preference_is_set(const struct node *node)
 {
-    return encode_preference(node->wish) != 0;
+    return encode_preference(node->preference) != 0;
 }
 
 uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uint32_t count,
                                  bool is_led)
 {
-    struct preference leader = nodes_get(&e->nodes, ids[0])->wish;
+    struct preference leader = nodes_get(&e->nodes, ids[0])->preference;
     bool stays = is_led && !leader.never;
     uint32_t first = stays ? 0 : count;
     int most = stays ? leader.prefer : -1;
     for (uint32_t i = 0; i < count; i++) {
-        struct preference preference = nodes_get(&e->nodes, ids[i])->wish;
+        struct preference preference = nodes_get(&e->nodes, ids[i])->preference;
         bool may = !preference.never && (!stays || preference.preempt);
         if (may && preference.prefer > most) {
             first = i;

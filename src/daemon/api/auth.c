@@ -18,7 +18,7 @@ enum { TOKEN_MAX = 4096 };
 void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent)
 {
     *auth = (struct auth){.agent = agent};
-    if (!place_is_path(endpoint)) {
+    if (!http_endpoint_is_path(endpoint)) {
         snprintf(auth->host, sizeof auth->host, "%.*s", (int)(strrchr(endpoint, ':') - endpoint),
                  endpoint);
     }

@@ -40,7 +40,7 @@ void control_value(struct agent_group *group, const json_t *body, struct respons
 static bool serves_bloc(const struct agent_group *group)
 {
     const struct settings *settings = group->agent->settings;
-    return settings->bloc.place != NULL && group->settings == &settings->groups[0];
+    return settings->bloc.endpoint != NULL && group->settings == &settings->groups[0];
 }
 
 void control_enabled(struct agent_group *group, const json_t *body, struct response *response)

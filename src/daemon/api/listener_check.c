@@ -12,7 +12,7 @@
 static void check_endpoint(const char *name, const char *endpoint, struct diagnostics *errors)
 {
     char cause[256];
-    if (!place_check(endpoint, cause, sizeof cause)) {
+    if (!http_endpoint_check(endpoint, cause, sizeof cause)) {
         diagnostics_add(errors, name, "%s: %s", printable_text(endpoint).text, cause);
     }
 }
@@ -27,7 +27,7 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
     if (settings->sync_listen != NULL) {
         check_endpoint("sync-listen", settings->sync_listen, errors);
     }
-    if (settings->bloc.place != NULL) {
+    if (settings->bloc.endpoint != NULL) {
         bloc_check(settings, errors);
     }
 }
@@ -58,7 +58,7 @@ static void list_listeners(const struct settings *settings, struct listeners *li
         add(list, "strict-listen",
             settings->groups[i].is_strict ? settings->groups[i].strict_listen : NULL);
     }
-    add(list, "bloc", settings->bloc.place);
+    add(list, "bloc", settings->bloc.endpoint);
     add(list, "sync-listen", settings->sync_listen);
 }
 
@@ -132,10 +132,10 @@ static void check_free(const struct settings *next, const struct use *use,
     const char *endpoint = strncmp(use->endpoint, "unix:", 5) == 0
                                ? use->endpoint + 5
                                : bloc_endpoint(use->endpoint, buffer);
-    int fd = place_listen(endpoint, cause, sizeof cause);
+    int fd = http_endpoint_listen(endpoint, cause, sizeof cause);
     if (fd >= 0) {
         close(fd);
-        place_leave(endpoint);
+        http_endpoint_remove(endpoint);
     } else if (fd == -EADDRINUSE) {
         diagnostics_add(errors, raw_values_origin(next->raw_values, use->setting, use->endpoint),
                         "%s: %s", printable_text(use->endpoint).text, cause);

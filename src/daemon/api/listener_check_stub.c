@@ -5,7 +5,7 @@
 void listener_check(const struct settings *settings, struct diagnostics *errors)
 {
     if (settings->listen_count > 0 || settings->sync_listen != NULL ||
-        settings->bloc.place != NULL) {
+        settings->bloc.endpoint != NULL) {
         diagnostics_add(errors, "listen, sync-listen, bloc",
                         "this build has no HTTP support (configured --without-microhttpd)");
     }

@@ -287,26 +287,26 @@ static unsigned count_connections(const struct agent *agent)
     return (unsigned)count;
 }
 
-const char *bloc_endpoint(const char *place, char scratch[32])
+const char *bloc_endpoint(const char *endpoint, char scratch[32])
 {
-    size_t digits = strncmp(place, "tcp:", 4) == 0 ? strspn(place + 4, "0123456789") : 0;
-    if (digits == 0 || digits > 5 || place[4 + digits] != '\0') {
-        return place;
+    size_t digits = strncmp(endpoint, "tcp:", 4) == 0 ? strspn(endpoint + 4, "0123456789") : 0;
+    if (digits == 0 || digits > 5 || endpoint[4 + digits] != '\0') {
+        return endpoint;
     }
-    snprintf(scratch, 32, "0.0.0.0:%s", place + 4);
+    snprintf(scratch, 32, "0.0.0.0:%s", endpoint + 4);
     return scratch;
 }
 
 void bloc_check(const struct settings *settings, struct diagnostics *errors)
 {
     struct actor_times times;
-    char message[512], place[32];
+    char message[512], endpoint[32];
     actor_config_times(settings->groups[0].config, &times);
     struct sessions *sessions =
         new_sessions(&settings->bloc, times.gap_ns, message, sizeof message);
-    if (sessions == NULL ||
-        !place_check(bloc_endpoint(settings->bloc.place, place), message, sizeof message)) {
-        diagnostics_add(errors, "bloc", "%s: %s", printable_text(settings->bloc.place).text,
+    if (sessions == NULL || !http_endpoint_check(bloc_endpoint(settings->bloc.endpoint, endpoint),
+                                                 message, sizeof message)) {
+        diagnostics_add(errors, "bloc", "%s: %s", printable_text(settings->bloc.endpoint).text,
                         message);
     }
     sessions_free(sessions);
@@ -319,8 +319,8 @@ static enum status open_bloc(struct agent *agent, void **self)
     const struct bloc_settings *settings = &agent->settings->bloc;
     uv_loop_t *loop = actor_link_loop(agent->link);
     struct actor_times times;
-    char message[512], cause[256], place[32];
-    if (settings->place == NULL) {
+    char message[512], cause[256], endpoint[32];
+    if (settings->endpoint == NULL) {
         return STATUS_OK;
     }
     actor_config_times(agent->settings->groups[0].config, &times);
@@ -336,10 +336,10 @@ static enum status open_bloc(struct agent *agent, void **self)
                                .context = bloc,
                                .connections_max = count_connections(agent),
                                .evicts_idle = true};
-    int error = server_open(&bloc->server, loop, bloc_endpoint(settings->place, place), &bloc->site,
-                            cause, sizeof cause);
+    int error = server_open(&bloc->server, loop, bloc_endpoint(settings->endpoint, endpoint),
+                            &bloc->site, cause, sizeof cause);
     if (error != 0) {
-        snprintf(message, sizeof message, "--bloc %s: %s", settings->place, cause);
+        snprintf(message, sizeof message, "--bloc %s: %s", settings->endpoint, cause);
         sessions_free(sessions);
         free(bloc);
         return fail_start(error, message);

@@ -7,8 +7,8 @@
 
 void bloc_check(const struct settings *settings, struct diagnostics *errors);
 
-// Converts the bloc server's notation tcp:PORT to 0.0.0.0:PORT, in `scratch`. Returns `place`
+// Converts the bloc server's notation tcp:PORT to 0.0.0.0:PORT, in `scratch`. Returns `endpoint`
 // unchanged for any other notation.
-const char *bloc_endpoint(const char *place, char scratch[32]);
+const char *bloc_endpoint(const char *endpoint, char scratch[32]);
 
 #endif

@@ -6,7 +6,7 @@
 static enum status open_bloc(struct agent *agent, void **self)
 {
     (void)self;
-    if (agent->settings->bloc.place == NULL) {
+    if (agent->settings->bloc.endpoint == NULL) {
         return STATUS_OK;
     }
     log_printf(ACTOR_LOG_ERROR,

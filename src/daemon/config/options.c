@@ -501,7 +501,7 @@ const struct option_def options_table[] = {
      .help = "listening address for bloc clients, for the first group; set it on all nodes of that "
              "group",
      .default_value = "disabled",
-     .field = AGENT_FIELD(bloc.place)},
+     .field = AGENT_FIELD(bloc.endpoint)},
     {.name = "bloc-timeout",
      .type = SECONDS,
      .argument = "S",

@@ -15,7 +15,7 @@ static bool decode(char *to, struct url_span part)
     return url_decode(to, REDIS_PART_MAX + 1, part, URL_LENIENT);
 }
 
-static const char *parse_tcp_url(const char *text, struct redis_place *place)
+static const char *parse_tcp_url(const char *text, struct redis_url *endpoint)
 {
     size_t len = strcspn(text, "/");
     const char *db = text + len + (text[len] == '/');
@@ -23,31 +23,32 @@ static const char *parse_tcp_url(const char *text, struct redis_place *place)
     if (parts.user.at != NULL && parts.password.at == NULL) {
         return "a user needs a password: write USER:PASSWORD@";
     }
-    if (!decode(place->user, parts.user) || !decode(place->password, parts.password)) {
+    if (!decode(endpoint->user, parts.user) || !decode(endpoint->password, parts.password)) {
         return "user and password are limited to 255 bytes each; write special characters as %XX";
     }
-    place->db = *db != '\0' ? url_parse_u16(db, strlen(db)) : 0;
-    if (place->db < 0) {
+    endpoint->db = *db != '\0' ? url_parse_u16(db, strlen(db)) : 0;
+    if (endpoint->db < 0) {
         return "the database must be a number, 0 to 65535";
     }
-    if (parts.host.len == 0 || !decode(place->host, parts.host)) {
+    if (parts.host.len == 0 || !decode(endpoint->host, parts.host)) {
         return "the host is missing or malformed; use " URL_FORMS;
     }
-    place->port = parts.port != 0 ? parts.port : PORT;
+    endpoint->port = parts.port != 0 ? parts.port : PORT;
     return parts.port < 0 ? "the port must be 1 to 65535" : NULL;
 }
 
-const char *redis_place_read(const char *url, struct redis_place *place)
+const char *redis_url_parse(const char *url, struct redis_url *endpoint)
 {
-    *place = (struct redis_place){.port = PORT};
+    *endpoint = (struct redis_url){.port = PORT};
     if (strncmp(url, "rediss:", 7) == 0) {
         return "TLS to Redis is not supported; use a proxy such as stunnel, and " URL_FORMS;
     }
     if (strncmp(url, "unix:///", 8) == 0) {
         size_t len = strlen(url + 7);
-        memcpy(place->path, url + 7, len <= UNIX_PATH_MAX ? len + 1 : 0);
+        memcpy(endpoint->path, url + 7, len <= UNIX_PATH_MAX ? len + 1 : 0);
         return len > 1 && len <= UNIX_PATH_MAX ? NULL
                                                : "the socket path must be 2 to 107 bytes long";
     }
-    return strncmp(url, "redis://", 8) == 0 ? parse_tcp_url(url + 8, place) : "must be " URL_FORMS;
+    return strncmp(url, "redis://", 8) == 0 ? parse_tcp_url(url + 8, endpoint)
+                                            : "must be " URL_FORMS;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Parses a Redis URL: redis://[[USER]:PASSWORD@]HOST[:PORT][/DB] or unix:///PATH.
-#ifndef DAEMON_CONFIG_REDIS_PLACE_H
-#define DAEMON_CONFIG_REDIS_PLACE_H
+#ifndef DAEMON_CONFIG_REDIS_URL_H
+#define DAEMON_CONFIG_REDIS_URL_H
 
 enum { REDIS_PART_MAX = 255 };
 
-struct redis_place {
+struct redis_url {
     char user[REDIS_PART_MAX + 1], password[REDIS_PART_MAX + 1]; // "": none
     char host[REDIS_PART_MAX + 1];                               // "": `path` is used
     char path[REDIS_PART_MAX + 1];
@@ -13,6 +13,6 @@ struct redis_place {
 };
 
 // Returns an error message, or NULL.
-const char *redis_place_read(const char *url, struct redis_place *place);
+const char *redis_url_parse(const char *url, struct redis_url *endpoint);
 
 #endif

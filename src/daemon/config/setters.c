@@ -228,9 +228,9 @@ const char *option_set_allowed_host(const struct option_value *value)
 
 const char *option_check_redis(const struct option_value *value)
 {
-    struct redis_place place;
-    const char *error = redis_place_read(value->text, &place);
-    explicit_bzero(place.password, sizeof place.password);
+    struct redis_url endpoint;
+    const char *error = redis_url_parse(value->text, &endpoint);
+    explicit_bzero(endpoint.password, sizeof endpoint.password);
 #ifndef HAVE_HIREDIS
     error = "this build has no Redis support (configured with --without-hiredis)";
 #endif

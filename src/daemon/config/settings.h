@@ -26,9 +26,9 @@ enum topics {
 };
 
 struct bloc_settings {
-    const char *place;  // listening endpoint; NULL: disabled
-    int64_t timeout_ns; // a session expires after this time without a poll
-    int64_t settle_ns;  // wait before indexes are assigned; 0: derived from timeout and gap
+    const char *endpoint; // listening endpoint; NULL: disabled
+    int64_t timeout_ns;   // a session expires after this time without a poll
+    int64_t settle_ns;    // wait before indexes are assigned; 0: derived from timeout and gap
 };
 
 struct redis_settings {

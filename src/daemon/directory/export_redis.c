@@ -39,7 +39,7 @@ struct group_export {          // the state of one group
 
 struct exporter {
     struct agent *agent;
-    struct redis_place place;
+    struct redis_url endpoint;
     struct redis *redis;
     struct log_failure writing, reading;
     uv_timer_t interval, retry, end;
@@ -334,9 +334,9 @@ static void on_up(void *context)
 static void on_failed(void *context, const char *cause)
 {
     struct exporter *exporter = context;
-    const struct redis_place *place = &exporter->place;
-    log_failure_warn(&exporter->writing, "Redis at %s%s: %s -> retrying", place->host, place->path,
-                     cause);
+    const struct redis_url *endpoint = &exporter->endpoint;
+    log_failure_warn(&exporter->writing, "Redis at %s%s: %s -> retrying", endpoint->host,
+                     endpoint->path, cause);
 }
 
 static void on_interval(uv_timer_t *timer)
@@ -364,13 +364,14 @@ static enum status open_exporter(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     exporter->agent = agent;
-    redis_place_read(settings->url, &exporter->place);
+    redis_url_parse(settings->url, &exporter->endpoint);
     uv_timer_init(loop, &exporter->interval);
     uv_timer_init(loop, &exporter->retry);
     uv_timer_init(loop, &exporter->end);
     exporter->interval.data = exporter->retry.data = exporter->end.data = exporter;
     uv_timer_start(&exporter->interval, on_interval, interval_ms, interval_ms);
-    exporter->redis = redis_open(loop, &exporter->place, settings->password_file, &ops, exporter);
+    exporter->redis =
+        redis_open(loop, &exporter->endpoint, settings->password_file, &ops, exporter);
     *self = exporter;
     return exporter->redis != NULL ? STATUS_OK : STATUS_ERROR;
 }

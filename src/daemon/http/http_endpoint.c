@@ -89,15 +89,15 @@ static int listen_at_path(const char *path, char *message, size_t message_size)
 
 // --- Interface -----------------------------------------------------------------------------------
 
-bool place_is_path(const char *text)
+bool http_endpoint_is_path(const char *text)
 {
     return strchr(text, '/') != NULL;
 }
 
-int place_listen(const char *text, char *message, size_t message_size)
+int http_endpoint_listen(const char *text, char *message, size_t message_size)
 {
-    return place_is_path(text) ? listen_at_path(text, message, message_size)
-                               : listen_at_port(text, message, message_size);
+    return http_endpoint_is_path(text) ? listen_at_path(text, message, message_size)
+                                       : listen_at_port(text, message, message_size);
 }
 
 static bool check_path(const char *path, char *message, size_t message_size)
@@ -120,10 +120,10 @@ static bool check_path(const char *path, char *message, size_t message_size)
     return true;
 }
 
-bool place_check(const char *text, char *message, size_t message_size)
+bool http_endpoint_check(const char *text, char *message, size_t message_size)
 {
     struct endpoint endpoint;
-    if (place_is_path(text)) {
+    if (http_endpoint_is_path(text)) {
         return check_path(text, message, message_size);
     }
     if (resolve(&endpoint, text, message, message_size) != 0) {
@@ -136,9 +136,9 @@ bool place_check(const char *text, char *message, size_t message_size)
     return error == 0;
 }
 
-void place_leave(const char *text)
+void http_endpoint_remove(const char *text)
 {
-    if (place_is_path(text)) {
+    if (http_endpoint_is_path(text)) {
         unlink(text);
     }
 }

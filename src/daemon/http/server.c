@@ -492,7 +492,7 @@ static void watch(struct server *server, uv_loop_t *loop)
 int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
                 const struct site *site, char *message, size_t message_size)
 {
-    int fd = place_listen(endpoint, message, message_size);
+    int fd = http_endpoint_listen(endpoint, message, message_size);
     if (fd < 0) {
         return fd;
     }
@@ -500,7 +500,7 @@ int server_open(struct server **result, uv_loop_t *loop, const char *endpoint,
     if (server != NULL) {
         server->site = site;
         snprintf(server->endpoint, sizeof server->endpoint, "%s",
-                 place_is_path(endpoint) ? endpoint : "");
+                 http_endpoint_is_path(endpoint) ? endpoint : "");
         server->daemon = start_daemon(server, fd);
     }
     if (server == NULL || server->daemon == NULL) {
@@ -546,7 +546,7 @@ static void finish_streams(const struct server *server)
 void server_close(struct server *server)
 {
     if (server != NULL) {
-        place_leave(server->endpoint);
+        http_endpoint_remove(server->endpoint);
         finish_streams(server);
         uv_close((uv_handle_t *)&server->timer, on_handle_closed);
         uv_close((uv_handle_t *)&server->slow_timer, on_handle_closed);

@@ -63,8 +63,8 @@ void request_client_ip(const struct request *request, char *ip);
 __attribute__((format(printf, 3, 4))) void response_error(struct response *response,
                                                           unsigned status, const char *format, ...);
 
-// Listens on an endpoint (http_endpoint.h). Returns 0 or an error of place_listen(). `site` must
-// outlive the server.
+// Listens on an endpoint (http_endpoint.h). Returns 0 or an error of http_endpoint_listen(). `site`
+// must outlive the server.
 int server_open(struct server **server, struct uv_loop_s *loop, const char *endpoint,
                 const struct site *site, char *message, size_t message_size);
 

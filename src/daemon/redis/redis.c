@@ -49,7 +49,7 @@ struct write_request {
 
 struct redis {
     uv_loop_t *loop;
-    const struct redis_place *place;
+    const struct redis_url *endpoint;
     char *password_file; // NULL: none
     const struct redis_ops *ops;
     void *context;
@@ -281,23 +281,23 @@ static const char *read_password(const char *path, char password[REDIS_PART_MAX 
 // Sends AUTH and SELECT where the settings need them.
 static void start_handshake(struct redis *redis)
 {
-    const struct redis_place *place = redis->place;
+    const struct redis_url *endpoint = redis->endpoint;
     char password[REDIS_PART_MAX + 1];
     const char *error = NULL;
     struct resp_commands commands = {0};
-    snprintf(password, sizeof password, "%s", place->password);
+    snprintf(password, sizeof password, "%s", endpoint->password);
     if (redis->password_file != NULL) {
         error = read_password(redis->password_file, password);
     }
-    if (password[0] != '\0' && place->user[0] != '\0') {
-        resp_commands_add_words(&commands, "AUTH", place->user, password, NULL);
+    if (password[0] != '\0' && endpoint->user[0] != '\0') {
+        resp_commands_add_words(&commands, "AUTH", endpoint->user, password, NULL);
     } else if (password[0] != '\0') {
         resp_commands_add_words(&commands, "AUTH", password, NULL);
     }
     explicit_bzero(password, sizeof password);
-    if (place->db != 0) {
+    if (endpoint->db != 0) {
         char db[12];
-        snprintf(db, sizeof db, "%d", place->db);
+        snprintf(db, sizeof db, "%d", endpoint->db);
         resp_commands_add_words(&commands, "SELECT", db, NULL);
     }
     redis->state = HANDSHAKE;
@@ -334,7 +334,7 @@ static void on_connected(uv_connect_t *connect, int status)
 
 static void start_connecting(struct redis *redis)
 {
-    const struct redis_place *place = redis->place;
+    const struct redis_url *endpoint = redis->endpoint;
     struct channel *channel = calloc(1, sizeof *channel);
     redis->parser = resp_parser_new();
     if (channel == NULL || redis->parser == NULL) {
@@ -347,10 +347,10 @@ static void start_connecting(struct redis *redis)
     redis->channel = channel;
     redis->state = CONNECTING;
     start_timeout(redis);
-    if (place->path[0] != '\0') {
+    if (endpoint->path[0] != '\0') {
         uv_pipe_init(redis->loop, &channel->pipe, 0);
         channel->handle.data = channel;
-        uv_pipe_connect(&channel->connect, &channel->pipe, place->path, on_connected);
+        uv_pipe_connect(&channel->connect, &channel->pipe, endpoint->path, on_connected);
         return;
     }
     uv_tcp_init(redis->loop, &channel->tcp);
@@ -383,13 +383,13 @@ static void reconnect(struct redis *redis)
 {
     disconnect(redis);
     uv_timer_stop(&redis->timer);
-    if (redis->place->path[0] != '\0' || redis->next < redis->address_count) {
+    if (redis->endpoint->path[0] != '\0' || redis->next < redis->address_count) {
         start_connecting(redis);
         return;
     }
     redis->state = RESOLVING;
-    redis->resolver =
-        resolver_start(redis->loop, redis->place->host, redis->place->port, on_resolved, redis);
+    redis->resolver = resolver_start(redis->loop, redis->endpoint->host, redis->endpoint->port,
+                                     on_resolved, redis);
     if (redis->resolver == NULL) {
         fail(redis, "cannot start a name lookup: out of memory or threads");
     }
@@ -402,7 +402,7 @@ static void on_backoff_over(uv_timer_t *timer)
 
 // --- Opening and closing -------------------------------------------------------------------------
 
-struct redis *redis_open(uv_loop_t *loop, const struct redis_place *place,
+struct redis *redis_open(uv_loop_t *loop, const struct redis_url *endpoint,
                          const char *password_file, const struct redis_ops *ops, void *context)
 {
     struct redis *redis = calloc(1, sizeof *redis);
@@ -413,7 +413,7 @@ struct redis *redis_open(uv_loop_t *loop, const struct redis_place *place,
         return NULL;
     }
     *redis = (struct redis){.loop = loop,
-                            .place = place,
+                            .endpoint = endpoint,
                             .password_file = file,
                             .ops = ops,
                             .context = context,

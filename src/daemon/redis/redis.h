@@ -22,9 +22,9 @@ struct redis_ops {
     void (*failed)(void *context, const char *message);
 };
 
-// `place` must outlive the connection. The first line of `password_file` (NULL: none) is the
+// `endpoint` must outlive the connection. The first line of `password_file` (NULL: none) is the
 // password, read at each connect. NULL: out of memory.
-struct redis *redis_open(struct uv_loop_s *loop, const struct redis_place *place,
+struct redis *redis_open(struct uv_loop_s *loop, const struct redis_url *endpoint,
                          const char *password_file, const struct redis_ops *ops, void *context);
 
 // Whether redis_send() may be called: the connection is ready, and no reply is pending.

@@ -438,14 +438,14 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,
         .settle_ns = config->settle_ns,
-        .wish = config->preference,
+        .preference = config->preference,
         .drain_ns = config->drain_ns,
         .packet_max = packet_max(link, config->group),
         .view_max = has_roster ? packet_max(link, actor->views) : 0,
         .capacity = ENGINE_NODES_MAX,
-        .room = INITIAL_CAPACITY,
-        .draw = next_random,
-        .draw_context = actor,
+        .initial_capacity = INITIAL_CAPACITY,
+        .get_random = next_random,
+        .random_context = actor,
     };
     return engine_init(memory, &to);
 }

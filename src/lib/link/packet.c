@@ -102,8 +102,8 @@ static size_t longest_vers(const struct actor_link *link, uint8_t *packet)
 {
     struct message vers = {.type = MESSAGE_VERS, .nonce = NONCE_MAX, .unready = true};
     vers.node = name_of(link->config.name);
-    vers.heir = vers.follows = vers.node;
-    vers.wish = (struct preference){.prefer = PREFER_MAX, .preempt = true};
+    vers.successor = vers.follows = vers.node;
+    vers.preference = (struct preference){.prefer = PREFER_MAX, .preempt = true};
     vers.away_s = AWAY_MAX_S;
     vers.rules = RULES_MAX;
     vers.use = USE_NONE;

@@ -362,7 +362,7 @@ static bool is_another(struct peers *peers, const char *name)
 
 // Makes room for `name` by evicting the oldest entry of a full table; no transport reports these
 // nodes as gone, so entries could accumulate. Creates the table on first use.
-static void make_room(json_t **table, const char *name)
+static void evict_if_full(json_t **table, const char *name)
 {
     if (*table == NULL) {
         *table = json_object();
@@ -382,7 +382,7 @@ static void store_sealed(struct peers *peers, const char *name, const char *text
                        serial < json_integer_value(json_object_get(old, SERIAL_KEY));
     if (about != NULL && !is_outdated) {
         bool is_new = differs(trusted_entry(peers, name), about);
-        make_room(&peers->sealed, name);
+        evict_if_full(&peers->sealed, name);
         json_object_set_new(peers->sealed, name,
                             json_pack("{s:s, s:I, s:I}", TEXT_KEY, text, INCARNATION_KEY,
                                       (json_int_t)incarnation_of(about), SERIAL_KEY, serial));
@@ -415,7 +415,7 @@ void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy)
     if (!is_legacy) {
         json_object_del(peers->legacy, key);
     } else if (json_object_get(peers->legacy, key) == NULL) {
-        make_room(&peers->legacy, key);
+        evict_if_full(&peers->legacy, key);
         json_object_set_new(peers->legacy, key, json_true());
         if (json_object_del(peers->sealed, key) == 0) { // the node was downgraded to release 0.2.0
             peers->ops->changed(peers->context, key);
@@ -432,7 +432,7 @@ void peers_store_metadata(struct peers *peers, const char *name, const char *tex
         store_sealed(peers, name, text);
         return;
     }
-    make_room(&peers->known, name);
+    evict_if_full(&peers->known, name);
     json_t *about = store(peers, name, text);
     json_t *known = json_object_get(peers->known, name);
     if (about != NULL && known != NULL) {

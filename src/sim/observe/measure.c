@@ -75,17 +75,17 @@ static uint64_t view_bytes(const struct message *m)
     }
     const struct members *members = &m->members;
     bytes += (m->rules > 0 ? 7U : 0) + (m->epoch > 0 ? 15U : 0);
-    return bytes + list_bytes("wishes", members->wishes, members->count) +
+    return bytes + list_bytes("wishes", members->preferences, members->count) +
            list_bytes("waits", members->waits, members->count + 1) + (m->shared ? 8 : 0) +
            (m->turn > 0 ? 5 + header_bytes(m->turn) : 0) +
            (m->steady > 0 ? 7 + header_bytes(m->steady) : 0) +
            list_bytes("away", members->away_s, members->count);
 }
 
-static uint64_t preference_bytes(const struct preference *wish)
+static uint64_t preference_bytes(const struct preference *preference)
 {
-    return (wish->prefer > 0 ? 7 + header_bytes(wish->prefer) : 0) + (wish->never ? 7 : 0) +
-           (wish->preempt ? 9 : 0);
+    return (preference->prefer > 0 ? 7 + header_bytes(preference->prefer) : 0) +
+           (preference->never ? 7 : 0) + (preference->preempt ? 9 : 0);
 }
 
 // Estimates the encoded size of a message about the leader's lease. The nonce and the epoch are
@@ -99,7 +99,7 @@ static uint64_t lease_bytes(const struct message *m)
            15 + 15 + 4 + header_bytes((uint64_t)lease->seq) +
            (lease->for_ms > 0 ? 4 + header_bytes(lease->for_ms) : 0) +
            (lease->deputy.len > 0 ? 7 + text_bytes(lease->deputy.len) : 0) +
-           (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
+           (m->successor.len > 0 ? 5 + text_bytes(m->successor.len) : 0) +
            (lease->heard > 0 ? 6 + header_bytes((uint64_t)lease->heard) : 0) +
            (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
@@ -121,9 +121,10 @@ static uint64_t message_bytes(const struct message *m)
                (uint64_t)params_float_bytes((double)m->params.cycle_ns / 1e9) + 1 + 4 +
                (uint64_t)params_float_bytes((double)m->params.gap_ns / 1e9) + 1 + 7 + 8 + 8 + 2 +
                10 + 15 + (m->epoch > 0 ? 15 : 0) + (m->unready ? 7 : 0) + (m->left ? 6 : 0) +
-               (m->resigns ? 8 : 0) + (m->heir.len > 0 ? 5 + text_bytes(m->heir.len) : 0) +
+               (m->resigns ? 8 : 0) +
+               (m->successor.len > 0 ? 5 + text_bytes(m->successor.len) : 0) +
                (m->follows.len > 0 ? 8 + text_bytes(m->follows.len) : 0) +
-               preference_bytes(&m->wish) + (m->away_s > 0 ? 5 + header_bytes(m->away_s) : 0);
+               preference_bytes(&m->preference) + (m->away_s > 0 ? 5 + header_bytes(m->away_s) : 0);
     case MESSAGE_PING:
         return bytes + node + turn;
     case MESSAGE_HIST:

@@ -68,13 +68,13 @@ struct handover handover_after(struct referee *r, const struct world_event *worl
 }
 
 // Returns whether the named successor, if there is one, is reachable and able to lead.
-static bool is_successor_present(const struct referee *r, struct name heir)
+static bool is_successor_present(const struct referee *r, struct name successor)
 {
     int i = 0;
-    while (i < r->node_count && !name_equal(name_of(name_at(r, i)), heir)) {
+    while (i < r->node_count && !name_equal(name_of(name_at(r, i)), successor)) {
         i++;
     }
-    return heir.len == 0 || (i < r->node_count && may_lead(r, i));
+    return successor.len == 0 || (i < r->node_count && may_lead(r, i));
 }
 
 // Returns whether the network could deliver the leader's "not ready" message before the leader's
@@ -91,12 +91,13 @@ void observe_vers(struct referee *r, int node, const struct message *vers)
     if (vers->left && handover->holder != node) {
         *handover = begin_handover(r, node);
     }
-    bool ends = vers->left || vers->unready || vers->heir.len > 0;
+    bool ends = vers->left || vers->unready || vers->successor.len > 0;
     if (handover->holder == node && ends && handover->resigned_ns == NEVER) {
-        bool counts = is_successor_present(r, vers->heir) && !may_be_overtaken(r, handover, vers);
+        bool counts =
+            is_successor_present(r, vers->successor) && !may_be_overtaken(r, handover, vers);
         handover->resigned_ns = r->now_ns;
         handover->holder = counts ? node : NOBODY;
-        handover->has_successor = vers->heir.len > 0;
+        handover->has_successor = vers->successor.len > 0;
     }
 }
 

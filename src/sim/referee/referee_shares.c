@@ -80,8 +80,8 @@ static void check_first(struct referee *r, const struct partition *partition, in
     }
     struct preference leader = world_preference(r->world, first);
     for (int i = 0; i < r->node_count; i++) {
-        struct preference wish = world_preference(r->world, i);
-        bool outranks = wish.preempt && wish.prefer > leader.prefer;
+        struct preference preference = world_preference(r->world, i);
+        bool outranks = preference.preempt && preference.prefer > leader.prefer;
         bool told = is_on(r, i, partition) && is_present(r, i) && world_is_ready(r->world, i) &&
                     r->nodes[i].ready_ns <= since_ns;
         if (told && r->nodes[i].index > 0 && (leader.never || outranks)) {

@@ -7,7 +7,7 @@
 
 // --- Messages ------------------------------------------------------------------------------------
 
-static int64_t draw_latency(struct world *w, struct prng *prng, int from, int to)
+static int64_t random_latency(struct world *w, struct prng *prng, int from, int to)
 {
     const struct latency *latency = &w->config.latency;
     if (w->config.choose_latency != NULL) {
@@ -27,7 +27,7 @@ static int64_t draw_latency(struct world *w, struct prng *prng, int from, int to
 
 static void deliver(struct world *w, struct prng *prng, int from, int to, struct sim_packet *packet)
 {
-    int64_t latency_ns = draw_latency(w, prng, from, to);
+    int64_t latency_ns = random_latency(w, prng, from, to);
     if (latency_ns < 0) {
         return;
     }
@@ -113,7 +113,7 @@ static bool *notified(struct world *w, int about, int to)
     return &member->notified[to];
 }
 
-static int64_t draw_presence_latency(struct world *w, int about, int to)
+static int64_t random_presence_latency(struct world *w, int about, int to)
 {
     const struct presence_model *hints = &w->config.hints;
     if (w->config.choose_presence_latency != NULL) {
@@ -129,7 +129,7 @@ void network_notify_presence(struct world *w, int about, int to, bool is_present
 {
     struct member *member = &w->nodes[to];
     *notified(w, about, to) = is_present;
-    int64_t latency_ns = draw_presence_latency(w, about, to);
+    int64_t latency_ns = random_presence_latency(w, about, to);
     if (latency_ns < 0) {
         return;
     }

@@ -15,9 +15,9 @@ struct sim_packet {
     uint64_t receivers; // a bit for each node that has received the packet
     struct message message;
     uint8_t value[VALUE_MAX_BYTES];
-    struct name *members;              // the names, if the message is a member list
-    uint32_t *wishes, *waits, *away_s; // per-member numbers, if the message is a member list
-    char names[];                      // storage for all node names in the message
+    struct name *members;                   // the names, if the message is a member list
+    uint32_t *preferences, *waits, *away_s; // per-member numbers, if the message is a member list
+    char names[];                           // storage for all node names in the message
 };
 
 static struct name copy_name(char **at, struct name name)
@@ -32,7 +32,7 @@ static struct name copy_name(char **at, struct name name)
 
 static size_t names_len(const struct message *m)
 {
-    size_t len = m->node.len + m->heir.len + m->follows.len + m->lease.deputy.len;
+    size_t len = m->node.len + m->successor.len + m->follows.len + m->lease.deputy.len;
     for (size_t i = 0; i < m->history.count; i++) {
         len += m->history.names[i].len;
     }
@@ -59,7 +59,7 @@ static void copy_members(struct sim_packet *packet, char **at)
         packet->members[i] = copy_name(at, members->names[i]);
     }
     members->names = packet->members;
-    members->wishes = packet->wishes = copy_numbers(members->wishes, members->count);
+    members->preferences = packet->preferences = copy_numbers(members->preferences, members->count);
     members->waits = packet->waits = copy_numbers(members->waits, members->count + 1);
     members->away_s = packet->away_s = copy_numbers(members->away_s, members->count);
 }
@@ -72,7 +72,7 @@ struct sim_packet *sim_packet_new(const struct message *m)
     packet->type = INPUT_MESSAGE;
     packet->message = *m;
     packet->message.node = copy_name(&at, m->node);
-    packet->message.heir = copy_name(&at, m->heir);
+    packet->message.successor = copy_name(&at, m->successor);
     packet->message.follows = copy_name(&at, m->follows);
     packet->message.lease.deputy = copy_name(&at, m->lease.deputy);
     for (size_t i = 0; i < m->history.count; i++) {
@@ -140,7 +140,7 @@ void sim_packet_unref(struct sim_packet *packet)
 {
     if (packet != NULL && --packet->references == 0) {
         xfree(packet->members);
-        xfree(packet->wishes);
+        xfree(packet->preferences);
         xfree(packet->waits);
         xfree(packet->away_s);
         xfree(packet);

@@ -304,7 +304,7 @@ void world_set_initial_params(struct world *w, int index, const struct params *p
     w->nodes[index].params = *params;
 }
 
-static uint32_t draw(void *world)
+static uint32_t get_random(void *world)
 {
     struct world *w = world;
     return (uint32_t)(prng_bits(&w->prng) >> 32);
@@ -339,11 +339,11 @@ void world_start(struct world *w, int index)
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
         .has_roster = w->config.has_roster,
         .settle_ns = w->config.settle_ns,
-        .wish = member->preference,
+        .preference = member->preference,
         .drain_ns = w->config.drain_ns,
         .capacity = w->config.capacity,
-        .draw = draw,
-        .draw_context = w,
+        .get_random = get_random,
+        .random_context = w,
     };
     if (member->memory == NULL) {
         member->memory = xcalloc(1, engine_bytes(w->config.capacity));

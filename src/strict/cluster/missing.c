@@ -11,16 +11,16 @@
 
 enum {
     // Warn after this long without a leader, or after four election timeouts if that is longer.
-    PATIENCE_S = 5,
+    WARNING_DELAY_S = 5,
     CHECK_S = 10,    // the minimum time between two warnings
     REPEAT_S = 600,  // how long to wait before repeating an identical warning
     LOGGED_MAX = 10, // the maximum number of missing members named in one warning
 };
 
-static int64_t patience_ns(const struct membership *m)
+static int64_t warning_delay_ns(const struct membership *m)
 {
     int64_t elections_ns = 4 * m->config.election_ns;
-    return elections_ns > PATIENCE_S * NS_PER_S ? elections_ns : PATIENCE_S * NS_PER_S;
+    return elections_ns > WARNING_DELAY_S * NS_PER_S ? elections_ns : WARNING_DELAY_S * NS_PER_S;
 }
 
 // --- Members -------------------------------------------------------------------------------------
@@ -36,8 +36,8 @@ static bool is_silent(const struct membership *m, uint64_t id, int64_t now_ns)
     if (raft_progress(replica_raft(m->config.replica), id, &match, &heard_ns)) {
         return now_ns - heard_ns >= m->config.election_ns && silent_ns >= m->config.election_ns;
     }
-    return m->leaderless_ns != 0 && now_ns - m->leaderless_ns >= patience_ns(m) &&
-           silent_ns >= patience_ns(m) && replica_cluster(m->config.replica) != 0;
+    return m->leaderless_ns != 0 && now_ns - m->leaderless_ns >= warning_delay_ns(m) &&
+           silent_ns >= warning_delay_ns(m) && replica_cluster(m->config.replica) != 0;
 }
 
 // Returns why another member counts as missing, or NULL if it does not.
@@ -205,7 +205,7 @@ void missing_poll(struct membership *m, int64_t now_ns)
     }
     if (m->leaderless_ns == 0) {
         m->leaderless_ns = now_ns;
-        m->warning.check_ns = now_ns + patience_ns(m);
+        m->warning.check_ns = now_ns + warning_delay_ns(m);
     }
     if (now_ns >= m->warning.check_ns) {
         struct missing_report report;
