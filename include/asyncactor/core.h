@@ -33,9 +33,10 @@ enum actor_core_news {
 
 struct actor_core_config {
     const char *name; // 1 to 64 bytes, unique in the group
-    uint64_t number;  // random, 1 to 2^53 - 1, different at each start
-    // Timing parameters; 0 selects 10 s and 1.5 s. A node that joins a running group adopts the
-    // group's values.
+    // Identifies this run of the node: random, 1 to 2^53 - 1, and different at each start.
+    uint64_t number;
+    // The length of one leadership period (0: 10 s) and the maximum message latency (0: 1.5 s). A
+    // node that joins a running group adopts the group's values.
     int64_t cycle_ns, gap_ns;
     int value; // if two nodes claim the leadership at once, the higher value wins
     // A leader steps down when its last acknowledged packet is this old; 0: no limit.

@@ -100,7 +100,9 @@ int actor_strict_config_set_changes(struct actor_strict_config *config, bool cha
 // capacity on entry and the length on return. `peek` serves reads in the same way. These functions
 // must not call the library.
 struct actor_object_ops {
-    int version; // the command version, from 0; must never decrease
+    // The newest version of the object's commands that this code supports. Starts at 0, and must
+    // never decrease.
+    int version;
     int (*apply)(void *object, int version, const void *command, size_t len, void *answer,
                  size_t *answer_len);
     int64_t (*bytes)(void *object); // memory use, counted against the limit; NULL: 0
@@ -121,12 +123,12 @@ int actor_strict_config_add_object(struct actor_strict_config *config, const cha
 // store's lock. Errors: ACTOR_EINVAL or ACTOR_EIO, with a message in actor_strict_config_why().
 int actor_strict_config_check(struct actor_strict_config *config);
 
-// Turns the actor's group into a strict group; all nodes of the group must do so. The actor stops
-// sending beacons. The events tag, renew, untag, ping, steady, unsteady and steady-ping then
-// describe the Raft leader and carry its term. Blocks while the store is read. The caller frees the
-// result with actor_strict_free(). Errors: ACTOR_EINVAL, ACTOR_ENOMEM or ACTOR_EIO (see
-// actor_strict_config_why()), ACTOR_ESTATE if the group is already strict, and ACTOR_EUNSUPPORTED
-// if the library was built without libsodium.
+// Makes the actor's group a strict group, which elects its leader with Raft; all nodes of the group
+// must do so. The built-in election stops. The leadership events (tag, renew, untag, ping, steady,
+// unsteady and steady-ping) then describe the Raft leader and carry its term. Blocks while the
+// store is read. The caller frees the result with actor_strict_free(). Errors: ACTOR_EINVAL,
+// ACTOR_ENOMEM or ACTOR_EIO (see actor_strict_config_why()), ACTOR_ESTATE if the group is already
+// strict, and ACTOR_EUNSUPPORTED if the library was built without libsodium.
 int actor_strict_new(struct actor_strict **strict, struct actor *actor,
                      struct actor_strict_config *config);
 // Stops the member at once. Call it before freeing the actor and the link, and let the loop run

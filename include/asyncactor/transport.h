@@ -99,14 +99,16 @@ enum actor_transport_encoding { ACTOR_TRANSPORT_CBOR, ACTOR_TRANSPORT_MSGPACK };
 struct actor_transport_ops {
     const char *const *schemes; // e.g. {"mqtt", "mqtts", NULL}
     const char *const *options; // the allowed URL query keys, NULL-terminated; NULL: none
-    bool proves;                // the transport calls proof(); a leader then depends on it (J3)
-    bool echoes;                // the transport may deliver this node's own packets
+    // Set if the transport reports acknowledged packets through the host's proof() callback. A
+    // leader then steps down when the acknowledgements stop (PROTOCOL.md J3).
+    bool proves;
+    bool echoes; // the transport may deliver this node's own packets
     // Set if the transport may report a dead node as present indefinitely. The host then trusts
     // only "gone" notifications.
     bool ghosts;
-    // Set if the transport may report a dead node as present until its announcement is cleared. The
-    // host then trusts a "here" notification only after a message from the node has arrived or a
-    // member list names the node.
+    // Set if the transport may report a dead node as present until its announcement is cleared, as
+    // with a retained MQTT message. The host then believes that a node is present only after a
+    // message from the node has arrived or a member list names the node.
     bool lingers;
     enum actor_transport_encoding encoding;
 
