@@ -35,10 +35,11 @@ void bond_rules_sent(struct bond_rules *rules, int64_t now_ns)
     rules->sent_ns = now_ns;
 }
 
-// Decides whether to pass an acknowledgement on to the election engine. The engine assumes that an
-// acknowledgement also covers all earlier packets, but a transport has not carried the packets sent
-// before it connected. If no other transport has acknowledged those, they may be lost, and the
-// engine must be warned so that it does not lead on a claim that nobody has received.
+// Decides whether to pass a transport's acknowledgement on to the election engine. The engine
+// assumes that an acknowledgement covers all earlier packets, which is wrong for packets sent
+// before this transport connected. Unless another transport has acknowledged those packets, the
+// result warns of a possible loss, so that the node does not lead on a claim that nobody has
+// received.
 enum bond_ack bond_rules_acked(struct bond_rules *rules, unsigned index, int64_t sent_ns)
 {
     if (!bond_rules_needs_acks(rules) || sent_ns <= rules->acked_ns) {

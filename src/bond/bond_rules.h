@@ -21,13 +21,13 @@ struct bond_rules {
     bond_set up;
     bond_set failed; // the transports that have been reported as down at least once
     int64_t sent_ns, acked_ns;
-    // For each transport, the send time of the last packet before the transport connected. Reset to
-    // 0 by its first new acknowledgement.
+    // For each transport, the send time of the last packet that it missed because it was not yet
+    // connected. Reset to 0 when the transport delivers its first new acknowledgement.
     int64_t sent_before_ns[BOND_MAX];
 };
 
-// These functions record that a transport has come up or gone down, and return whether the engine
-// must be told (PROTOCOL.md B1).
+// These functions record that one of the redundant transports has come up or gone down. They return
+// true if the state of the link as a whole must be reported as up or down (PROTOCOL.md B1).
 bool bond_rules_up(struct bond_rules *rules, unsigned index);
 bool bond_rules_down(struct bond_rules *rules, unsigned index);
 
@@ -40,14 +40,14 @@ void bond_rules_sent(struct bond_rules *rules, int64_t now_ns);
 enum bond_ack {
     BOND_ACK_IGNORE,
     BOND_ACK_PASS,
-    // Tell the engine that packets may have been lost, then pass on the acknowledgement
-    // (PROTOCOL.md B3).
+    // The caller must first tell the election engine that packets may have been lost, and then pass
+    // on the acknowledgement (PROTOCOL.md B3).
     BOND_ACK_AFTER_LOSS
 };
 enum bond_ack bond_rules_acked(struct bond_rules *rules, unsigned index, int64_t sent_ns);
 
-// Whether reports that a node is gone are passed on at all. They are only if every transport
-// reports presence (PROTOCOL.md B4).
+// Whether a transport's report that a node is gone may be passed on. True only if every one of the
+// redundant transports reports which nodes are present (PROTOCOL.md B4).
 bool bond_rules_reports_gone(const struct bond_rules *rules);
 
 // Whether to tell the engine that a node is gone, after transport `index` has reported so
