@@ -14,7 +14,7 @@
 
 enum { PACKET_MAX = 4096 }; // maximum packet size in bytes (PROTOCOL.md M2)
 
-// The context that one transport passes to the bond's callbacks.
+// The callback context of one of the redundant transports.
 struct port {
     struct bond *bond;
     struct transport_slot *slot;
@@ -52,7 +52,7 @@ static struct transport_slot *next_open(const struct bond *bond, struct transpor
 
 // --- Events of the transports --------------------------------------------------------------------
 
-// Reports a transport's new state to the link, unless an earlier callback has closed the bond.
+// Reports a transport's new state to the link, unless an earlier callback has called close().
 static void report_change(const struct port *port)
 {
     if (!port->bond->is_closing) {
@@ -178,8 +178,8 @@ static const struct bond *bond_of(const struct actor_transport *transport)
     return (const struct bond *)transport;
 }
 
-// Combines the results of one call on several transports, starting from -ENOTCONN. Returns 0 if any
-// transport has succeeded, and otherwise the first error other than -ENOTCONN, if there is one.
+// Combines the results of making the same call on several transports. Success (0) wins over any
+// error, and the first other error wins over -ENOTCONN. Pass -ENOTCONN as the first `so_far`.
 static int best_of(int so_far, int result)
 {
     return result == 0 || so_far == -ENOTCONN ? result : so_far;
@@ -321,8 +321,9 @@ static void close_all(struct actor_transport *transport, bool orderly)
 
 // --- Opening and closing -------------------------------------------------------------------------
 
-// Merges a transport's capabilities into the bond's. `echoes` is deliberately not merged: while it
-// is false, the replay protection drops this node's own packets if a transport echoes them.
+// Adds one transport's capabilities to those of the combined transport. `echoes` deliberately stays
+// false, so that the replay protection drops this node's own packets if a transport sends them
+// back.
 static void add_abilities(struct bond *bond, const struct actor_transport_ops *ops, bond_set bit)
 {
     bond->rules.all |= bit;

@@ -8,11 +8,13 @@
 
 struct bond;
 
-// Reports that one transport is up or down, after any resulting up() or down() of the whole bond.
+// Reports that one of the redundant transports is up or down. If that changes the state of the
+// whole link, the host's up() or down() is called first.
 typedef void bond_changed_fn(void *host, const struct transport_slot *slot);
 
-// Creates a bond of `count` initialized slots, which must outlive the bond. `common` holds the
-// settings that all transports share. Returns NULL if memory runs out.
+// Combines `count` transports into one redundant transport (a "bond"). `slots` must be initialized
+// and outlive the bond. `common` holds the settings that all transports share. Returns NULL if
+// memory runs out.
 struct bond *bond_new(struct transport_slot *slots, unsigned count,
                       const struct actor_transport_config *common, bond_changed_fn *changed);
 
@@ -20,13 +22,13 @@ struct bond *bond_new(struct transport_slot *slots, unsigned count,
 // error, runs the loop until the transports that were opened have closed; the host gets no event.
 int bond_open(struct bond *bond, char *error_text, size_t error_size);
 
-// These functions return the function table and the handle through which the bond is used like a
-// single transport. The table has no open(); call bond_open() instead.
+// These functions return the function table and the handle through which the redundant transports
+// are used like a single one. The table has no open(); call bond_open() instead.
 const struct actor_transport_ops *bond_ops(const struct bond *bond);
 struct actor_transport *bond_transport(struct bond *bond);
 
-// Whether every transport reports which nodes are present. Only then does the bond report nodes as
-// gone (PROTOCOL.md B4).
+// Whether every one of the redundant transports reports which nodes are present. Only then are
+// nodes reported as gone (PROTOCOL.md B4).
 bool bond_has_presence(const struct bond *bond);
 
 // Frees the bond. Call after its closed() callback, or after bond_open() has failed. Accepts NULL.

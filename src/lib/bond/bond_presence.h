@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Records on which transports of a bond each node is present.
+// Records, for a link with redundant transports, on which of them each node is present.
 #ifndef LIB_BOND_BOND_PRESENCE_H
 #define LIB_BOND_BOND_PRESENCE_H
 

@@ -17,7 +17,8 @@ struct transport_slot {
     int64_t received_ns;
 };
 
-// Prepares the slot for transport `index` of `config`, which must outlive the slot.
+// Initializes `slot` for transport number `index` of the link's `config`, which must outlive
+// `slot`.
 void transport_slot_init(struct transport_slot *slot, const struct actor_link_config *config,
                          unsigned index);
 

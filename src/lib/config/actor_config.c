@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETTLE_MAX_NS (604800 * NS_PER_S) // one week, enough for the longest allowed `cycle`
+// The longest configurable wait for a stable membership: one week, which is enough even for the
+// longest allowed leadership period (`cycle`).
+#define SETTLE_MAX_NS (604800 * NS_PER_S)
 
 #define LEASE_BOUNDS "lease must be 2 gap to 2 cycle + 2 gap"
 
@@ -50,8 +52,9 @@ int actor_config_set_group(struct actor_config *config, const char *group)
     return config_error_clear(&config->errors, __func__);
 }
 
-// Stores the changed parameters if the changed one is within its own bounds. `cycle` and `gap` may
-// be set in any order, so their ratio is not checked here, but in actor_config_check().
+// Stores `changed`, a copy of the parameters with one new value, if that value is within its
+// bounds. The ratio of `cycle_ns` to `gap_ns` is left to actor_config_check(), because the two may
+// be set in any order.
 static int set_params(struct actor_config *config, const char *setter, const struct params *changed)
 {
     struct params alone = *changed;

@@ -77,8 +77,8 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
     return config_error_clear(&config->errors, __func__);
 }
 
-// The URL scheme is checked later, by actor_link_config_check(), because the application may still
-// install a custom transport for the scheme.
+// Accepts any URL scheme, because the application may still install a custom transport for it.
+// actor_link_config_check() checks the scheme later.
 int actor_link_config_set_url(struct actor_link_config *config, const char *text)
 {
     char error_text[ERROR_MESSAGE_MAX];
@@ -182,7 +182,8 @@ int actor_link_config_add_url(struct actor_link_config *config, const char *text
         return config_error(&config->errors, __func__, "%s", error_text);
     }
     config->transport_count++;
-    return ACTOR_OK; // no config_error_clear(): an earlier invalid URL must stay an error
+    // Do not clear this setter's earlier error: an invalid URL added before must stay an error.
+    return ACTOR_OK;
 }
 
 int actor_link_config_set_prefix(struct actor_link_config *config, const char *prefix)
@@ -322,7 +323,8 @@ int actor_link_config_set_tag(struct actor_link_config *config, const char *key,
     memcpy(config->tags[i].key, key, key_len + 1);
     memcpy(config->tags[i].text, text, text_len + 1);
     config->tag_count += i == config->tag_count;
-    return ACTOR_OK; // no config_error_clear(): an earlier invalid tag must stay an error
+    // Do not clear this setter's earlier error: an invalid tag added before must stay an error.
+    return ACTOR_OK;
 }
 
 // Accepts an IP address or an interface name. Text that looks like an address must be valid, but

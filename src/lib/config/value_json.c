@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Parses the JSON text of a node's value.
+// Parses the JSON text of a node's value, which breaks ties in leader elections.
 #include "value_json.h"
 #include "core/base/value.h"
 #include "format/cbor_json.h"

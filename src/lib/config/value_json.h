@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Converts a node's value from JSON to CBOR.
+// Converts a node's value, which breaks ties in leader elections, from JSON to CBOR.
 #ifndef LIB_CONFIG_VALUE_JSON_H
 #define LIB_CONFIG_VALUE_JSON_H
 

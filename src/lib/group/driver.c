@@ -25,8 +25,8 @@ void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count)
              drop_text(reason), (unsigned long long)actor->drops->counts[reason]);
 }
 
-// Returns the log level for a note of the engine. Repeated notes about missing acknowledgements are
-// lowered to debug level, so that an outage causes only one warning.
+// Returns the log level for a diagnostic message of the election engine. Repeated messages about
+// missing acknowledgements get debug level, so that an outage causes only one warning.
 static enum actor_log_level level_of(struct actor *actor, enum note note)
 {
     bool is_known = note == NOTE_NO_ACK && actor->is_unacked;
@@ -41,8 +41,8 @@ static void log_note(struct actor *actor, enum note note, struct name node)
              name_is_none(node) ? "" : ")");
 }
 
-// Parameter agreement (PROTOCOL.md V1): warns the operator that the group's parameters override the
-// configured values.
+// Logs a warning if the group's protocol parameters differ from this node's configured ones, which
+// they override (PROTOCOL.md V1).
 static void log_params_override(const struct actor *actor, const struct event *setup)
 {
     char wanted[EXPLAIN_PARAMS_MAX], adopted[EXPLAIN_PARAMS_MAX];
@@ -190,7 +190,8 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     const struct actor_link *link = actor->link;
     uint8_t packet[MESSAGE_MAX_BYTES];
     if (actor->withholds_offers && message->type == MESSAGE_RELEASE && message->lease.offer) {
-        return; // actor_suspend_preempt() is in effect: drop this node's offer to take over
+        // Do not send this request to replace the leader: actor_suspend_preempt() is in effect.
+        return;
     }
     size_t len = packet_encode(link, message, packet);
     if (len == 0) {
@@ -237,9 +238,9 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
     }
 }
 
-// Returns a random number for the engine's send delays. On a link with 100 or more groups, numbers
-// drawn in the same second differ only in their top three bits, so the groups send in 8 batches.
-// This is safe because delays need only differ between nodes, not between one node's groups.
+// Returns a random number for the election's send delays. On a link with 100 or more groups, only 8
+// different numbers are returned within one second, so that the groups send in 8 batches. This is
+// safe because delays need only differ between nodes, not between one node's groups.
 static uint32_t batched_random(struct actor_link *link)
 {
     enum { GROUPS_IN_STEP = 100 };
@@ -408,7 +409,8 @@ int64_t driver_deadline_ns(const struct link_group *handle)
         return at_ns;
     }
     int64_t step_ns = 1, max_ns = params_slack_ns(engine_params(actor->engine)) / 4;
-    while (2 * step_ns <= max_ns) { // a power of two, so that the deadlines of groups coincide
+    // Round to a multiple of a power of two, so that the deadlines of different groups coincide.
+    while (2 * step_ns <= max_ns) {
         step_ns *= 2;
     }
     return (at_ns + step_ns - 1) & -step_ns;
@@ -432,8 +434,8 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .lease_ns = link_lease_ns(link),
         .echoes = link->ops->echoes,
         .lingers = link->ops->lingers,
-        // With encryption, always wait for the end of a departed leader's turn: the report of its
-        // departure is not authenticated, and could be forged.
+        // On an encrypted link, replace a departed leader only when its time would have run out
+        // anyway: the report of its departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
         .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,

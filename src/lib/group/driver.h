@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Drives a group's engine: passes inputs to the engine, and applies the effects to the link and the
-// application. The engine makes all protocol decisions.
+// Runs a group's election state machine (the "engine"): feeds it inputs, and sends the packets and
+// delivers the events that it returns. The engine makes all protocol decisions.
 #ifndef LIB_GROUP_DRIVER_H
 #define LIB_GROUP_DRIVER_H
 

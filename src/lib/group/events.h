@@ -15,23 +15,25 @@ struct event_listener {
     const char *group, *node;
     actor_event_fn *on_event; // NULL: events are discarded
     void *context;
-    const _Atomic int64_t *until_ns; // expiry times of the three roles: turn, steady leader, index
+    // When this node's three roles expire: rotating leader, long-term leader and member rank.
+    const _Atomic int64_t *until_ns;
 };
 
-// Delivers an event from the effects of an engine step. `members` is the current number of members,
-// including this node. `was_steady` shows whether this node was the steady leader before the event.
+// Delivers an event of the election engine to the application. `members` is the current number of
+// members, including this node. `was_steady` is true if this node was the long-term leader before
+// the event.
 void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 
-// Returns the time until which this node may act as leader: the planned end `ends_ns`, or an
-// earlier time that depends on the last acknowledgement (PROTOCOL.md J3).
+// Returns the time until which this node may act as leader. That is the planned end `ends_ns`, or
+// earlier if its lease, which each acknowledged packet renews, expires first (PROTOCOL.md J3).
 int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 
 // Fills in the event's group, node and times, and delivers the event.
 void events_emit_other(const struct event_listener *to, struct actor_event *event);
 
-// Delivers `link-up`, or `link-down` with the reason. Must not be called while the effects of a
-// step are being applied.
+// Delivers the event `link-up`, or `link-down` with the reason. Must not be called while the output
+// of the election engine is being processed.
 void events_emit_link(const struct event_listener *to, bool up, const char *url,
                       const char *reason);
 
@@ -43,7 +45,7 @@ void events_emit_transport(const struct event_listener *to, bool up, const char 
 // Delivers a received CBOR message as a `raw` event, unless its JSON form is too long.
 void events_emit_raw(const struct event_listener *to, const uint8_t *cbor, size_t len);
 
-// Returns the log level for a diagnostic note of the engine.
+// Returns the log level for a diagnostic message of the election engine.
 enum actor_log_level events_level(enum note note);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Turns the engine's events and notes into the sentences of actor_why(), and formats parameters
-// for the log.
+// Converts the election engine's events and diagnostics into the sentences that actor_why()
+// returns. Also formats protocol parameters for the log.
 #include "explain.h"
 #include "format/decimal.h"
 
@@ -92,7 +92,7 @@ static const char *leave_cause(enum member_reason reason)
     return "?";
 }
 
-// Failover (PROTOCOL.md H2): describes when the turn of a lost leader becomes free.
+// Returns a phrase that says when another node may replace a lost leader (PROTOCOL.md H2).
 static const char *takeover_text(enum takeover takeover)
 {
     switch (takeover) {
@@ -117,8 +117,8 @@ static void record_leave(const struct recording *recording, const struct event *
               had_turn ? takeover_text(takeover) : "it is no longer a member");
 }
 
-// Logs who the steady leader is, but only if that has changed: the event repeats with each
-// heartbeat.
+// Records which node is the long-term leader, but only if that has changed: the event repeats with
+// each heartbeat.
 static void record_steady(const struct recording *recording, struct name node, bool is_self)
 {
     char *steady = recording->history->steady;
@@ -196,7 +196,7 @@ static void record_event(const struct recording *recording, const struct event *
     case EVENT_SLOT:
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
-    case EVENT_SEND_ONLY: // recorded from NOTE_SEND_ONLY instead, which has more detail
+    case EVENT_SEND_ONLY: // skipped: NOTE_SEND_ONLY records the same fact in more detail
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
@@ -205,8 +205,8 @@ static void record_event(const struct recording *recording, const struct event *
 
 // --- Notes ---------------------------------------------------------------------------------------
 
-// The log text for each engine note that explains why the leader is not the expected one, or why
-// there is none. Notes without an entry here are not recorded.
+// The text for each diagnostic of the election engine that explains an unexpected or missing
+// leader. Diagnostics without an entry here are not recorded.
 static const struct {
     enum explain_topic topic;
     bool has_name; // `phrase` is printed after the node's name
@@ -259,8 +259,8 @@ static const struct {
                            "did not answer the hand-over -> this node keeps the role"},
 };
 
-// Whether the note means that the node named in it is about to become the leader. The corresponding
-// event is emitted only later, after the collision window (`gap`).
+// Whether this diagnostic means that the node it names is about to become the leader. The event
+// that reports the new leader comes later, after the wait for competing claims.
 static bool begins_turn(enum note note)
 {
     return note == NOTE_JOIN_RING || note == NOTE_NEXT_TURN || note == NOTE_REPEAT_TURN ||

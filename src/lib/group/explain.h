@@ -29,8 +29,9 @@ struct explain_entry {
 struct explain_log {
     enum takeover takeover; // a copy of the group's failover policy
     uint64_t count;
-    char leader[NAME_MAX_BYTES + 1]; // the other node that began the last turn; "": none
-    char steady[NAME_MAX_BYTES + 1]; // the steady leader; ".": this node; "": none
+    // The other node that last became the rotating leader; "": none.
+    char leader[NAME_MAX_BYTES + 1];
+    char steady[NAME_MAX_BYTES + 1]; // the long-term leader; ".": this node; "": none
     uint32_t counts[EXPLAIN_TOPIC_COUNT];
     struct explain_entry
         *entries[EXPLAIN_TOPIC_COUNT]
@@ -49,8 +50,8 @@ static inline struct explain_time explain_now(void)
     return (struct explain_time){clock_realtime_ms(), clock_boottime_ns()};
 }
 
-// Adds a sentence for an output of the engine, if that output is worth explaining. `gap_ns` is the
-// group's `gap` parameter.
+// Adds a sentence to the history if this output of the election engine is worth explaining.
+// `gap_ns` is the group's configured maximum message latency.
 void explain_record(struct explain_log *history, struct explain_time at,
                     const struct effect *effect, int64_t gap_ns);
 void explain_record_link_down(struct explain_log *history, struct explain_time at,

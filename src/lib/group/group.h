@@ -15,9 +15,8 @@
 
 #include <stdatomic.h>
 
-// Appended to a group's name to form the channel for member lists ("views"). The lists need their
-// own channel because the Python implementation exits if it receives one. No valid group name has
-// this suffix.
+// Appended to a group's name to form the channel for member lists. The lists need their own channel
+// because the Python implementation exits if it receives one. No valid group name has this suffix.
 #define VIEWS_SUFFIX "/@"
 enum { CHANNEL_MAX = NAME_MAX_BYTES + sizeof VIEWS_SUFFIX };
 
@@ -62,7 +61,7 @@ enum { ROLE_COUNT = 3 };
 // Callbacks of an alternative election, which replaces the built-in one. Strict groups use them to
 // elect the leader with Raft.
 struct election_ops {
-    // Offers a message from another node. Returns true if the election has consumed the message.
+    // Passes on a message from another node. Returns true if the message belonged to this election.
     bool (*on_message)(void *context, const char *sender, const void *bytes, size_t len);
     void (*link_changed)(void *context, bool up);
     int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
@@ -82,8 +81,8 @@ struct actor {
     struct replay_guard *guard; // replay protection; NULL if the link is not encrypted
     // When this node last sent a handshake, and when it last sent its metadata to a new node.
     int64_t handshake_ns, welcome_ns;
-    // Four times the delay with which the server acknowledged the last handshake. Lengthens the
-    // handshake timeouts on a slow connection (PROTOCOL.md K3).
+    // Four times the delay with which the server acknowledged the last handshake. Used as the
+    // interval between handshake retries if the connection is slow (PROTOCOL.md K3).
     int64_t pace_ns;
     bool is_handshake_unacked;
     struct ratelimit unanswered_log, clock_log; // limit the warnings of the replay protection
@@ -97,35 +96,42 @@ struct actor {
     void *told_context;
     bool silent;    // this node has stopped sending, because another node has its name
     bool emits_raw; // the application wants raw events
-    // The warning about missing acknowledgements (PROTOCOL.md J3) has been logged since this node
-    // last became the leader.
+    // True once the warning about missing acknowledgements (PROTOCOL.md J3) has been logged. Reset
+    // when this node becomes the leader.
     bool is_unacked;
-    // The lease is kept after the role ends, until the work has stopped (PROTOCOL.md L7).
+    // Set by actor_retain_lease(): after stepping down as leader, this node keeps its lease until
+    // the application has stopped its work (PROTOCOL.md L7).
     bool retains_lease;
     // Set by actor_suspend_preempt(): this node does not ask to take over (PROTOCOL.md L10).
     bool withholds_offers;
     // The wall clock minus CLOCK_BOOTTIME, as last passed to the engine (PROTOCOL.md L8).
     int64_t clock_offset_us;
-    uint64_t term;   // in a strict group, the highest Raft term reported in an event
+    uint64_t term;   // the highest Raft term reported in an event, if the group uses Raft
     uint32_t others; // number of other members
-    // The send time of the latest acknowledged packet, as passed to the engine (PROTOCOL.md J3).
+    // The send time of the latest acknowledged packet, as adjusted by send_window_correct() and
+    // passed to the election engine (PROTOCOL.md J3).
     int64_t engine_acked_ns;
-    int64_t last_send_ns;    // when the last packet that needs an acknowledgement was sent
-    int64_t acknowledged_ns; // the send time of the latest acknowledged packet, uncorrected
-    // When this node sent its last beacon, and its last claim or heartbeat as the steady leader.
+    int64_t last_send_ns; // when the last packet that needs an acknowledgement was sent
+    // The send time of the latest acknowledged packet, exactly as the transport reported it.
+    int64_t acknowledged_ns;
+    // When this node last sent a claim to the rotating leadership (`beacon`), and a claim or
+    // heartbeat for the long-term leadership (`renewal`).
     struct send_window beacon, renewal;
     uint8_t pending[REQUEST_COUNT], pending_count; // pending requests, oldest first
     struct request_args *args;                     // their arguments; NULL if there are none
-    // The expiry time of each role of enum actor_roles; 0: not held. Read by any thread. Set to 0
-    // as soon as the application gives the role up, before the engine has processed that request.
+    // When each of this node's roles (enum actor_roles) expires; 0: not held. Any thread may read
+    // these times. An entry becomes 0 as soon as the application asks to give the role up, even
+    // before that request is processed.
     _Atomic int64_t until_ns[ROLE_COUNT];
     unsigned given_up;
-    // A bit for each redundant transport that was down when the link came up and has not connected
-    // since. When one connects, this node joins the group again (PROTOCOL.md B1). Cleared when this
-    // node takes a role or learns of a leader.
+    // The redundant transports, one bit each, that have missed this node's join messages because
+    // they were not connected yet. When one connects, the messages are sent again (PROTOCOL.md B1).
+    // Cleared when this node takes a role or learns of a leader.
     unsigned unjoined;
-    char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1]; // from the latest events
-    uint32_t index, total;                                              // from the latest events
+    // The names of the rotating and of the long-term leader, as last reported in events.
+    char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];
+    // This node's rank among the members and the number of members, as last reported in events.
+    uint32_t index, total;
     struct peer_events peer_events;
     uint64_t beacons_sent, beacons_received;
     struct drop_stats *drops; // counters of dropped packets; NULL until the first drop
@@ -142,8 +148,8 @@ static inline struct actor *actor_of(struct link_group *handle)
 // everything. Calls no callback: the first step runs in the next link_run_deferred().
 int group_open(struct actor *actor, struct actor_link *link, struct actor_config *config);
 
-// Delivers an event of a strict group to the application, and fills in the reporting node and the
-// time. Must not be called during a step.
+// Delivers an event of the Raft layer to the application, after filling in this node's name and the
+// time. Must not be called while the election engine is processing an input.
 void group_emit(struct actor *actor, struct actor_event *event);
 
 // Runs the engine's last step and delivers its events, then leaves the channels and frees the

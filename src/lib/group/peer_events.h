@@ -13,8 +13,8 @@ struct peer_events {
 
 void peer_events_free(struct peer_events *peer_events);
 
-// Emits a `peer` event if the engine's event is a join or a leave. Call after delivering that
-// event.
+// If `event` reports that a node has joined or left, emits a `peer` event with that node's
+// metadata. Call after delivering `event` itself.
 void peer_events_on_event(struct peer_events *peer_events, const struct event_listener *to,
                           const struct peers *peers, const struct event *event);
 

@@ -107,8 +107,9 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-// Notes the sender, so that its metadata is requested if it is missing (PROTOCOL.md S7). Only
-// message types that Python nodes never send are considered, because those nodes have no metadata.
+// Schedules a request for the sender's metadata if that is still unknown (PROTOCOL.md S7). Nodes
+// that run the Python implementation have no metadata, so the message types that they send are
+// ignored.
 static void note_sender(struct actor *actor, const struct message *m)
 {
     if (m->type == MESSAGE_BEAT || (m->type == MESSAGE_VERS && m->nonce != 0 && !m->left)) {
@@ -209,9 +210,9 @@ static unsigned transports_down(const struct actor_link *link)
     return down;
 }
 
-// Repeats this node's join messages when a redundant transport connects late, because members that
-// only this transport reaches have missed them (PROTOCOL.md B1). Happens at most once for each
-// transport, so that an unstable transport cannot keep restarting the join.
+// Sends this node's join messages again when a redundant transport connects late. Members that only
+// this transport reaches have missed the first ones (PROTOCOL.md B1). Each transport causes at most
+// one repeat, so that an unstable transport cannot keep restarting the join.
 static void join_again(struct actor *actor)
 {
     unsigned connected = actor->unjoined & ~transports_down(actor->link);

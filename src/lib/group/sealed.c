@@ -25,9 +25,9 @@ bool sealed_open(struct actor *actor)
 
 enum { ACK_GAPS_MAX = 8, PACE_FACTOR = 4 };
 
-// Returns when the next handshake or challenge timeout is due. While the server has not
-// acknowledged the last handshake, both are postponed by up to 8 * gap, because retransmissions
-// would only add load to a slow server (PROTOCOL.md K3).
+// Returns when the next handshake must be sent or the next challenge times out. Retries would only
+// add load to a slow server, so both wait for the server to acknowledge the last handshake, for at
+// most 8 times the maximum message latency (PROTOCOL.md K3).
 static int64_t handshake_deadline_ns(const struct actor *actor)
 {
     int64_t due_ns = guard_deadline_ns(actor->guard);
@@ -102,14 +102,15 @@ static void send_due_handshake(struct actor *actor, const struct guard_time *tim
     bool is_welcome = false;
     size_t len = encode_probe(actor->link, packet), max = packet_max(actor->link, actor->group);
     size_t capacity = handshake_capacity(actor->link->config.name, max > len ? max - len : 0);
-    // Write at least one entry, even if it does not fit. The transport then rejects the oversized
-    // packet, and the challenge times out as usual.
+    // Let the handshake address at least one peer, even if that makes the packet too long. The
+    // transport then rejects the packet, and the challenge times out as usual.
     if (guard_write(actor->guard, time, capacity > 0 ? capacity : 1, &handshake, &is_welcome)) {
         send_handshake(actor, &handshake, packet, len);
     }
     bool is_busy = guard_is_crowded(actor->guard) || time->now_ns - actor->welcome_ns < NS_PER_S;
     if (is_welcome && is_busy) {
-        announce_to_newcomer(actor->link); // delayed, so that several new nodes share one packet
+        // Send this node's metadata after a delay, so that one packet serves several new nodes.
+        announce_to_newcomer(actor->link);
     } else if (is_welcome) {
         actor->welcome_ns = time->now_ns;
         send_metadata(actor);
@@ -159,7 +160,8 @@ static void on_gone(struct actor *actor, const struct input *input)
     if (peers_is_legacy(&actor->link->peers, input->peer.name)) {
         driver_step(actor, input);
     } else if (!peer_events_is_member(&actor->peer_events, input->peer.name)) {
-        guard_note_departure(actor->guard, input->peer.name); // not a member, e.g. a disabled node
+        // The node is not a member (it may be disabled), so its departure needs no verification.
+        guard_note_departure(actor->guard, input->peer.name);
     } else if (actor->link->state == LINK_UP) {
         const struct guard_time time = driver_guard_time(actor);
         guard_check(actor->guard, &time, input->peer.name);

@@ -90,8 +90,8 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
     bool was_busy = link_begin_callback(called);
     link->config.log(link->config.log_context, level, line);
     link_end_callback(called, was_busy);
-    // Wake the loop to run any requests that the log callback has made. Inside another callback
-    // this is unnecessary, because the caller of that callback runs them.
+    // The log callback may have queued requests, so wake the loop to run them. If this call is
+    // nested in another callback, the requests run when that callback returns.
     if (!was_busy && !TAILQ_EMPTY(&link->requesting)) {
         uv_async_send(&called->wakeup);
     }

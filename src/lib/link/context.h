@@ -57,7 +57,7 @@ struct link_group_ops {
 // A recursive lock. The lock does nothing until the link starts its own thread, because only one
 // thread uses the link before that.
 struct link_lock {
-    bool is_shared; // set once, before the second thread starts
+    bool is_shared; // locking is enabled; set once, before the second thread starts
     // `mutex` is the lock itself. A thread locks `queue` while it waits for `mutex`, so that a
     // thread that has just unlocked `mutex` cannot take it again first.
     pthread_mutex_t queue, mutex;
@@ -71,8 +71,11 @@ struct actor_link {
     struct actor_link_config config;
     uv_loop_t loop;
     struct link_timer timer;
-    bool presence_complete;                // the next timer run must call peers_remove_unreported()
-    const struct actor_transport_ops *ops; // the transport's functions (the bond's, if several)
+    // The transport has had time to report all present nodes, so the next timer run must remove the
+    // other nodes with peers_remove_unreported().
+    bool presence_complete;
+    // The functions of the transport, or of the wrapper around several redundant transports.
+    const struct actor_transport_ops *ops;
     struct actor_transport *transport;
     struct bond *bond; // NULL: the link has one transport
     // This node's metadata is sent in group packets, because the link is encrypted or the transport
@@ -96,7 +99,7 @@ struct actor_link {
     int error;                      // the error that ended the loop
     pthread_t thread;               // the link's own thread, which runs the loop
     bool has_thread, stop_requested, has_ended,
-        is_joined;         // written only while no other thread uses the link
+        is_joined;         // a thread is already waiting in pthread_join()
     bool has_state_change; // `is_up` has changed, and the groups have not been told yet
     bool is_up;            // the state last reported by the transport
     int64_t acked_ns;      // the send time of the last acknowledged packet
@@ -106,7 +109,8 @@ struct actor_link {
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];
     struct peer_query peer_query;
-    // Scratch space shared by all groups, for the effects of a step and the message being decoded.
+    // Scratch space shared by all groups: the election engine's output, and the message being
+    // decoded.
     struct effects effects;
     struct message message;
     struct members_buffer view_names;       // the names in the member list being decoded

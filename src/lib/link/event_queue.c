@@ -81,8 +81,8 @@ static struct queued_event *copy_event(const struct actor_event *original)
 
 // --- Overflow ------------------------------------------------------------------------------------
 
-// The state that an event reports on. Events begin, renew and end each of these states, and must
-// still make sense as a sequence after an overflow has dropped some of them.
+// The kind of state that an event begins, renews or ends, such as being the leader or holding a
+// lock. After a queue overflow, the remaining events of each kind must still form a valid sequence.
 enum role { ROLE_NONE, ROLE_LINK, ROLE_TURN, ROLE_STEADY, ROLE_INDEX, ROLE_LOCK, ROLE_FATAL };
 enum phase { BEGINS, CONTINUES, ENDS };
 
@@ -113,7 +113,7 @@ static struct transition transition_of(const struct queued_event *item)
         return (struct transition){ROLE_INDEX, BEGINS};
     case ACTOR_EVENT_SETTLING:
         return (struct transition){ROLE_INDEX, ENDS};
-    case ACTOR_EVENT_LOCK: // the first grant of a lock is treated like a renewal
+    case ACTOR_EVENT_LOCK: // one event type reports both a grant and a renewal of a lock
         return (struct transition){ROLE_LOCK, CONTINUES};
     case ACTOR_EVENT_UNLOCK:
         return (struct transition){ROLE_LOCK, ENDS};
@@ -174,9 +174,9 @@ static bool concerns(const struct queued_event *item, enum role role,
            (role != ROLE_LOCK || is_same(item->event.object, other->event.object));
 }
 
-// Shortens the queue using `item` and the next event about the same role: a renewal is merged into
-// the start, a start and its end cancel out, and an outdated event is dropped. Returns whether an
-// event was dropped.
+// Tries to shorten the queue by combining `item` with the next event about the same state, such as
+// leadership. A renewal is merged into the start event, a start and its end cancel out, and an
+// outdated event is dropped. Returns whether an event was dropped.
 static bool compact(struct event_queue *queue, struct queued_event *item)
 {
     struct transition transition = transition_of(item);
@@ -201,8 +201,8 @@ static bool compact(struct event_queue *queue, struct queued_event *item)
     return true;
 }
 
-// Makes room in a full queue by dropping the oldest event that is not about one of this node's
-// roles. If there is none, merges older events about the same role and group as the newest event.
+// Makes room in a full queue by dropping the oldest purely informational event. If there is none,
+// merges two older events that concern the same state (such as leadership) and group as `last`.
 static void handle_overflow(struct event_queue *queue, const struct queued_event *last)
 {
     struct queued_event *plain = TAILQ_FIRST(&queue->plain), *item;

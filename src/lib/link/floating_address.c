@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-// `actorctl vip` and examples/vip add an address with a lifetime of one second. getifaddrs() does
-// not report lifetimes, so this file reads them from rtnetlink.
+// An address counts as a floating (virtual) IP if its lifetime is at most one second, as set by
+// `actorctl vip` and examples/vip. Lifetimes come from rtnetlink, because getifaddrs() omits them.
 enum { LIFETIME_MAX_S = 1, REPLY_BYTES = 8192 };
 
 static void note_address(struct floating_addresses *floating, const char *payload, size_t size)

@@ -21,7 +21,7 @@ struct floating_addresses {
 // Reads the list from the kernel. The list is empty if the kernel does not respond.
 void floating_address_read_all(struct floating_addresses *floating);
 
-// Returns the index of the interface that holds this floating address, or 0 for any other address.
+// If `address` is one of this host's floating (virtual) IPs, returns its interface index; else 0.
 unsigned floating_address_interface(const struct floating_addresses *floating,
                                     const struct sockaddr *address);
 

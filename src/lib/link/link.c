@@ -151,8 +151,8 @@ static void log_state(const struct actor_link *link, const struct transport_slot
     }
 }
 
-// Records and logs that the link is up (`reason` is NULL) or down. With redundant transports, the
-// bond records each transport's state itself, so only a total outage is logged here.
+// Records and logs that the link is up (`reason` is NULL) or down. With redundant transports, each
+// transport's state is recorded elsewhere, so only the failure of all of them is logged here.
 static void record_state(struct actor_link *link, const char *reason)
 {
     if (link->bond == NULL) {
@@ -185,8 +185,9 @@ static void on_up(void *host)
     struct actor_link *link = host;
     link->is_up = link->has_state_change = true;
     link->presence_complete = false;
-    // Start the timer that removes nodes that are not reported again. With redundant transports, do
-    // so only if all of them report presence, because the reports are otherwise incomplete.
+    // Start a timer that removes the known nodes that the transport does not report again after
+    // this connect. Skip that if one of several transports cannot report which nodes are present,
+    // because the reports would be incomplete.
     if (link->bond == NULL || bond_has_presence(link->bond)) {
         peers_link_up(&link->peers);
     }
@@ -220,8 +221,9 @@ static void on_message(void *host, const char *group, const void *bytes, size_t 
     link_run_deferred(link);
 }
 
-// Passes an acknowledgement to the groups that are waiting for it; the other groups read it at
-// their next step. A group that starts waiting again during this call gets the next one.
+// Handles the transport's acknowledgement of the packet sent at `sent_ns`. Only the groups that are
+// waiting for it are notified now; the others read `acked_ns` with their next input. A group that
+// starts waiting again during this call is notified of the next acknowledgement.
 static void on_ack(void *host, int64_t sent_ns)
 {
     struct actor_link *link = host;
@@ -246,8 +248,8 @@ static void on_overrun(void *host, uint64_t count)
     struct actor_link *link = host;
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
-        // `count` is 0 if redundant transports may have lost an unknown number of packets
-        // (PROTOCOL.md B3).
+        // Report the number of lost packets, if known. `count` is 0 when redundant transports may
+        // have lost an unknown number (PROTOCOL.md B3).
         if (count > 0) {
             handle->ops->overrun(handle, count);
         }
@@ -287,8 +289,8 @@ static size_t on_probe(void *host, const char *group, void *packet)
 }
 
 // Returns how long the transport may delay reads in order to batch them: a tenth of the smallest
-// `gap` parameter of any group (PROTOCOL.md M5). The default gap is the upper limit, because lease
-// renewals and the shutdown also wait for responses.
+// message latency bound (`gap`) of any group (PROTOCOL.md M5). A bound above the default does not
+// lengthen the delay, because lease renewals and the shutdown also wait for responses.
 static int64_t on_batch(void *host)
 {
     const struct actor_link *link = host;
@@ -425,7 +427,9 @@ static int open_single(struct actor_link *link, const struct actor_transport_con
 static int open_bond(struct actor_link *link, char *error_text, size_t error_size)
 {
     link->transport = bond_transport(link->bond);
-    link->state = LINK_CLOSING; // suppresses work if a failing bond_open() runs the loop
+    // A failing bond_open() runs the event loop. This state keeps the link's callbacks idle
+    // meanwhile.
+    link->state = LINK_CLOSING;
     int error = bond_open(link->bond, error_text, error_size);
     link->state = LINK_DOWN;
     return error;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A link: one transport or bond, one event loop and one timer, shared by any number of groups.
+// A link is a node's connection to the other nodes: one or more transports, one event loop and one
+// timer, shared by any number of groups.
 #ifndef LIB_LINK_LINK_H
 #define LIB_LINK_LINK_H
 
@@ -11,8 +12,8 @@ bool link_has_group(const struct actor_link *link, const char *group);
 // Adds a group that the link does not have yet, and announces it. Returns false if memory runs out.
 bool link_add_group(struct actor_link *link, struct link_group *handle);
 
-// Removes a group, announces the change, and re-arms the timer. Must not be called while effects
-// are being applied.
+// Removes a group, announces the change, and re-arms the timer. Must not be called while the output
+// of an election engine is being processed.
 void link_remove_group(struct actor_link *link, struct link_group *handle);
 
 // Tells a newly added group which of its members are already known to be present.

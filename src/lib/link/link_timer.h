@@ -14,7 +14,7 @@ typedef void link_timer_fn(void *context, int64_t now_ns);
 enum link_timer_stage {
     LINK_TIMER_SET,
     LINK_TIMER_LATE,   // expired long ago: waiting briefly for transport threads to read input
-    LINK_TIMER_READING // expired: pending input is being read
+    LINK_TIMER_READING // the timer has expired, but pending input is read before it fires
 };
 
 struct link_timer {

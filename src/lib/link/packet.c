@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// A beacon must have room for the names of at least this many recent leaders (PROTOCOL.md F3).
+// A leadership claim must have room to list at least this many recent leaders (PROTOCOL.md F3).
 enum { NAMES_MIN = 4 };
 
 size_t packet_max(const struct actor_link *link, const char *group)
@@ -66,8 +66,9 @@ size_t packet_encode(const struct actor_link *link, const struct message *messag
     return len;
 }
 
-// A probe is an ordinary message that receivers ignore: it says that a node with an unused name has
-// left or has stopped its work, and its parameters have a version too old to be adopted.
+// The probe is an ordinary message that has no effect on its receivers. It says that a made-up node
+// has left or has stopped its work, and it carries parameters whose version is too old to be
+// adopted.
 size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
                            uint8_t *packet)
 {

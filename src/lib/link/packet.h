@@ -37,9 +37,10 @@ size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t
 // Returns the maximum payload of actor_tell() in this group.
 size_t packet_tell_max(const struct actor_link *link, const char *group);
 
-// Checks that the node's mandatory messages fit into a packet: its parameter message (`vers`), and
-// a beacon with this value and the minimum number of recent leaders (PROTOCOL.md F3), assuming
-// names as long as the node's own. Returns 0, or -1 with a message that itemizes the size.
+// Checks that the two messages that every node must send fit into a packet: the protocol
+// parameters, and a leadership claim with `value` and the shortest allowed list of recent leaders
+// (PROTOCOL.md F3). Assumes that all names are as long as this node's. Returns 0, or -1 with a
+// message that itemizes the size.
 int packet_check(const struct actor_link *link, const char *group, struct value value,
                  char *error_text, size_t error_size);
 

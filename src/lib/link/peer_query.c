@@ -37,8 +37,8 @@ static bool has_query_topic(const struct actor_link *link)
     return link->ops->lingers && link->ops->publish != NULL;
 }
 
-// The queries that are sent together: `names` is published on the MQTT topic, and `text` is sent as
-// a packet in the group `handle`.
+// Requests for several nodes' metadata that are sent together. `names` lists the nodes to ask on an
+// MQTT topic, and `text` lists those to ask in a packet to the group `handle`.
 struct batch {
     int count;
     json_t *names;

@@ -30,8 +30,8 @@ enum { PEERS_MAX = 4096 };
 
 enum { IN_DOUBT = -1, FROM_PACKET = -2 };
 
-// How long the transport may take to report all present nodes, after connecting or after presence
-// information has become unreliable.
+// How long to wait for the transport to report a known node again before the node is removed.
+// Applies after a reconnect, and when it is unclear which of two processes with one name has left.
 enum { REPORT_TIMEOUT_MS = 5000 };
 
 // --- This node's metadata ----------------------------------------------------------------------
@@ -86,8 +86,8 @@ int peers_announce(struct peers *peers, uint64_t incarnation, json_t *groups)
     return error;
 }
 
-// A list of more than 16 groups is always omitted, because the announcement is sent once in every
-// group.
+// The list of this node's groups is always omitted if it has more than 16 entries, because the
+// metadata is sent once in every group.
 char *peers_fit_announcement(const struct peers *peers, size_t max)
 {
     enum { GROUPS_LISTED_MAX = 16 };
@@ -231,9 +231,9 @@ static void on_report_timeout(uv_timer_t *timer)
     peers->ops->presence_complete(peers->context);
 }
 
-// Handles a report that a node is gone (PROTOCOL.md H1). If two processes have used the name, the
-// report may concern either of them. The entry is then kept until a timeout, so that the surviving
-// process can announce itself again.
+// Removes a node that the transport has reported as gone (PROTOCOL.md H1). If two processes have
+// used the name, the report may concern either. The removal then waits for a timeout, so that the
+// surviving process can announce itself again.
 static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
@@ -247,8 +247,9 @@ static void remove_or_doubt(struct peers *peers, const char *name)
     }
 }
 
-// Whether two processes share the name. An entry from before the link went down does not count,
-// because the notification of that process's exit may have been missed.
+// Whether two running processes use the same node name, judged from the stored announcement `old`
+// and the received one `new`. An announcement from before the last outage does not count, because
+// its process may have exited unnoticed.
 static bool is_duplicate(const struct peers *peers, const json_t *old, const json_t *new)
 {
     uint64_t before = incarnation_of(old), now = incarnation_of(new);
@@ -259,9 +260,9 @@ static bool is_duplicate(const struct peers *peers, const json_t *old, const jso
            json_is_true(json_object_get(old, DUPLICATE_KEY));
 }
 
-// Whether an announcement can be trusted to show that its node is alive (PROTOCOL.md H1). A broker
-// may redeliver the announcement of a dead process, so there the process must have been confirmed
-// before.
+// Whether the announcement `new` shows that its node is alive (PROTOCOL.md H1). An MQTT broker may
+// redeliver the announcement of a dead process. On such a transport, the result is true only if the
+// same process was already confirmed as alive.
 static bool is_confirmed(const struct peers *peers, const json_t *old, const json_t *new)
 {
     return !peers->needs_confirmation || (json_is_true(json_object_get(old, CONFIRMED_KEY)) &&
@@ -328,8 +329,8 @@ void peers_confirm(struct peers *peers, struct name name)
     }
 }
 
-// Handles a presence report for a single group. The node's entry is deleted only after it has left
-// its last group and that group has been notified, because the group may read the metadata.
+// Handles a report that a node has joined or left one group. After its last group, the node's entry
+// is deleted, but only once the group has been notified, because the group may read the metadata.
 static void on_group_report(struct peers *peers, const char *group,
                             const struct actor_transport_peer *peer)
 {

@@ -18,8 +18,9 @@ struct peers_presence {
     const char *name;
     uint64_t incarnation; // 0: unknown
     bool here;
-    const char *group;          // the group to notify; NULL: `about` selects the groups
-    const struct json_t *about; // metadata that lists the groups to notify; NULL: all groups
+    const char *group; // the group to notify; NULL: the groups listed in `about`
+    // The node's metadata, which lists its groups; NULL: notify all groups.
+    const struct json_t *about;
 };
 
 // Callbacks into the link. They are called from the loop, and from the functions below.
@@ -28,7 +29,7 @@ struct peers_ops {
     int (*announce)(void *context, const char *about);
     // An address of this host has changed, so this node must be announced again.
     void (*addresses_changed)(void *context);
-    // Passes a presence notification to the engines.
+    // Tells the affected groups that a node is present or gone.
     void (*presence)(void *context, const struct peers_presence *presence);
     // The transport has had time to report all present nodes. The link must now call
     // peers_remove_unreported().
@@ -43,8 +44,9 @@ struct peers {
     const struct peers_ops *ops;
     void *context;
     const struct actor_link_config *config;
-    // The link is encrypted, so metadata is accepted only from packets, except for nodes of release
-    // 0.2.0 (PROTOCOL.md K6). This flag and the next two are set before the transport opens.
+    // True if the link is encrypted. Metadata is then accepted only from authenticated packets,
+    // except for nodes of release 0.2.0 (PROTOCOL.md K6). This flag and the next two are set before
+    // the transport opens.
     bool is_sealed;
     bool ignores_presence;   // the transport's reports that a node is present are ignored
     bool needs_confirmation; // a node counts as present only after its first packet has arrived
@@ -91,11 +93,13 @@ void peers_store_metadata(struct peers *peers, const char *name, const char *abo
 // another process of that node stays readable, but is requested again (PROTOCOL.md S7).
 void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation);
 
-// Removes an entry stored by peers_store_metadata(), which the transport will never report as gone.
+// Forgets the metadata that a node has sent in a packet (see peers_store_metadata()). The transport
+// never reports such a node as gone, so the entry must be removed explicitly.
 void peers_remove_metadata(struct peers *peers, struct name name);
 
-// Confirms that a node is alive, because its packet has arrived or a member list names it, and
-// emits its postponed presence notification. Needed only while `has_unconfirmed` is set.
+// Marks a node as alive, because its packet has arrived or a member list names it. If the transport
+// has already reported the node as present, the groups are now told. Needed only while
+// `has_unconfirmed` is set.
 void peers_confirm(struct peers *peers, struct name name);
 
 // Emits a notification for each known member of a group that this node has just joined.
@@ -111,8 +115,9 @@ void peers_link_up(struct peers *peers);
 // Call when the link goes down. Each known node must then be reported again after the reconnect.
 void peers_link_down(struct peers *peers);
 
-// Removes the nodes that the transport has not reported again since the reconnect, or since an
-// ambiguous "gone" report, and notifies the groups that these nodes are gone.
+// Removes the nodes that the transport should have reported again but has not, and tells the groups
+// that they are gone. A new report is due after a reconnect, and when one of two processes with the
+// same name has left.
 void peers_remove_unreported(struct peers *peers);
 
 // Whether a notification concerns the group.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The wire format of the challenge-response handshake (PROTOCOL.md K3). A handshake is sent as an
-// extra key in a connectivity probe (M4), so that release 0.2.0 ignores it.
+// The wire format of the challenge-response handshake (PROTOCOL.md K3). A handshake travels as an
+// extra map key in a connectivity test packet (a "probe", M4), so that release 0.2.0 ignores it.
 #ifndef LIB_SEAL_CHALLENGE_H
 #define LIB_SEAL_CHALLENGE_H
 
@@ -12,12 +12,13 @@ enum { HANDSHAKE_ENTRIES_MAX = 128 };
 struct handshake_entry {
     uint64_t incarnation; // the random ID of the addressed process
     bool is_challenge;
-    uint64_t quoted; // the packet counter of the challenge being answered; 0: no response
-    uint64_t floor;  // the lowest packet counter that the recipient may accept from the sender
+    // In a response: the sequence number of the packet that carried the challenge. 0: no response.
+    uint64_t quoted;
+    uint64_t floor; // the lowest packet counter that the recipient may accept from the sender
 };
 
 struct handshake {
-    char name[NAME_MAX_BYTES + 1]; // of the sender
+    char name[NAME_MAX_BYTES + 1]; // the sending node's name
     bool is_hello;                 // the sender has just connected, and challenges everybody
     uint32_t listening_ms;         // a lower bound on how long the sender has been connected
     size_t count;
@@ -27,8 +28,8 @@ struct handshake {
 // Returns how many entries a handshake from node `name` can hold within `space` bytes.
 size_t handshake_capacity(const char *name, size_t space);
 
-// Inserts the handshake into the encoded probe at `packet`, and returns the new length. The caller
-// ensures the space with handshake_capacity().
+// Adds the handshake to `packet`, an encoded connectivity test message, and returns the new length.
+// The caller must check with handshake_capacity() that the handshake fits.
 size_t handshake_write(const struct handshake *handshake, bool is_msgpack, uint8_t *packet,
                        size_t len);
 

@@ -14,10 +14,13 @@ enum {
     SENDER_IDLE_S = 3600, // the entry of a process that has been silent for this long may be reused
     HELD_BYTES_MAX = 256 * 1024,
     MARKS = 64,
-    CHALLENGES = 4, // attempts per challenge, sent after 0, 1/4, 1/2 and 1 times `gap`
+    // How often a challenge is sent: at once, then after 1/4, 1/2 and 1 times the maximum latency.
+    CHALLENGES = 4,
     // Challenge timeouts are multiplied by 1 + (number of processes) / CROWD (PROTOCOL.md M5).
     CROWD = 16,
-    PAUSE_STEPS = 64, // the pause between handshakes is gap / PAUSE_STEPS for each process
+    // The pause between two handshakes grows by 1 / PAUSE_STEPS of the retry interval for each
+    // process in the group.
+    PAUSE_STEPS = 64,
     // The clocks of two hosts may drift apart by 1 part in DRIFT_DIVISOR (PROTOCOL.md K4).
     DRIFT_DIVISOR = 1000,
     LEGACY_AGE_MAX_S = 300, // tolerated clock difference to a node of release 0.2.0
@@ -42,7 +45,8 @@ struct sender {
     uint64_t floor;
     int64_t heard_ns;
     // Packets with a counter up to `overtaken` are rejected as too late (PROTOCOL.md K2). `pending`
-    // is the next value of `overtaken`, and was recorded at `pending_ns`.
+    // is the newest counter seen at `pending_ns`; it becomes `overtaken` once reordered packets
+    // have had time to arrive.
     uint64_t overtaken, pending;
     int64_t pending_ns;
     // The estimated offset of the local clock from the sender's clock, and when it was estimated.
@@ -51,14 +55,17 @@ struct sender {
     // Packets in the format of release 0.2.0 that carry this node name are rejected as replays
     // unless their time stamp is later than this (PROTOCOL.md K7).
     int64_t barrier_s;
-    // This node's challenge to the sender.
-    int challenges;           // the number of attempts so far
-    int64_t challenge_ns;     // when the next attempt is due, or the last one times out
-    uint64_t challenge_floor; // the lowest packet counter that a valid response may echo
-    uint64_t successor_floor; // the lowest counter that a new process of this name may echo
-    // This node's response to the sender's challenge.
-    int64_t response_ns;  // when the response is due
-    uint64_t quoted;      // the counter of the sender's latest handshake, to be echoed
+    int challenges; // how often the current challenge to this sender has been sent
+    // When this node repeats its challenge to the sender, or when the last attempt times out.
+    int64_t challenge_ns;
+    // A response counts only if it answers a challenge with at least this packet counter.
+    uint64_t challenge_floor;
+    // Another process with this node name is accepted only if it answers a challenge with at least
+    // this packet counter. An answer to an older challenge may come from a dead process.
+    uint64_t successor_floor;
+    int64_t response_ns; // when this node must respond to the sender's challenge
+    // The packet counter of the sender's latest handshake, which this node's response must repeat.
+    uint64_t quoted;
     int64_t listening_ns; // when the sender connected
 };
 
@@ -90,7 +97,7 @@ struct replay_guard {
     size_t held_bytes;
     bool has_fresh;        // `held` may contain packets that are ready for delivery
     struct held *released; // the packet last returned by guard_release(); freed by the next call
-    int64_t crowd;         // the number of other processes at the last count_crowd()
+    int64_t crowd;         // the number of other live processes in the group, as last counted
     int64_t due_ns;        // the earliest time at which a challenge or response is due
     int64_t quiet_ns;      // the earliest time at which the next handshake may be sent
 };
@@ -193,8 +200,8 @@ static void hold(struct replay_guard *guard, const struct seal_header *header,
     TAILQ_INSERT_TAIL(&guard->held, held, entry);
 }
 
-// Marks the buffered packets of a process as deliverable if their counter is at least `floor`.
-// Drops its other packets, and returns how many were dropped.
+// Releases the packets that were buffered while a process was unverified: marks those with a
+// counter of at least `floor` as deliverable, and drops the others. Returns the number dropped.
 static uint32_t settle_held(struct replay_guard *guard, uint64_t incarnation, uint64_t floor)
 {
     uint32_t dropped = 0;
@@ -289,9 +296,9 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     return unused;
 }
 
-// Records a packet counter, and returns false for a duplicate or a late packet (PROTOCOL.md K2). An
-// out-of-order packet is accepted for one to three times max(gap, 1 s) after a newer one, so that
-// an attacker cannot deliver a lost packet much later.
+// Records a packet counter, and returns false for a duplicate or a late packet (PROTOCOL.md K2). A
+// reordered packet is accepted only briefly after a newer one (one to three times `limit_ns`), so
+// that an attacker cannot deliver a lost packet much later.
 static bool is_unseen(struct sender *sender, const struct guard_time *time, uint64_t counter)
 {
     int64_t limit_ns = max_ns(time->gap_ns, NS_PER_S);
@@ -342,8 +349,8 @@ static int64_t spread_ns(const struct replay_guard *guard, const struct guard_ti
     return span_ns > 0 ? (int64_t)(random % span_ns) : 0;
 }
 
-// Schedules a challenge to `sender`, unless one is in progress. An already verified process must
-// prove that it is alive now, so its responses to earlier handshakes will not count.
+// Schedules a challenge to `sender`, unless one is in progress. If the sender is already verified,
+// only a response to this new challenge will count, because it must prove that it is still alive.
 static void challenge(struct replay_guard *guard, struct sender *sender, int64_t at_ns)
 {
     if (sender->challenges == 0) {
@@ -354,8 +361,8 @@ static void challenge(struct replay_guard *guard, struct sender *sender, int64_t
     }
 }
 
-// Marks a sender as unverified. If it was verified before, it must answer a new handshake;
-// otherwise a late response to an earlier one is still accepted.
+// Marks a sender as unverified. A sender that was verified before must then answer a new challenge.
+// For a sender that was never verified, a late response to an earlier challenge still counts.
 static void distrust(const struct replay_guard *guard, struct sender *sender)
 {
     sender->is_verified = sender->is_suspect = false;
@@ -432,8 +439,8 @@ static int64_t challenge_wait_ns(const struct guard_time *time, int challenges)
                                     : time->pace_ns / 4;
 }
 
-// Builds the handshake entry for one sender. If both a first challenge and a response are
-// scheduled, the entry carries both, even if only one is due.
+// Builds the part of a handshake that addresses `sender`: a challenge, a response or both. A
+// scheduled response or first challenge is included even if it is not due yet.
 static struct handshake_entry write_entry(const struct replay_guard *guard,
                                           const struct guard_time *time, struct sender *sender)
 {
@@ -540,9 +547,9 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
     settle_held(guard, sender->incarnation, sender->floor);
 }
 
-// Whether a response may be a delayed packet from a node's previous, dead process (PROTOCOL.md K5).
-// That is possible if it answers a handshake that was sent before another process with the same
-// name was first verified.
+// Whether a response may be a delayed packet from a dead process whose node has since restarted
+// (PROTOCOL.md K5). That is the case if another process with the same name was first verified after
+// this node sent the challenge that the response answers.
 static bool may_be_predecessor(const struct replay_guard *guard, const struct sender *sender,
                                uint64_t quoted)
 {
@@ -633,8 +640,9 @@ static bool is_timely(struct sender *sender, const struct guard_time *time,
     return true;
 }
 
-// Whether the named node is known to have run a release newer than 0.2.0 at or after `time_s`. A
-// packet in the old format with that time stamp is then a replay (PROTOCOL.md K7).
+// Whether the named node had already been upgraded from release 0.2.0, judged for a packet with the
+// time stamp `time_s`: a newer release is known to have run at or after that time. A packet in the
+// old format is then a replay (PROTOCOL.md K7).
 static bool is_upgraded(const struct replay_guard *guard, struct name name, int64_t time_s)
 {
     bool is_upgraded = name_equal(name, name_of(guard->config.name)) && time_s <= guard->opened_s;

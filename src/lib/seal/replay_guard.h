@@ -24,7 +24,8 @@ struct guard_time {
     int64_t now_ns; // monotonic
     int64_t wall_s; // wall clock; must be correct only to interoperate with release 0.2.0
     int64_t gap_ns, cycle_ns;
-    int64_t pace_ns; // the base interval of handshake retries: `gap_ns`, or more on a slow link
+    // The base interval of handshake retries: the maximum message latency, or more on a slow link.
+    int64_t pace_ns;
 };
 
 // A packet that has passed authentication and is not a handshake.
@@ -43,7 +44,7 @@ enum guard_verdict {
     GUARD_CLOCK,  // drop: sent by release 0.2.0, with a time stamp too far from this host's clock
 };
 
-// The result of guard_expire().
+// Describes a process that has not answered a challenge in time. Filled in by guard_expire().
 struct guard_failure {
     uint64_t incarnation;
     // The node's name if it was reported gone and then failed the challenge (PROTOCOL.md K6);
@@ -78,8 +79,8 @@ bool guard_release(struct replay_guard *guard, struct guard_packet *packet);
 // authenticated (PROTOCOL.md K6).
 void guard_check(struct replay_guard *guard, const struct guard_time *time, struct name name);
 
-// Excludes a departed node from the estimate of the group's size, until it sends again. The node
-// stays verified, so it is safe to call this function on an unauthenticated report.
+// Stops counting a node that has left toward the group's size, until it sends again. Its packets
+// are still accepted, so a forged report of its departure does no harm.
 void guard_note_departure(struct replay_guard *guard, struct name name);
 
 // Whether the group has so many processes that its handshakes are slowed down (PROTOCOL.md M5).
@@ -103,8 +104,8 @@ bool guard_write(struct replay_guard *guard, const struct guard_time *time, size
 void guard_link_up(struct replay_guard *guard, const struct guard_time *time,
                    struct handshake *hello);
 
-// Cancels all challenges and drops the buffered packets. Every sender must be verified again, so
-// that an attacker cannot later replay the packets sent during the outage.
+// Call when the link goes down. Cancels all challenges and drops the buffered packets. Every sender
+// must be verified again, so that an attacker cannot later replay the packets of the outage.
 void guard_link_down(struct replay_guard *guard);
 
 #endif
