@@ -16,7 +16,7 @@ struct resolver {
     void *context;
     pthread_mutex_t lock; // protects the next four fields
     int references;       // one for the handle and one for the thread
-    bool is_closing;      // the thread must not signal `wake`
+    bool is_closing;      // the handle is being closed, so the thread must not signal it any more
     int error;
     struct addrinfo *found;
     char port[12];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The page that agents serve, and that a run of the simulator is put into: page.html, as `embed`
-// has made it part of the program.
+// The web page page.html, compiled into the program by the `embed` script. The daemon serves the
+// page, and the simulator uses it to display a run.
 #ifndef PAGE_PAGE_H
 #define PAGE_PAGE_H
 
@@ -9,8 +9,10 @@
 struct page {
     const char *html; // UTF-8, ends in NUL
     size_t len;
-    const char *etag;   // in quotes; another page has another one
-    const char *policy; // Content-Security-Policy: the page's own style and script, and its agent
+    const char *etag; // the HTTP ETag, including its quotes; changes with the page's content
+    // The Content-Security-Policy. Allows only the page's own style and script, and requests to the
+    // server that the page came from.
+    const char *policy;
 };
 
 extern const struct page live_page;
