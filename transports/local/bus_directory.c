@@ -55,8 +55,8 @@ size_t bus_group_path(const struct bus_directory *bus, const char *group, char *
     return append_escaped(out, size, length, group, true);
 }
 
-// The longest socket path consists of the group's directory, '/', the leading '.' of a temporary
-// name, the member ID and a NUL.
+// Checks the length of the group's longest socket path, which is that of a temporary name:
+// "DIRECTORY/.MEMBER_ID" and a NUL.
 bool bus_group_fits(const struct bus_directory *bus, const char *group, char error[HOST_REASON_MAX])
 {
     char dir[BUS_PATH_BYTES];
@@ -144,8 +144,8 @@ bool bus_prepare(struct bus_directory *bus, char error[HOST_REASON_MAX])
     return true;
 }
 
-// The owner is not checked: any user who may write to the bus directory may create a group's
-// directory.
+// Does not check who owns the group's directory, because any user with write access to the parent
+// directory may create it.
 bool bus_prepare_group(const struct bus_directory *bus, const char *path,
                        char error[HOST_REASON_MAX])
 {

@@ -11,7 +11,7 @@
 #include <sys/un.h>
 
 enum {
-    MEMBER_DIGITS = 16,       // length of a member ID: the node's incarnation in hexadecimal
+    MEMBER_DIGITS = 16,       // length of a member ID: the random ID of its process, in hexadecimal
     MEMBER_ABOUT_BYTES = 4096 // maximum size of an announcement
 };
 

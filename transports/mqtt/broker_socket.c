@@ -96,6 +96,7 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
 void mqtt_socket_acknowledge(const struct mqtt_socket *socket)
 {
     if (socket->fd >= 0) {
-        enable(socket->fd, TCP_QUICKACK); // the kernel resets this option by itself
+        // TCP_QUICKACK is not permanent, so it must be set again each time.
+        enable(socket->fd, TCP_QUICKACK);
     }
 }

@@ -18,8 +18,8 @@ struct mqtt_socket {
 // connecting.
 void mqtt_socket_prepare(struct mqtt_socket *socket);
 
-// Sets close-on-exec and TCP_NODELAY once the connection is established. If other connections to
-// the broker were opened at the same moment, all get both options and `fd` stays -1.
+// Finds the socket that Paho has just connected to the broker, and sets close-on-exec and
+// TCP_NODELAY on it. If several new sockets match, all get the options, and `socket->fd` stays -1.
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_addresses *broker);
 
 // Makes the kernel send a TCP ACK for received data now, instead of up to 40 ms later. Most brokers

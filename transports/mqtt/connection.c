@@ -83,8 +83,8 @@ void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t del
 void mqtt_connection_report_send_only(struct actor_transport *transport, const struct topic *topic)
 {
     char reason[HOST_REASON_MAX];
-    // With MQTT 3.1.1, write access may be missing too: the broker acknowledges a publish even if
-    // its ACL denies it.
+    // Name the access rights that may be missing. An MQTT 3.1.1 broker acknowledges a publish even
+    // if its ACL denies it, so there the cause may be write access as well as read access.
     const char *rights = transport->negotiation.connect_params.version == MQTT_5
                              ? "publish to that topic, but not subscribe"
                              : "lack read or write access to that topic";
@@ -137,7 +137,8 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     char found[HOST_REASON_MAX];
     transport->limits = item->limits;
     mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
-    transport->noop_type = NOOP_SUBSCRIBE; // every usable broker answers this kind of ping
+    // Ping the broker with a dummy SUBSCRIBE at first, because every usable broker answers that.
+    transport->noop_type = NOOP_SUBSCRIBE;
     transport->noop_sent_ns = 0;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
@@ -164,9 +165,9 @@ static void forget_flapping(struct actor_transport *transport)
     transport->flap_count = 0;
 }
 
-// Returns the retry delay while the broker is down. Also resets the count of short-lived
-// connections, because the outage explains the earlier disconnects. The delay is minimal if the
-// broker may be restarting, or if the failed attempt itself took long.
+// Returns the delay before the next connect while the broker is down. The delay is short if the
+// broker may be restarting or the failed attempt took long; otherwise it backs off. Also resets the
+// count of short-lived connections, because the outage explains those.
 static uint64_t delay_while_away(struct actor_transport *transport, bool was_reached,
                                  bool took_long)
 {
@@ -184,8 +185,8 @@ static uint64_t delay_after_refusal(struct actor_transport *transport, int code)
     return is_starting ? delay_while_away(transport, true, false) : RETRY_REFUSED_MS;
 }
 
-// Schedules the next attempt after a failed connect. The failure is not reported to the host if it
-// came quickly and other connect options remain to be tried. A slow failure is always reported,
+// Schedules the next attempt after a failed connect, and reports the failure to the host. A quick
+// failure is not reported while other connect options remain to be tried. A slow failure always is,
 // because the server may not be an MQTT broker at all.
 void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt_item *item)
 {
@@ -264,9 +265,9 @@ static int open_probe(const struct actor_transport *transport)
     return fd;
 }
 
-// Backs off if the test connection is still open, which shows that the broker runs. Otherwise
-// reconnects at once. recv() detects a proxy that accepted the connection and then closed it
-// because its broker is down.
+// Evaluates the TCP connection that tests whether the broker is running. If it is open, the broker
+// dropped this client on purpose, so back off; otherwise reconnect at once. recv() detects a proxy
+// that accepted the connection and then closed it because its broker is down.
 static void end_probe(struct actor_transport *transport)
 {
     char byte;

@@ -12,8 +12,8 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 // Starts a connect attempt. There must be no current connection.
 void mqtt_connection_start(struct actor_transport *transport);
 
-// Records whether this node is known to receive messages on a topic, and updates the count of
-// unverified topics.
+// Records whether the subscription to `topic` is known to deliver messages, and updates the count
+// of topics for which that is still unknown.
 void mqtt_connection_set_verified(struct actor_transport *transport, struct topic *topic,
                                   bool is_verified);
 

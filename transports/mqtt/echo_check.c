@@ -8,7 +8,8 @@
 #include <stdio.h>
 
 enum {
-    ECHO_MS = 1000, // echo timeout, after which the node sends another probe
+    // If the broker has not sent a published packet back within this time, a test packet follows.
+    ECHO_MS = 1000,
 };
 
 static void on_echo_due(uv_timer_t *timer);
@@ -120,8 +121,8 @@ static void reprobe_all(struct actor_transport *transport)
     }
 }
 
-// Sends a QoS 1 test packet on each topic where the echo of a QoS 0 packet is overdue. The broker's
-// acknowledgement and echo of the test packet show whether the first packet was lost, blocked by an
+// Sends a QoS 1 test packet on each topic where the broker is late in sending back a QoS 0 packet.
+// QoS 0 has no acknowledgement, so only the test shows whether that packet was lost, blocked by an
 // ACL or just delayed.
 static void probe_after_missing_qos0(struct actor_transport *transport, int64_t due_ns)
 {
@@ -153,9 +154,10 @@ static bool is_subscribing(const struct actor_transport *transport, bool for_lon
     return false;
 }
 
-// Finds a topic on which the broker has not echoed a packet in time. Picks the topic that was
-// joined first, so that the error message stays the same. Unacknowledged packets get a much longer
-// timeout, because the broker may just be slow and a test packet would add to its load.
+// Finds a topic on which the broker has not sent this node's packet back in time. Picks the topic
+// that was joined first, so that the error message stays the same. A packet that the broker has not
+// even acknowledged gets a much longer timeout: the broker may just be slow, and a test packet
+// would add to its load.
 static const struct topic *find_send_only(const struct actor_transport *transport, int64_t due_ns)
 {
     int64_t long_due_ns = due_ns - SUBSCRIBE_MS * NS_PER_MS;
@@ -170,9 +172,9 @@ static const struct topic *find_send_only(const struct actor_transport *transpor
     return NULL;
 }
 
-// Checks for overdue echoes. A missing echo first triggers another test packet, because
-// subscriptions use QoS 0 and may lose a packet. If the broker acknowledges that packet but does
-// not echo it either, the link is reported as down.
+// Checks that the broker has sent this node's packets back in time. A missing packet first triggers
+// a test packet, because subscriptions use QoS 0 and may lose one. If the broker acknowledges the
+// test packet but does not send it back either, the link is reported as down.
 static void on_echo_due(uv_timer_t *timer)
 {
     struct actor_transport *transport = timer->data;
@@ -220,8 +222,8 @@ void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *to
         uv_timer_stop(&transport->echo_timer);
     }
     mqtt_connection_report_up_if_verified(transport);
-    // Report the packet as acknowledged only if no older packet, on any topic, still awaits its
-    // echo.
+    // Report the packet as acknowledged only if the broker has also sent back all older packets, on
+    // every topic.
     if (sent_ns < oldest_ns) {
         mqtt_echo_check_report_ack(transport, sent_ns);
     }

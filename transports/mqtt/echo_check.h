@@ -14,17 +14,18 @@
 // subscriptions.
 void mqtt_echo_check_schedule(struct actor_transport *transport);
 
-// Publishes a packet and records that the broker must echo it back. If the echo arrives in time,
-// the timer that checks for missing echoes is stopped.
+// Publishes a packet, and starts a timer that checks whether the broker sends the packet back to
+// this node.
 int mqtt_echo_check_publish(struct actor_transport *transport, struct topic *topic,
                             const void *bytes, size_t len,
                             struct mqtt_publish_options publish_options);
 
-// Returns the send time of the oldest packet without an echo, over all topics, or INT64_MAX.
+// Returns the send time of the oldest packet, on any topic, that the broker has not yet sent back
+// to this node, or INT64_MAX.
 int64_t mqtt_echo_check_missing_ns(const struct actor_transport *transport);
 
-// Publishes a test packet on a newly subscribed topic; its echo shows that the subscription works.
-// A host callback may leave the group or close the transport during this call.
+// Publishes a test packet on a newly subscribed topic. If the broker sends it back, the
+// subscription works. A host callback may leave the group or close the transport during this call.
 void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topic);
 
 // Sends the topic's test packet after a random delay. When many nodes start at once, a packet from

@@ -84,8 +84,8 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     if (mqtt_presence_receive(transport->presence, item->text, item->bytes, item->len,
                               item->retain)) {
         if (transport->state == SUBSCRIBING) {
-            mqtt_connection_set_state(transport, SUBSCRIBING,
-                                      SUBSCRIBE_MS); // still receiving: restart the timeout
+            // The broker is still delivering messages, so restart the subscription timeout.
+            mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
         } else if (transport->state == UP && mqtt_presence_is_withheld(transport->presence) &&
                    mqtt_negotiation_downgrade(&transport->negotiation)) {
             mqtt_connection_retry_later(

@@ -19,10 +19,12 @@ enum {
     QUERY_JITTER_MS = 2000,   // maximum jitter of that delay
     RESPONSE_JITTER_MS = 500, // maximum jitter before responding to a query
     DEFER_MS = 3000,          // another node's query postpones this node's query by this time
-    PROMPT_MS = 500,          // a slower acknowledgement means this node may have been cut off
-    ECHO_MS = 1000,           // time for the broker to send this node's announcement back
-    ABOUT_MAX = 4096,         // maximum size of an announcement, in bytes
-    NAME_MAX_BYTES = 64,      // limit for a node name
+    // If the broker takes longer than this to answer a ping, this node may have missed responses to
+    // its query, and repeats the query.
+    PROMPT_MS = 500,
+    ECHO_MS = 1000,      // time for the broker to send this node's announcement back
+    ABOUT_MAX = 4096,    // maximum size of an announcement, in bytes
+    NAME_MAX_BYTES = 64, // limit for a node name
     UNCONFIRMED_MAX = 4096,
     QUERIED_MAX = 16, // nodes per query; limited because every response goes to all nodes
     // Query delays are multiplied by 1 + (number of unconfirmed nodes) / CROWD.
@@ -38,21 +40,23 @@ struct unconfirmed {
     char name[];
 };
 
-// The stages of asking nodes whether they are still alive. If this node lost its connection
-// meanwhile, it would mistake live nodes for dead, so the last stage checks its own connection.
+// The stages of asking other nodes whether they are still alive. The last stage pings the broker,
+// because a failure of this node's own connection would make live nodes look dead.
 enum stage {
     WAITING,   // the query is delayed, in case another node sends one first
     QUERYING,  // the query was sent, and the broker has not yet acknowledged it
     LISTENING, // waiting for responses
-    VERIFYING  // waiting for a round trip to the broker, so that no response is in transit
+    VERIFYING  // waiting for a ping reply from the broker, which follows any pending response
 };
 
 // Whether the broker forwards announcements to existing subscribers.
 enum delivery {
     DELIVERY_UNKNOWN,
     DELIVERY_SEEN,
-    DELIVERY_PROBED,  // this node's announcement was not echoed; a test query was sent
-    DELIVERY_WITHHELD // a query was delivered but no announcement, although both match one filter
+    // The broker has not sent this node's announcement back, so a test query was published.
+    DELIVERY_PROBED,
+    // The broker delivers queries but not announcements, although one subscription covers both.
+    DELIVERY_WITHHELD
 };
 
 struct mqtt_presence {
@@ -183,7 +187,9 @@ static void expire_queried(struct mqtt_presence *p)
 {
     struct unconfirmed *node;
     while (p->is_up && (node = remove_unconfirmed(p, find_queried(p))) != NULL) {
-        clear_stale(p, node->name); // the host may close the transport
+        // This reports the node as gone; the host's callback may close the transport, which ends
+        // the loop.
+        clear_stale(p, node->name);
         free(node);
     }
 }
@@ -223,9 +229,9 @@ static void send_query(struct mqtt_presence *p)
     p->send(p->context, p->query_topic, names, len, false, 0);
 }
 
-// Returns the factor by which query delays are multiplied; it grows with the number of unconfirmed
-// nodes. Those nodes may all be about to send a query too, although one query suffices, and
-// responses take longer when many nodes start at once.
+// Returns the factor that stretches the delays of liveness queries. It grows with the number of
+// nodes not yet known to be alive: those may all be about to send a query, although one suffices,
+// and responses take longer when many nodes start at once.
 static uint64_t delay_factor(const struct mqtt_presence *p)
 {
     return 1 + (uint64_t)p->unconfirmed_index.count / CROWD;
@@ -288,9 +294,9 @@ static bool may_be_name(const char *name)
     return len <= NAME_MAX_BYTES && name[len] == '\0';
 }
 
-// Postpones this node's pending query for live nodes. Called when another node sends such a query,
-// because the responses reach all nodes. While many nodes are unconfirmed, also called for every
-// new announcement.
+// Postpones this node's query that asks which nodes are alive. Called when another node sends such
+// a query, because the responses reach all nodes. Also called for every new announcement while many
+// nodes are not yet known to be alive.
 static void defer_query(struct mqtt_presence *p)
 {
     if (p->stage == WAITING && uv_is_active((uv_handle_t *)&p->query_timer)) {
@@ -360,8 +366,8 @@ bool mqtt_presence_receive(struct mqtt_presence *p, const char *topic, const voi
         return false;
     }
     bool is_own = strcmp(topic, p->topic) == 0;
-    // A live message shows that the broker forwards announcements. This node's own announcement
-    // counts even with the retain flag, which some brokers leave set on live messages.
+    // A message without the retain flag shows that the broker forwards new announcements. So does
+    // this node's own announcement with the flag, because some brokers never clear the flag.
     if (!retained || (is_own && p->is_up)) {
         p->delivery = DELIVERY_SEEN;
     }

@@ -56,8 +56,8 @@ void mqtt_presence_acked(struct mqtt_presence *presence, int64_t sent_ns);
 // this to MQTT 5 clients: a wildcard filter receives no message published with the retain flag.
 bool mqtt_presence_is_withheld(const struct mqtt_presence *presence);
 
-// Returns whether many nodes are known only from retained messages. Those nodes may all have just
-// connected, and be about to send the same queries and test packets as this node.
+// Returns whether many nodes are known only from retained messages. That suggests that many nodes
+// are starting at once, and are about to send the same queries and test packets as this node.
 bool mqtt_presence_is_crowded(const struct mqtt_presence *presence);
 
 // Handles a message and returns true if `topic` is a presence topic. `retained` is the retain flag.

@@ -35,9 +35,9 @@ enum {
 // Dummy requests whose response confirms that the broker is reachable; Paho has no call that sends
 // a PINGREQ. There are several types, because each type is ignored by some brokers.
 enum noop_type {
-    NOOP_UNSUBSCRIBE, // invisible to other clients, and costs the broker nothing
-    NOOP_SUBSCRIBE,   // costs the broker a little memory
-    NOOP_PUBLISH,     // may be forwarded to other brokers by a bridge
+    NOOP_UNSUBSCRIBE, // a dummy UNSUBSCRIBE: invisible to other clients, and free for the broker
+    NOOP_SUBSCRIBE,   // a dummy SUBSCRIBE, which costs the broker a little memory
+    NOOP_PUBLISH,     // a dummy PUBLISH, which a bridge may forward to other brokers
     NOOP_TYPE_COUNT
 };
 
@@ -66,7 +66,7 @@ struct actor_transport {
     struct mqtt_worker *worker;
     uv_async_t wakeup;
     uv_timer_t timer;      // timeout of the current state
-    uv_timer_t echo_timer; // runs while an echo is outstanding
+    uv_timer_t echo_timer; // runs while the broker has yet to send back a published packet
     int batch_fd;          // timerfd for event batching; -1 until needed
     uv_poll_t batch_poll;  // watches batch_fd
     uv_idle_t requests;    // wakes the worker once per loop iteration
@@ -76,7 +76,7 @@ struct actor_transport {
     struct mqtt_negotiation negotiation;
     struct mqtt_limits limits; // limits of the current broker
     enum noop_type noop_type;  // type of dummy request used as a ping on this connection
-    int64_t noop_sent_ns;      // when the last such ping was sent at the host's request
+    int64_t noop_sent_ns;      // when the host last had a ping sent to the broker; 0: never
     bool wants_ack;            // send a ping at the end of this loop iteration
     struct backoff retry;
     struct backoff flap_backoff; // backoff after short-lived connections
@@ -87,7 +87,8 @@ struct actor_transport {
     int broker_port;
     char broker_address[64]; // the broker's IP address; "" before the first connection
     int64_t confirmed_ns;    // send time of the newest acknowledged request
-    int64_t reprobed_ns;     // when test packets were resent because of a missing echo, or 0
+    // When test packets were last sent because the broker had not sent a packet back; 0: none sent.
+    int64_t reprobed_ns;
     struct host_status reported;
     struct channel_entry *groups;
     struct channel_table topics;   // `groups`, indexed by name

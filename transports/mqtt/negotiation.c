@@ -15,8 +15,8 @@ enum {
     TIMEOUT_FIRST_S = 3, // initial connect timeout; Paho checks timeouts only every 3 s
     TIMEOUT_MAX_S = 24,  // maximum connect timeout, for a broker flooded with connects
     SUSPECT_WILL = 4,    // unanswered connects (two per MQTT version) before trying without a will
-    // If MQTT 5 has worked before, this many connects must go unanswered before MQTT 3.1.1 is
-    // tried, because the broker may just be hung.
+    // The number of unanswered connects before falling back to MQTT 3.1.1, if MQTT 5 has worked
+    // before. A single one is not enough, because the broker may just be hung.
     SUSPECT_VERSION5 = 3
 };
 
@@ -156,7 +156,8 @@ static const char *change_will(struct mqtt_negotiation *negotiation, int reason)
     case MQTT_WILL_NONE:
         break;
     }
-    connect_params->will = MQTT_WILL_EMPTY; // restore the default will, which was not the cause
+    // The broker refused the connect even without a last-will message, so restore the default will.
+    connect_params->will = MQTT_WILL_EMPTY;
     return NULL;
 }
 

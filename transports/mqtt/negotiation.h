@@ -15,7 +15,7 @@ enum mqtt_version { MQTT_3_1_1 = 4, MQTT_5 = 5 }; // protocol level on the wire
 // connection is lost, which clears the node's presence message (PROTOCOL.md H1).
 enum mqtt_will {
     MQTT_WILL_EMPTY,
-    MQTT_WILL_BYTE, // payload MQTT_GONE, which peers treat like an empty will
+    MQTT_WILL_BYTE, // a last-will message with the payload MQTT_GONE instead of an empty one
     MQTT_WILL_NONE  // no will: peers detect this node's failure only by timeout
 };
 
@@ -45,8 +45,8 @@ struct mqtt_negotiation {
     struct mqtt_connect_params connect_params; // options for the next connect
     int64_t v5_requested_ns;                   // when MQTT 5 was last requested
     int unanswered;                            // consecutive connects without a response
-    // The last connect succeeded slowly after unanswered attempts, so the broker was probably
-    // overloaded.
+    // True if the broker seems overloaded: the last connect succeeded, but slowly and only after
+    // unanswered attempts. The next connect then tries MQTT 5 again.
     bool is_busy;
     bool has_v5_worked; // MQTT 5 has worked during this process's lifetime
     // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
@@ -68,10 +68,11 @@ void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns
 // whether the keepalive changed.
 bool mqtt_negotiation_shorten_keepalive(struct mqtt_negotiation *negotiation, int keepalive_s);
 
-// Chooses the options for the next attempt after the broker refused a connect (`reason` > 0) or did
-// not respond (`reason` is 0). A silent broker may be overloaded, so the timeout grows each time
-// MQTT 5 is retried. Returns a log message that describes the fallback, "" if there is nothing new
-// to log, or NULL if there is no fallback and the failure must be reported to the host.
+// Chooses the options for the next connect after the broker has refused one (`reason` > 0) or has
+// not responded (`reason` is 0). The timeout grows with each retry of MQTT 5, because a silent
+// broker may be overloaded.
+// Returns a log message about the fallback, or "" if there is nothing new to log. Returns NULL if
+// no fallback is left; the caller must then report the failure.
 const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int reason);
 
 // Call after a connect that did not reach the broker. If earlier attempts went unanswered, returns

@@ -25,7 +25,7 @@ enum {
     MESSAGES_MAX = 4096,             // received messages queued for the loop
     MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
     WINDOW = 16,          // maximum requests awaiting a response; the broker may allow fewer
-    WINDOW_QOS0 = 128,    // the same limit for QoS 0 publishes, which complete once written
+    WINDOW_QOS0 = 128,    // maximum QoS 0 publishes that are not yet written to the socket
     UNANSWERED_MAX = 256, // timed-out requests after which the connection is closed
 };
 
@@ -51,7 +51,7 @@ enum phase {
     IDLE,
     CONNECTING,
     CONNECTED,
-    WITHDRAWING, // the event loop hangs; clearing the presence message before disconnecting
+    WITHDRAWING, // the event loop hangs, so the worker clears this node's presence and disconnects
     BROKEN
 };
 
@@ -326,8 +326,8 @@ static bool can_submit(struct mqtt_worker *worker, const struct mqtt_item *next)
            worker->unconfirmed < (next->is_qos0 ? WINDOW_QOS0 : WINDOW) && !is_full;
 }
 
-// Returns the next request that can be sent, or NULL. Requests for a closed connection precede the
-// next connect request in the queue and are discarded here, so stale packets are never sent.
+// Returns the next request that can be sent, or NULL. While disconnected, discards all requests
+// before the next connect request, so that packets for an old connection are never sent.
 static struct mqtt_item *next_request(struct mqtt_worker *worker)
 {
     struct mqtt_item *item;
@@ -612,8 +612,8 @@ static void enqueue(struct mqtt_worker *worker, struct mqtt_item *item)
 unsigned mqtt_worker_connect(struct mqtt_worker *worker,
                              const struct mqtt_connect_params *connect_params)
 {
-    // Reserve MQTT_REASON_MAX payload bytes. They directly follow the empty `text`, so the worker
-    // can later write an address or an error message into `text`.
+    // Allocate MQTT_REASON_MAX spare bytes after the item's empty `text`, so that the worker can
+    // later write the broker's address or an error message there.
     struct mqtt_item *item = item_new(MQTT_CONNECT, "", NULL, MQTT_REASON_MAX);
     struct mqtt_item *lost = item_new(MQTT_LOST, "", NULL, 0);
     if (item == NULL || lost == NULL) {

@@ -74,7 +74,8 @@ void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_ty
         if (transport->limits.qos > 0) {
             mqtt_worker_publish(transport->worker, topic, "", 0, (struct mqtt_publish_options){0});
             break;
-        } // QoS 0 is not acknowledged, so subscribe instead
+        }
+        // This broker has only QoS 0 and would not acknowledge a publish, so subscribe instead.
         // fall through
     case NOOP_SUBSCRIBE:
     case NOOP_TYPE_COUNT:

@@ -10,13 +10,17 @@
 #include <uv.h>
 
 enum {
-    LIST_MAX = 512 * 1024,       // maximum member list size in bytes; enough for about 1000 agents
-    RESPONSE_TIMEOUT_MS = 60000, // long, because the main connection detects a dead agent sooner
+    LIST_MAX = 512 * 1024, // maximum member list size in bytes; enough for about 1000 agents
+    // Timeout for a response of the Serf agent. It can be long, because the transport's other
+    // connection detects a dead agent sooner.
+    RESPONSE_TIMEOUT_MS = 60000,
     RETRY_MS = 2000,
-    // Maximum random delay before setting a tag. An agent may keep only one of two simultaneous
-    // updates.
+    // Maximum random delay before this node sets its tag (a key-value pair) on the Serf agent. An
+    // agent may keep only one of two simultaneous updates.
     SPREAD_MS = 500,
-    MISSING_MS = 2000, // delay before a missing tag is set again, plus the jitter below
+    // If this node's tag has vanished from the Serf agent, it is set again after this delay plus
+    // jitter.
+    MISSING_MS = 2000,
     MISSING_JITTER_MS = 2000,
     // Each tag update is sent a second time after this delay. With five agents on a busy machine,
     // gossip misses an agent about once in 100 times, and that agent learns of the change up to 30
@@ -30,7 +34,7 @@ enum {
     ERROR_MAX = 512,
 };
 
-// A tag on a live Serf agent that announces another node.
+// Another node's announcement, found as a tag (key-value pair) on a live Serf agent.
 struct peer_tag {
     struct peer_tag *next;
     bool here; // present in the latest member list
@@ -45,20 +49,20 @@ struct serf_presence {
     void *context;
     struct serf_rpc *rpc; // NULL while disconnected
     uv_timer_t retry;     // reconnect delay, or the close timeout
-    uv_timer_t due;       // delay before the tag is set
+    uv_timer_t due;       // delays setting this node's tag on the Serf agent
     int open_handles;     // open timers and connections; the object is freed at 0
     bool is_up;           // the transport's link is up
     bool closing;
     bool is_ready; // handshake and authentication are complete
     bool listing;  // a request for the member list awaits its response
-    bool relist;   // membership changed meanwhile, so the list must be requested again
-    int tagging;   // number of tag updates that await a response
-    bool retag;    // set the tag again once the pending update is answered
+    bool relist;   // the Serf members changed during a list request, so it must be repeated
+    int tagging;   // the number of requests to set the Serf tag that await a response
+    bool retag;    // set the Serf tag again once the pending request is answered
     bool unset;    // the current announcement has not been sent yet
-    bool again;    // the tag update must be sent a second time, after REPEAT_MS
-    bool cut;      // the announcement was truncated, and that was logged
-    bool own_seen; // this node's tag was found in the member list being received
-    bool missing;  // this node's tag was absent from the last member list
+    bool again;    // the Serf tag must be set a second time, after REPEAT_MS, in case of loss
+    bool cut;      // the announcement was truncated to fit the Serf tag, and that was logged
+    bool own_seen; // this node's Serf tag was found in the member list being received
+    bool missing;  // this node's Serf tag was absent from the last member list
     // The last connection error, the last connection error logged, and the last tag error logged.
     char reason[ERROR_MAX], logged_reason[ERROR_MAX], logged_tag_error[ERROR_MAX];
     char *about;     // this node's announcement, or NULL
@@ -167,7 +171,7 @@ static void on_tag_set(struct serf_presence *p)
     size_t all = strlen(p->about), tag_len = strlen(p->tag_value);
     p->logged_tag_error[0] = '\0';
     if (p->unset) {
-        return; // the announcement has changed since this tag was sent
+        return; // the announcement has changed again, so this response is outdated
     }
     if (p->again) {
         uv_timer_start(&p->due, on_due, REPEAT_MS, 0);

@@ -27,7 +27,8 @@ int serf_presence_announce(struct serf_presence *presence, const char *about);
 void serf_presence_up(struct serf_presence *presence);
 void serf_presence_down(struct serf_presence *presence);
 
-// Removes this node's tag and closes. If `orderly`, waits briefly for the agent to confirm.
+// Removes this node's announcement from the Serf agent, and closes the connection. If `orderly`,
+// waits briefly for the agent to confirm.
 void serf_presence_close(struct serf_presence *presence, bool orderly);
 
 #endif

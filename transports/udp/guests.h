@@ -12,7 +12,7 @@ enum { GUESTS_MAX = 32, GUEST_MS = 30000, KEEPALIVE_MS = 10000 };
 
 struct guest {
     union udp_address address;
-    uint64_t until_ms; // this node sends to the guest until then; 0: unused entry
+    uint64_t until_ms; // this node sends to `address` until then; 0: unused entry
 };
 
 struct guests {
@@ -20,8 +20,8 @@ struct guests {
     struct guest list[GUESTS_MAX];
 };
 
-// Adds the sender of a datagram to the guests, or extends its entry. Returns false if the sender is
-// new and the list is full; existing guests are never evicted before they expire.
+// Adds a sender that is not a configured peer (a "guest") to the list, or extends its expiry.
+// Returns false if the sender is new and the list is full; entries are never evicted early.
 bool guests_admit(struct guests *guests, const union udp_address *from, uint64_t now_ms);
 
 void guests_remove(struct guests *guests, const union udp_address *address);

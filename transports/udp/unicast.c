@@ -314,8 +314,8 @@ int unicast_send(const struct unicast_target *target, int fd, struct iovec parts
     return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ? 0 : errno;
 }
 
-// Skips a guest whose address a name lookup has since added to the peers, because that node would
-// get each datagram twice.
+// Skips an unlisted sender whose address a DNS lookup has since added to the listed peers, because
+// that node would get each datagram twice.
 bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
                             uint64_t now_ms)
 {
