@@ -38,8 +38,8 @@ void configuration_at(const struct raft *r, uint64_t index, struct raft_members 
 // there.
 void configuration_on_compact(struct raft *r, uint64_t index);
 
-// Returns whether the member list is committed and has exactly two voters, including this member.
-// This member is then part of every majority (rule Q12).
+// Returns whether the cluster has exactly two voters, this member is one of them, and that member
+// list is committed. No majority can then form without this member (rule Q12).
 bool configuration_is_pair(const struct raft *r);
 
 #endif

@@ -13,10 +13,10 @@ static uint64_t last_term(const struct raft *r)
     return raft_log_term(&r->durable.log, r->durable.log.last);
 }
 
-// Returns whether this member is one of exactly two voters and was the last leader (rule Q12). A
-// leader of two voters can change the member list alone, so only the last leader knows that the
-// list is still current. The other voter cannot have become leader since, because it would have
-// needed this member's vote.
+// Returns whether the cluster has exactly two voters and this member was its most recent leader.
+// Only then may the other voter vote for it despite having lost data (rule Q12). The reason: a
+// leader of two voters can change the member list alone, so only the last leader knows that its
+// list is current. The other voter cannot have led since without this member's vote.
 static bool leads_pair(const struct raft *r)
 {
     return r->term.has_led_last && configuration_is_pair(r);
@@ -156,7 +156,8 @@ static void notify_non_member(const struct raft *r, const struct raft_message *m
 
 static bool grant_vote(struct raft *r, const struct raft_message *m)
 {
-    // A member that has lost data must not vote (rule Q12).
+    // A member that is recovering from data loss refuses to vote. The exception is a cluster of two
+    // voters in which the candidate was the last leader (rule Q12).
     if (r->term.catch_up != 0 && !m->is_pair) {
         return false;
     }

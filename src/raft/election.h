@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Raft elections: pre-vote, voting and leader stickiness (rules Q1 to Q4, Q13).
+// Raft elections: the pre-vote (a trial election), the vote itself, and the refusal to vote shortly
+// after hearing from a leader (rules Q1 to Q4, Q13).
 #ifndef RAFT_ELECTION_H
 #define RAFT_ELECTION_H
 

@@ -6,7 +6,8 @@
 #include "term.h"
 #include "util/time_units.h"
 
-// The longest heartbeat interval of release 0.2.0, with a margin for a late timer.
+// The longest heartbeat interval that a leader running release 0.2.0 can have: 6 s, plus 0.1 s in
+// case its timer is late.
 #define LEGACY_INTERVAL_MAX_NS (61 * NS_PER_S / 10)
 
 void follower_init(struct raft *r)
@@ -19,9 +20,9 @@ static void report_violation(struct raft_effects *fx, const char *text)
     output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
-// Measures the interval between the leader's heartbeats. A leader of release 0.2.0 does not report
-// its election timeout, so after two equal intervals the timeout is assumed to be ten intervals
-// (rule Q11).
+// Measures the time between the leader's heartbeats, to estimate the election timeout of a leader
+// running release 0.2.0, which does not report it. Such a leader sends ten heartbeats per timeout.
+// An interval is trusted once two in a row are nearly equal (rule Q11).
 static void record_round(struct follower_state *f, const struct raft_message *m)
 {
     if (m->round_ns <= f->round_ns) {
@@ -37,10 +38,11 @@ static void record_round(struct follower_state *f, const struct raft_message *m)
     f->round_ns = m->round_ns;
 }
 
-// Accepts the sender as leader, or returns false if the message must be ignored. After a change of
-// leader, only committed entries are known to match the leader's log. A member that is recovering
-// from data loss ignores a leader of release 0.2.0, because that release would wrongly count the
-// member towards majorities (rule Q12).
+// Records the sender of `m` as the current leader; returns false if the message must be ignored.
+// With a new leader, only the committed entries are assumed to match its log.
+//
+// While this member recovers from data loss, it ignores a leader that runs release 0.2.0: that
+// leader would wrongly count this member towards majorities (rule Q12).
 static bool accept_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.state == STATE_LEADER) {
@@ -90,8 +92,8 @@ static bool previous_entry_matches(const struct raft *r, const struct raft_messa
     return m->index <= r->committed || raft_log_term(&r->durable.log, m->index) == m->index_term;
 }
 
-// Returns whether this member lacks an entry that it has acknowledged to the current leader. That
-// happens only if its store was replaced with an older copy (rule Q12).
+// Returns whether this member has lost data: its log lacks an entry that it has acknowledged to the
+// current leader. That happens only if its store was replaced with an older copy (rule Q12).
 static bool has_lost_entries(const struct raft *r, const struct raft_message *m)
 {
     return m->index_hint > r->durable.log.last ||
@@ -147,8 +149,8 @@ void follower_receive_append(struct raft *r, const struct raft_message *m, struc
         match++;
     }
     r->follower.matched = match > r->follower.matched ? match : r->follower.matched;
-    // Commit no further than the entries just matched: later ones may differ from the leader's
-    // (rule Q8).
+    // Adopt the leader's commit index, but only as far as this log is known to match the leader's:
+    // later entries may differ (rule Q8).
     raft_log_commit(r, m->commit < match ? m->commit : match);
     term_on_configuration(r);
     if (m->round_ns != 0 && (m->count == 0 || r->durable.stored >= r->follower.matched)) {

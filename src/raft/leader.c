@@ -21,8 +21,9 @@ static int64_t heartbeat_ns(const struct raft *r)
     return r->leader.shortest_ns / 10;
 }
 
-// The leader's lease lasts 0.9 election timeouts from the start of a heartbeat round. That
-// tolerates a clock rate error of 5 %, because 0.9 / 0.95 < 1 / 1.05 (rule Q5).
+// Returns when the leader's lease ends if it is based on heartbeats sent at `round_ns`. Followers
+// elect no one else for a full election timeout, and the lease uses only 90 % of that. The margin
+// lets every clock run up to 5 % fast or slow: 0.9 / 0.95 < 1 / 1.05 (rule Q5).
 static int64_t lease_end_ns(int64_t round_ns, int64_t election_ns)
 {
     return round_ns + election_ns * 9 / 10;
@@ -59,9 +60,9 @@ static void probe(struct progress *peer, uint64_t next)
     peer->progress_ns = LONG_AGO_NS;
 }
 
-// Returns whether the peer counts towards majorities. A peer that is catching up after data loss
-// does not, unless there are only two voters: the leader is then part of every majority, so the
-// peer's loss is harmless (rule Q12).
+// Returns whether the peer's acknowledgements count towards a majority. They do not while the peer
+// is recovering from data loss. A cluster of two voters is the exception: every majority includes
+// the leader, which still has the data (rule Q12).
 static bool counts(const struct raft *r, const struct progress *peer)
 {
     return peer->barrier == 0 || configuration_is_pair(r);
@@ -114,7 +115,9 @@ void leader_append(struct raft *r, const struct raft_entry *entry)
 
 void leader_begin(struct raft *r)
 {
-    int64_t round_ns = r->leader.round_ns; // round times must never decrease, even across terms
+    // Keep the time of the last heartbeat from earlier terms: these times identify heartbeats, so
+    // they must never decrease.
+    int64_t round_ns = r->leader.round_ns;
     term_become_leader(r);
     r->leader = (struct leader_state){.elected_ns = r->now_ns,
                                       .round_ns = round_ns,
@@ -127,7 +130,8 @@ void leader_begin(struct raft *r)
 
 // --- Recovery of peers that have lost data (rule Q12) --------------------------------------------
 
-// Forgets what the peer has acknowledged, and searches for the point where the logs match again.
+// Forgets how much of the log the peer has acknowledged, and starts a new search for the last entry
+// that both logs share.
 static void forget_match(struct raft *r, struct progress *peer)
 {
     peer->match = peer->reported = 0;
@@ -137,8 +141,8 @@ static void forget_match(struct raft *r, struct progress *peer)
     r->leader.has_unsent = true;
 }
 
-// Tracks whether the peer is catching up after losing stored data. Returns false for a stale
-// response, sent before that loss.
+// Updates the leader's record of whether the peer is recovering from data loss, using the peer's
+// response `m`. Returns false if `m` must be ignored because it was sent before the loss.
 static bool track_catch_up(struct raft *r, struct progress *peer, const struct raft_message *m)
 {
     if (m->catch_up != 0 && m->catch_up != peer->catch_up) {
@@ -151,11 +155,11 @@ static bool track_catch_up(struct raft *r, struct progress *peer, const struct r
     return peer->barrier == 0 || m->catch_up != 0;
 }
 
-// Returns whether a peer that lost data may vote again. `barrier` is the index of a log entry
-// appended after the loss. Three conditions apply:
-//  - The others have committed that entry, so a vote that the peer forgot cannot elect anyone.
-//  - The peer has stored that entry, and therefore all entries that it ever acknowledged.
-//  - The promise not to vote that the peer made before the loss has expired (rule Q3).
+// Returns whether a peer that lost its stored data has recovered and may vote again. The leader
+// appended a marker entry after the loss, at log index `barrier`. All of these must hold:
+//  - The marker is committed. A candidate that got a vote which the peer forgot then cannot win.
+//  - The peer has stored the marker, and thus every entry that it acknowledged before the loss.
+//  - The time for which the peer had promised not to vote for others has passed (rule Q3).
 static bool has_caught_up(const struct raft *r, const struct progress *peer)
 {
     return r->committed >= peer->barrier && peer->match >= peer->barrier &&
@@ -193,8 +197,8 @@ static void on_rejected(struct raft *r, struct progress *peer, const struct raft
     r->leader.has_unsent = true;
 }
 
-// Returns whether the peer stores committed entries that it has not been told are committed. That
-// happens when faster peers formed the majority.
+// Returns whether the leader should send the peer its newer commit index, so that the peer can
+// apply entries that it already has. This arises when faster peers committed those entries first.
 static bool needs_commit_update(const struct raft *r, const struct progress *peer)
 {
     return peer->reported < r->committed && peer->reported < peer->match;
@@ -237,9 +241,9 @@ bool leader_voters_back_lease(const struct raft *r)
     return r->leader.lease_ns <= r->now_ns || quorum_promise_ns(r) >= r->leader.lease_ns;
 }
 
-// Finds the latest heartbeat round that a majority has acknowledged, and extends the lease. Both
-// stay valid after one membership change, because the majorities of consecutive configurations
-// overlap.
+// Finds the latest heartbeat that a majority of voters has acknowledged, and extends the leader's
+// lease accordingly. The results remain valid after one voter is added or removed, because any old
+// majority shares a voter with any new majority.
 static void update_quorum_round(struct raft *r)
 {
     uint64_t rounds[RAFT_VOTERS_MAX];
@@ -261,9 +265,10 @@ static void update_quorum_round(struct raft *r)
     }
 }
 
-// Records that the peer has acknowledged a heartbeat, and has thereby promised not to vote for one
-// election timeout. The leader's lease uses the shorter of the peer's timeout and its own. A peer
-// of release 0.2.0 reports no timeout, so the shortest timeout of any member is assumed (rule Q11).
+// Records that the peer has acknowledged the heartbeat sent at `round_ns`. The peer then votes for
+// no one else for one election timeout, which lets the leader extend its lease. The shorter of the
+// peer's and the leader's timeout is used. Release 0.2.0 does not report its timeout, so for such a
+// peer the shortest timeout of any member is assumed (rule Q11).
 static void on_round_acknowledged(struct raft *r, struct progress *peer, int64_t round_ns)
 {
     int64_t election_ns = peer->election_ns != 0 ? peer->election_ns : r->leader.shortest_ns;
@@ -288,8 +293,8 @@ void leader_receive_append_response(struct raft *r, const struct raft_message *m
     }
     bool is_new_round = m->round_ns > peer->round_ns;
     if (m->is_legacy && is_new_round && !m->ok && m->index <= peer->match) {
-        // The peer rejects an entry that it had acknowledged, so it has lost data. Release 0.2.0
-        // does not report such a loss itself.
+        // The peer rejects an entry that it acknowledged earlier, so it has lost data:
+        // resynchronize its log. A peer running release 0.2.0 gives no other sign of such a loss.
         forget_match(r, peer);
     }
     if (is_new_round && counts(r, peer)) {
@@ -386,9 +391,9 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     if (peer->awaits_release && peer->barrier == 0) {
         m->catch_up = peer->catch_up;
     } else if (!peer->awaits_release && peer->barrier != 0) {
-        // The peer is recovering from data loss but no longer reports that, so it may have lost
-        // data again. Claim that it acknowledged an impossibly high log index, which makes the peer
-        // restart its recovery (rule Q12).
+        // The peer has stopped reporting its unfinished recovery from data loss, so it may have
+        // lost data again. Make it start over, by claiming that it acknowledged a log index that it
+        // cannot have (rule Q12).
         m->index_hint = RAFT_NUMBER_MAX - 1;
     } else {
         m->index_hint = peer->match;
@@ -397,8 +402,8 @@ static struct raft_message *emit_append(const struct raft *r, struct raft_effect
     return m;
 }
 
-// Sends an append without entries. The message refers to a log entry that the peer is known to
-// have, so the peer never rejects it and can respond at once.
+// Sends a heartbeat: an AppendEntries message without entries. Its "previous entry" is one that the
+// peer is known to have, so the peer always accepts the message and can respond at once.
 static void send_heartbeat(const struct raft *r, struct progress *peer, bool wants_response,
                            struct raft_effects *fx)
 {
@@ -431,14 +436,14 @@ static void send_entries(const struct raft *r, struct progress *peer, struct raf
         peer->progress_ns = r->now_ns;
     } else if (peer->mode == PROGRESS_PROBE) {
         peer->progress_ns = r->now_ns;
-        return; // while probing, `next` advances only when the peer responds
+        return; // the peer may reject these entries, so advance `next` only on its response
     }
     peer->next += m->count;
     peer->reported = r->committed < peer->next ? r->committed : peer->next - 1;
 }
 
-// Returns whether entries may be sent to the peer now. After half an election timeout without
-// progress, the peer returns to probing and the unacknowledged entries are resent.
+// Returns whether log entries may be sent to the peer now. If the peer has acknowledged nothing new
+// for half an election timeout, the unacknowledged entries are resent, one message at a time.
 static bool may_send(const struct raft *r, struct progress *peer)
 {
     const struct raft_log *log = &r->durable.log;
@@ -531,9 +536,10 @@ void leader_on_stored(struct raft *r)
     r->leader.outpaced_ns = RAFT_NEVER;
 }
 
-// Returns whether the leader should step down because its disk is slow. If the other members commit
-// entries that this disk has not stored yet, their disks are faster and the normal stall limit
-// applies. Otherwise their disks may be just as slow, so the limit is three times as long.
+// Returns whether the leader should step down because its disk is slow. That is so in two cases:
+//  - For raft_log_stall_ns(), the others have been committing entries that this disk still lacks.
+//  - A write has been pending three times that long. This limit is higher because the other
+//    members' disks may be just as slow.
 bool leader_is_disk_stalled(const struct raft *r)
 {
     return r->now_ns - r->leader.outpaced_ns >= raft_log_stall_ns(r) ||

@@ -20,7 +20,7 @@ void leader_on_snapshot_sent(struct raft *r, uint64_t id);
 // resending.
 void leader_on_connection_lost(struct raft *r, uint64_t id);
 
-// Requests a heartbeat round at the next timer.
+// Makes the leader send heartbeats to all peers on the next timer input, without the usual wait.
 void leader_request_round(struct raft *r);
 // Starts a heartbeat round and returns true if a round is due.
 bool leader_start_round(struct raft *r);
@@ -29,9 +29,9 @@ bool leader_start_round(struct raft *r);
 void leader_send(struct raft *r, bool round, struct raft_effects *fx);
 // Steps down if no majority has responded for one election timeout (rule Q5).
 void leader_check_quorum(struct raft *r);
-// Handles the peers that are recovering from data loss (rule Q12). Appends an empty log entry that
-// such a peer must store. Once that entry is committed and the peer has it, the peer counts towards
-// majorities again.
+// Advances the recovery of peers that have lost stored data (rule Q12). The leader appends an empty
+// log entry as a marker. When the marker is committed and such a peer has stored it, the peer
+// counts towards majorities again.
 void leader_poll_catch_ups(struct raft *r);
 // Updates the detection of a stalled disk after a finished write (rule Q14). Call it before
 // advancing the commit index.
@@ -42,7 +42,8 @@ bool leader_is_disk_stalled(const struct raft *r);
 const struct progress *leader_progress(const struct raft *r, uint64_t id); // NULL: unknown peer
 // Returns whether this member is the leader and has committed an entry of the current term.
 bool leader_has_committed_in_term(const struct raft *r);
-// Returns whether a majority of the current voters has promised the whole remaining lease.
+// Returns whether a majority of the current voters has promised to elect no other leader until this
+// leader's lease ends. May be false just after the voters have changed.
 bool leader_voters_back_lease(const struct raft *r);
 // Returns whether a committed configuration excludes this member as a voter.
 bool leader_is_removed(const struct raft *r);

@@ -24,8 +24,8 @@ static void report_lease(struct raft *r, enum raft_effect_type type, struct raft
     output_effect(fx, type)->until_ns = r->reported.until_ns;
 }
 
-// Reports changes of the leader's lease. A renewal is reported only when the lease has grown by 0.3
-// election timeouts, which limits the rate of events.
+// Tells the application when the leader's lease starts, is extended or ends. To limit the rate of
+// events, an extension is reported only once it amounts to 0.3 election timeouts.
 static void notify_lease(struct raft *r, struct raft_effects *fx)
 {
     bool may_act = leader_has_committed_in_term(r) && !r->transfer.is_timeout_now_sent &&

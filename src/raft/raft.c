@@ -37,7 +37,8 @@ static bool is_valid_append(const struct raft_message *m)
     return true;
 }
 
-// Term 0 is valid only in a vote response: a new member has no term yet but can answer a pre-vote.
+// Returns whether a received message is addressed to this member and has all fields in range. Only
+// a vote response may have term 0, because a new member can answer a pre-vote before it has a term.
 static bool is_valid(const struct raft *r, const struct raft_message *m)
 {
     return m->from != 0 && m->from != r->config.id && m->to == r->config.id &&
@@ -93,8 +94,9 @@ static void dispatch_message(struct raft *r, const struct raft_message *m, struc
     }
 }
 
-// Adopts the message's term if it is higher (rule Q1). Returns whether to process the message. A
-// stale term is accepted only in a pre-vote response, because the voter's term may lag (rule Q2).
+// Compares the message's term with this member's, and returns whether to process the message. A
+// higher term is adopted (rule Q1). A message with a lower term is rejected, unless it answers a
+// pre-vote: a voter whose term lags may still grant that (rule Q2).
 static bool enter_term(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (m->term < r->term.number) {

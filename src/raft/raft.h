@@ -74,11 +74,12 @@ struct raft_config {
 struct raft_saved {
     uint64_t term, vote;
     struct raft_snapshot snapshot;
-    // The store was just created, so this member has made no promise to a leader and may vote at
-    // once (rule Q4).
+    // True if the store or the cluster was just created, so the member may vote at once. After a
+    // restart it must first wait, because a leader may still rely on it not voting for others (rule
+    // Q4).
     bool is_new;
-    // For how long after this start the member must not vote, as last returned by
-    // raft_promise_ns(); 0 if no value was stored (rule Q11).
+    // How long this member must refuse to vote after starting: the value of raft_promise_ns() that
+    // the previous run stored, or 0 if none was stored (rule Q11).
     int64_t promise_ns;
     // The member has lost stored data, and has not yet received it again from a leader (rule Q12).
     bool is_catching_up;
@@ -92,14 +93,16 @@ enum raft_message_type {
     RAFT_REQUEST_VOTE,
     // The response to RequestVote. `ok` grants the vote; `round_ns` is copied from the request.
     RAFT_VOTE_RESPONSE,
-    // Raft's AppendEntries. `index` and `index_term` name the log entry before `entries`; `commit`,
-    // `round_ns` and `count` are set too. `index_hint` is the last log index that the receiver has
-    // acknowledged to this leader, so that the receiver can detect data loss. The leader sends an
-    // impossibly high `index_hint` to make the receiver restart its recovery (rule Q12).
+    // Raft's AppendEntries request, which carries `count` entries, `commit` and `round_ns`. `index`
+    // and `index_term` identify the entry that precedes the new entries.
+    //
+    // `index_hint` is the last index that the receiver has acknowledged to this leader. A receiver
+    // that lacks that entry knows that it has lost data, and starts a recovery. The leader can
+    // force this by sending an impossibly high value (rule Q12).
     RAFT_APPEND,
-    // AppendEntries response. If ok, the log is stored up to `index`. Otherwise the append at
-    // `index` was rejected, and index_hint and index_term name the last entry at which the logs may
-    // match.
+    // The response to AppendEntries. If `ok`, the follower has stored the log up to `index`. If
+    // not, it rejected the request with that `index`, and suggests where to retry: `index_hint` and
+    // `index_term` identify the last entry that the two logs might share.
     RAFT_APPEND_RESPONSE,
     RAFT_TIMEOUT_NOW,    // leadership transfer: the receiver must start an election at once
     RAFT_REMOVAL_NOTICE, // tells the receiver that the member list at log index `index` excludes it
@@ -116,20 +119,21 @@ struct raft_message {
     // the value. An append with 0 requests no response.
     int64_t round_ns;
     bool ok;
-    // The request or response is a pre-vote, a trial that changes no state (rule Q2).
+    // The message belongs to a pre-vote: before starting a real election, a member asks whether the
+    // others would vote for it. A pre-vote changes no term and no vote (rule Q2).
     bool is_pre_vote;
     bool by_transfer; // the election is part of a leadership transfer (rule Q9)
-    // In a vote request: the candidate was the last leader, and the receiver is the only other
-    // voter (rule Q12).
+    // Set in a vote request if the cluster has only two voters and the candidate was the last
+    // leader. The receiver may then vote even while it is recovering from data loss (rule Q12).
     bool is_pair;
     // The sender runs release 0.2.0, which neither reports its election timeout nor detects data
     // loss (rules Q11, Q12).
     bool is_legacy;
     // In an append response: the sender's election timeout; 0: unknown (rule Q11).
     int64_t election_ns;
-    // A random id for one recovery of a member from data loss; 0: none (rule Q12). In an append
-    // response, the sender reports that this recovery is in progress. In an append, the leader
-    // declares that this recovery is complete.
+    // A random id that a member picks when it starts to recover from data loss; 0: none (rule Q12).
+    // The member sends the id in its append responses while it recovers. The leader sends the id
+    // back in an append to tell the member that the recovery is complete.
     uint32_t catch_up;
     // Number of entries, starting at log index `index` + 1; the sender gets them from raft_entry().
     uint32_t count;
@@ -146,8 +150,8 @@ enum raft_input_type {
     RAFT_IN_READ,     // confirm leadership for the read numbered `ticket`; tickets increase by one
     RAFT_IN_CHANGE,   // propose the membership change in `change`
     RAFT_IN_TRANSFER, // transfer leadership to voter `id`, or to the most up-to-date voter if 0
-    // A snapshot has arrived from the leader. `snapshot` describes it, and `message` identifies the
-    // sender in the form of an append without entries.
+    // A snapshot has arrived from the leader, and `snapshot` holds its metadata. `message` gives
+    // the sender and its term, as an AppendEntries message without entries.
     RAFT_IN_SNAPSHOT,
     RAFT_IN_SNAPSHOT_SENT,   // sending the snapshot to member `id` has finished or failed
     RAFT_IN_COMPACT,         // a snapshot that covers the log up to `index` is durable
@@ -156,10 +160,10 @@ enum raft_input_type {
     RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once
 };
 
-// Changes that the caller must persist in one transaction: the current term and vote,
-// raft_promise_ns(), raft_is_catching_up(), and the entries `from` to `last`, which replace all
-// stored entries from `from` on. The caller may write fewer entries and report that by lowering
-// `last`.
+// Describes what the caller must write to disk, in one transaction:
+//  - the current term and vote, and the values of raft_promise_ns() and raft_is_catching_up();
+//  - the log entries `from` to `last`, which replace all stored entries from index `from` on.
+// The caller may write fewer entries, and must then lower `last` to match.
 struct raft_save {
     uint64_t seq;
     uint64_t from, last;
@@ -213,8 +217,8 @@ enum raft_lease_end {
 };
 
 enum raft_effect_type {
-    // Transmit `send.message`, but only once a disk write with a `seq` of at least `send.after` has
-    // completed. That write stores the term and vote on which the message depends.
+    // Send `send.message` to another member. The term and vote that the message depends on must be
+    // on disk first, so wait until a save whose `seq` is at least `send.after` has completed.
     RAFT_SEND,
     RAFT_SEND_SNAPSHOT,    // send a snapshot to member `id`, then report RAFT_IN_SNAPSHOT_SENT
     RAFT_INSTALL_SNAPSHOT, // replace the application state with the received snapshot
@@ -273,8 +277,8 @@ bool raft_restore(struct raft *raft, const struct raft_entry *entry);
 // Processes one input and fills `effects`. `now_ns` must never decrease.
 void raft_step(struct raft *raft, const struct raft_input *input, struct raft_effects *effects);
 
-// Returns the latest time for the next RAFT_IN_TIMER. A proposal makes the deadline immediate, so
-// proposals from one event loop iteration are sent as a batch.
+// Returns the time by which the caller must call raft_step() with RAFT_IN_TIMER. After a proposal
+// that time is "now": the timer step sends all proposals of one event loop iteration together.
 int64_t raft_deadline_ns(const struct raft *raft);
 
 // Returns whether changes await persisting, and describes them in `save`. Only one transaction may
@@ -321,7 +325,8 @@ struct raft_peer {
 // unknown.
 bool raft_peer(const struct raft *raft, uint64_t id, struct raft_peer *peer);
 
-// Returns how long this member must withhold its vote after its next start (rule Q11).
+// Returns how long this member must refuse to vote after its next restart. The caller must store
+// the value, and pass it back in struct raft_saved (rule Q11).
 int64_t raft_promise_ns(const struct raft *raft);
 // Returns whether this member has lost acknowledged data and counts towards no majority (rule Q12).
 bool raft_is_catching_up(const struct raft *raft);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The internal state of a member. Each part is written only by the file named in its PART(); other
-// files only read the part. tests/parts enforces this.
+// The internal state of one Raft member. In struct raft, each field is marked PART(name): only
+// name.c may modify that field, while any file may read it. The script tests/parts checks this.
 #ifndef RAFT_RAFT_STATE_H
 #define RAFT_RAFT_STATE_H
 
@@ -51,31 +51,34 @@ struct term {
     int64_t election_deadline_ns;
     bool is_removed;       // this member was notified of its removal (rule Q10)
     bool is_campaign_open; // votes that arrive for this term can still elect this member (rule Q13)
-    // For how long this member must not vote after a restart; stored on disk. The value is the
-    // longest election timeout of this member on which a leader's lease may still rely (rule Q11).
+    // How long this member must refuse to vote after a restart; stored on disk. Normally this is
+    // the election timeout. If that was shortened, the old value stays here for as long as a
+    // leader's lease may depend on it (rule Q11).
     int64_t promise_ns;
-    // Until this time, a leader may rely on a promise not to vote that this member made before it
-    // restarted.
+    // Until this time, a leader may still count on this member not voting for anyone else, because
+    // of a heartbeat that the member acknowledged before it restarted.
     int64_t promise_end_ns;
     // Random id of this member's running recovery from data loss; 0: none (rule Q12).
     uint32_t catch_up;
-    // This member was the last leader: since its start it has committed an entry as leader, and has
-    // not followed or voted for another member afterwards (rule Q12).
+    // True if this member was the cluster's most recent leader (rule Q12). Set when it commits an
+    // entry as leader; cleared when it restarts, follows another leader or votes for another
+    // member.
     bool has_led_last;
 };
 
 // The votes collected in an election or a pre-vote.
 struct tally {
     int64_t round_ns; // when the votes were requested
-    // The candidate's own vote counts only once it is on disk. This is the sequence number of that
-    // disk write, or 0 if the write has finished.
+    // The sequence number of the pending disk write that stores the candidate's vote for itself; 0
+    // once the write has finished. That vote counts only when it is on disk.
     uint64_t self_vote_seq;
     uint32_t count;
     uint64_t from[RAFT_VOTERS_MAX];
 };
 
-// The tallies of this member's election and of its pre-vote. They are separate because a late vote
-// still counts while the pre-vote for the next term is running (rule Q13).
+// The votes that this member has received in its election and in its pre-vote (trial election).
+// They are counted separately, because a late vote can still win the election after the next
+// pre-vote has begun (rule Q13).
 struct election {
     struct tally votes, pre_votes;
 };
@@ -95,21 +98,22 @@ struct progress {
     uint64_t match;    // the peer has stored the leader's log up to this index
     uint64_t reported; // the commit index last sent to the peer
     int64_t round_ns, heard_ns;
-    // Start of the retransmission timeout: when the peer last acknowledged new entries, or when
-    // entries were sent to it while none were unacknowledged.
+    // The time from which the leader measures the timeout for resending entries. Reset when the
+    // peer acknowledges new entries, and when entries are sent while none are in flight.
     int64_t progress_ns;
     int64_t election_ns; // the peer's election timeout; 0: unknown (rule Q11)
-    // The peer has promised to vote for no other member until this time (rule Q11).
+    // Until this time, the leader can rely on the peer not voting for another member (rule Q11).
     int64_t promised_ns;
-    // The random id of the peer's latest catch-up, its recovery from data loss (rule Q12).
+    // The random id that the peer chose for its latest recovery from data loss (rule Q12).
     uint32_t catch_up;
-    // Log index that must be committed without the peer before the peer counts towards majorities
-    // again; 0: it counts.
+    // Nonzero while the peer is recovering from data loss and is left out of majorities: the index
+    // of the log entry that the other members must commit before the peer counts again.
     uint64_t barrier;
-    // Before it lost its data, the peer had promised not to vote until this time.
+    // For a peer that has lost its data: until when it had promised to elect no other leader. The
+    // peer has forgotten that promise, so the leader does not end its recovery before this time.
     int64_t forgotten_ns;
-    // The peer's last response said that it is recovering from data loss. The flag stays set until
-    // the peer has learnt from the leader that the recovery is complete.
+    // True if the peer's last response said that it is recovering from data loss. The peer keeps
+    // saying so until the leader tells it that the recovery is complete.
     bool awaits_release;
 };
 
@@ -117,8 +121,9 @@ struct follower_state {
     uint64_t matched;      // this member's log matches the leader's up to this log index
     uint64_t acknowledged; // the highest log index acknowledged to this leader
     int64_t round_ns;      // start time of the latest heartbeat round received from this leader
-    // For a leader of release 0.2.0, which does not report its election timeout: the last interval
-    // between its heartbeats, and the timeout inferred from that; 0: unknown (rule Q11).
+    // The last measured interval between the leader's heartbeats, and the leader's election timeout
+    // as estimated from it; 0: unknown. Needed only if the leader runs release 0.2.0, which does
+    // not report its timeout (rule Q11).
     int64_t interval_ns, leader_election_ns;
 };
 
@@ -129,8 +134,8 @@ struct leader_state {
     int64_t quorum_round_ns;
     int64_t lease_ns;    // until when a majority has promised to elect no other member (rule Q5)
     int64_t shortest_ns; // the shortest election timeout among this member and its peers (rule Q11)
-    // The time since which the commit index has been ahead of what this member has written to disk;
-    // RAFT_NEVER if it is not (rule Q14).
+    // Since when the leader's own disk has been lagging, that is, lacking entries that the other
+    // members have already committed; RAFT_NEVER if it is not lagging (rule Q14).
     int64_t outpaced_ns;
     int64_t round_ns; // start time of the latest heartbeat round
     int64_t due_ns;   // when the next heartbeat round is due
@@ -140,9 +145,10 @@ struct leader_state {
     uint64_t leaving; // id of a removed member that has not been notified yet (rule Q10)
 };
 
-// The pending linearizable reads, which have consecutive numbers (tickets). To confirm leadership,
-// each read waits for a heartbeat round that starts after its request (rule Q6). Reads up to
-// `ticket` wait for the round started at `round_ns`; reads up to `next_ticket` wait for the next.
+// The linearizable reads that wait for a majority to confirm that this member still leads. Only a
+// heartbeat sent after a read arrived can confirm that (rule Q6). Reads are numbered consecutively:
+// those up to `ticket` wait for the heartbeat sent at `round_ns`, and those up to `next_ticket`
+// wait for the next heartbeat.
 struct read_index {
     uint64_t ticket, next_ticket;
     int64_t round_ns;
@@ -151,8 +157,8 @@ struct read_index {
 // A leadership transfer in progress (rule Q9).
 struct transfer {
     uint64_t to; // id of the member that is to become leader; 0: no transfer
-    // The successor has been told to start an election. This member may therefore not act as leader
-    // again in this term.
+    // The chosen successor has been told to start an election. It may win at any moment, so this
+    // member must not act as leader again in this term.
     bool is_timeout_now_sent;
     int64_t end_ns; // when the transfer times out
 };

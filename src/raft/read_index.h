@@ -8,8 +8,8 @@
 #include "raft_state.h"
 
 void read_index_request(struct raft *r, uint64_t ticket, struct raft_effects *fx);
-// Assigns the queued reads to the heartbeat round that has just started, unless earlier reads are
-// still waiting for a previous round.
+// Call this when the leader sends heartbeats. Queued reads then wait for a majority to acknowledge
+// these heartbeats. Does nothing while earlier reads still wait for earlier heartbeats.
 void read_index_on_round(struct raft *r);
 // Reports the reads that may be served because a majority has confirmed the leadership. Fails all
 // pending reads if this member is not the leader.

@@ -4,20 +4,22 @@
 #include "configuration.h"
 #include "leader.h"
 
-// Returns whether a membership change may start. The majorities of two configurations overlap only
-// if they differ by at most one voter, so the previous change must be committed. An entry of this
-// term must be committed too, because another member's log may hold a competing uncommitted change
-// from an earlier leader. A lease that only an earlier configuration has promised would not survive
-// a second change (rule Q11).
+// Returns whether the leader may start a membership change. All of these must hold:
+//  - The previous change is committed. Old and new majorities are sure to overlap only if the
+//    member lists differ by at most one voter.
+//  - An entry of this term is committed. Until then, another member may hold a competing change
+//    from an earlier leader.
+//  - No leadership transfer is in progress.
+//  - A majority of the current voters backs the leader's lease. A lease backed only by former
+//    voters would be unsafe after a second change (rule Q11).
 static bool may_change(const struct raft *r)
 {
     return leader_has_committed_in_term(r) && r->committed >= r->configuration.index &&
            r->transfer.to == 0 && leader_voters_back_lease(r);
 }
 
-// Returns whether a majority of the voters in `members` have intact data. Voters that are
-// recovering from data loss do not count, so without that majority the new member list could never
-// be committed (rule Q12).
+// Returns whether a proposed member list could be committed: more than half of its voters must have
+// intact data, because a voter that is recovering from data loss does not count (rule Q12).
 static bool has_able_majority(const struct raft *r, const struct raft_members *members)
 {
     uint32_t able = 0;

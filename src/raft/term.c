@@ -7,9 +7,9 @@
 
 #include <assert.h>
 
-// Returns whether this member may start an election. A voter that is being demoted or removed may
-// still do so until that change is committed, because it may have log entries that the others lack
-// (rule Q7).
+// Returns whether this member may start an election: it must be a voter with intact data. A member
+// that is losing its vote still qualifies until that change is committed, because it may hold log
+// entries that the others lack (rule Q7).
 static bool may_campaign(const struct raft *r)
 {
     bool is_demotion_pending = r->configuration.index > r->committed && r->configuration.was_voter;
@@ -23,9 +23,9 @@ static void campaign_at(struct raft *r, int64_t at_ns)
     r->term.election_deadline_ns = may_campaign(r) ? at_ns : RAFT_NEVER;
 }
 
-// Sets the election deadline to a random time within `span_ns` after `from_ns`. A member never
-// campaigns within an election timeout of hearing from a leader, even after learning of a higher
-// term (rule Q3).
+// Schedules this member's next election at `from_ns` plus a random delay of up to `span_ns`. The
+// delay never starts within one election timeout of the last message from a leader, even if a
+// higher term has been seen since (rule Q3).
 static void campaign_after(struct raft *r, int64_t from_ns, int64_t span_ns)
 {
     int64_t sticky_ns = r->term.sticky_until_ns;
@@ -37,10 +37,10 @@ static uint32_t new_catch_up_id(const struct raft *r)
     return r->config.random_u32(r->config.random_context) | 1;
 }
 
-// After a restart, the member does not vote for one election timeout, because it may have promised
-// that to a leader just before it stopped (rule Q4). If the timeout stored by the previous run is
-// longer, that timeout applies. If the new timeout is longer, it is written to disk before any
-// message reports it (rule Q11).
+// Initializes the term and vote from the saved state. A restarted member refuses to vote for one
+// election timeout, because a leader's lease may still depend on that (rule Q4). If the timeout was
+// reconfigured, the longer of the old and new values is used. An increased timeout is written to
+// disk before any message reports it (rule Q11).
 void term_init(struct raft *r, const struct raft_saved *saved)
 {
     int64_t election_ns = r->config.election_ns;
@@ -55,8 +55,8 @@ void term_init(struct raft *r, const struct raft_saved *saved)
     campaign_after(r, r->now_ns, saved->is_new ? election_ns / 8 : election_ns);
 }
 
-// After a restart with a shorter election timeout, stores the new value once no leader's lease can
-// rely on the old one (rule Q11).
+// Stores a reduced election timeout on disk. After a restart with a shorter timeout, the longer
+// value stays stored until no leader's lease can still depend on it (rule Q11).
 static void shorten_promise(struct raft *r)
 {
     if (r->term.promise_ns > r->config.election_ns && r->now_ns >= r->term.promise_end_ns) {
@@ -190,8 +190,9 @@ void term_on_removed(struct raft *r)
     r->term.election_deadline_ns = RAFT_NEVER;
 }
 
-// Returns the key that decides which voter campaigns first. The order differs in each term, so that
-// an unsuitable candidate is not always first.
+// Returns a hash of a voter's id and the term. When the leader dies, the voters start elections in
+// the order of these hashes. The order changes with each term, so that a voter that cannot win is
+// not always first.
 static uint64_t rank_key(const struct raft *r, uint64_t id)
 {
     uint64_t key = (id ^ r->term.number) * SPLITMIX_GAMMA;

@@ -33,7 +33,8 @@ void term_on_stored(struct raft *r);
 // lost log entries receives them again from the leader (rule Q12).
 void term_begin_catch_up(struct raft *r);
 void term_end_catch_up(struct raft *r);
-// Records that this member has committed an entry as leader (rule Q12).
+// Records that this member has committed an entry as leader, which makes it the cluster's most
+// recent leader (rule Q12).
 void term_on_leader_commit(struct raft *r);
 // Records that this member was removed from the cluster, so that it stops campaigning (rule Q10).
 void term_on_removed(struct raft *r);
