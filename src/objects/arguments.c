@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-// Limits of the "ttl" option. An abandoned lock must become free within an hour. A dict entry may
-// live longer, but not without limit: every new leader restarts all TTL timers, so a very long TTL
-// might never expire.
+// Bounds of the "ttl" (time to live) option, in seconds. A lock's maximum is one hour, so that a
+// lock whose holder has died is soon free again. A dict entry's maximum is 30 days: every change of
+// leader restarts the TTL timers, so a longer TTL might never run out.
 enum { TTL_MIN_S = 1, LOCK_TTL_MAX_S = 3600, ENTRY_TTL_MAX_S = 30 * 24 * 3600 };
 
 // --- Options -----------------------------------------------------------------------------------

@@ -141,9 +141,10 @@ static void execute_call(struct objects *objects, struct session *session,
     int result = request_read(command->request, &request)
                      ? request_run(objects, session, command->number, &request, &reads)
                      : OBJECTS_BAD;
-    // If caching the response of a failed call would exceed the memory limit, return OBJECTS_FULL
-    // instead. Short responses, such as a lock holder's name, are exempt. The response of a
-    // successful call is always cached, because it may be the only copy of a removed value.
+    // Replace a failed call's response with OBJECTS_FULL if there is no memory left to cache it. A
+    // successful call's response is always cached, because it may be the only copy of a removed
+    // value. Once a log entry has set the memory limit, short responses (such as a lock holder's
+    // name) are always cached too.
     size_t exempt_len = objects->limit != 0 ? OBJECTS_KEY_MAX + VARINT_BYTES_MAX : 0;
     if (!reads && result != OBJECTS_DONE && objects->reply.len > exempt_len &&
         !has_memory(objects, objects->reply.len)) {
@@ -234,8 +235,9 @@ static void cancel_waits(struct objects *objects, const struct session *session)
     }
 }
 
-// Cancels the blocked calls up to number `last`. Later calls keep waiting: the session may have
-// resumed since the cancellation was proposed.
+// Cancels the calls of session `id` that wait for a lock or a queue value, because the client had
+// stopped sending keepalives. Calls numbered above `last` keep waiting: the client may have come
+// back and made them after the leader proposed this command.
 static void apply_waits_expired(struct objects *objects, uint64_t id, uint64_t last)
 {
     struct session *session = session_find(objects, id);
@@ -405,8 +407,8 @@ void objects_save_begin(struct objects *objects)
     bytes_add(&head, span_of(RECORD_HEADER));
     bytes_add_varint(&head, objects->index);
     bytes_add_varint(&head, objects->version);
-    // Write the memory limit only if a log entry has set one, so that release 0.2.0 can read the
-    // snapshot otherwise.
+    // Append the memory limit to the snapshot's header only if a log entry has set a limit. Without
+    // that field, release 0.2.0 can still read the snapshot.
     if (objects->limit != 0) {
         bytes_add_varint(&head, objects->limit);
     }

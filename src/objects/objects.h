@@ -32,7 +32,8 @@
 
 struct objects;
 
-// Result of a command: the non-negative results of asyncactor/strict.h, plus three internal codes.
+// The result codes of a call to a replicated object. The codes up to OBJECTS_BAD are those of the
+// public API (asyncactor/strict.h); the last three are internal.
 enum objects_result {
     OBJECTS_DONE = 0,
     OBJECTS_NONE = 1,   // no such key, position or element, or the object is empty
@@ -68,10 +69,11 @@ enum {
 
 #define OBJECTS_LIMIT_MAX (UINT64_C(1) << 30) // the highest memory limit, in bytes
 
-// The response to a call. `value` is borrowed, and is either one CBOR item or empty (len 0). If
-// `number` is 0, the response concerns the session itself. OBJECTS_DONE: the session requested with
-// `nonce` is open. OBJECTS_FULL: there are too many sessions (`session` is 0). OBJECTS_ENDED: the
-// session was closed or has expired.
+// The response to a call. `value` is borrowed, and is either one CBOR item or empty (len 0).
+// A response with `number` 0 belongs to no call; its `result` reports on the client's session:
+//  - OBJECTS_DONE: the session that was requested with `nonce` is now open.
+//  - OBJECTS_FULL: no session was opened, because there are too many; `session` is 0.
+//  - OBJECTS_ENDED: the session was closed or has expired.
 struct objects_response {
     uint64_t session, number; // the session and the call number that this response belongs to
     int result;
@@ -118,7 +120,7 @@ size_t objects_limit(const struct objects *objects);
 void objects_set_default_limit(struct objects *objects, size_t bytes_max);
 // Returns the log index of the last entry applied or loaded from a snapshot.
 uint64_t objects_index(const struct objects *objects);
-// Returns the version of the custom objects' commands that the cluster uses: 0 until
+// Returns the version of the application-defined objects that the cluster has enabled: 0 until
 // objects_command_version() raises it.
 uint32_t objects_version(const struct objects *objects);
 
@@ -133,13 +135,14 @@ struct objects_call {
     // call number, counting OBJECTS_WAITING as a response. Members drop the acknowledged responses
     // from their cache.
     uint64_t confirmed;
-    // Acknowledges the final response to the blocked call with this number; 0: none. That is needed
-    // when the final response arrives after `confirmed` has already covered the call. Any later
-    // call may carry the acknowledgement, and it must be sent once per such call.
+    // The number of an earlier, blocked call whose final response the client has now received; 0:
+    // none. `confirmed` cannot say this, because it already advanced past that call on the interim
+    // "waiting" response. The client reports each such number once, in any later call.
     uint64_t late_ack;
     const char *object, *operation; // `object` is "KIND/NAME" or the name of a custom object
-    // A CBOR array, or NULL for no arguments. Any items that item_read() accepts are allowed. They
-    // are re-encoded deterministically (RFC 8949, 4.2.1), so that values can be compared bytewise.
+    // The call's arguments as a CBOR array, or NULL for none; item_read() defines the allowed
+    // items. The arguments are re-encoded in canonical form (RFC 8949, 4.2.1), so that equal values
+    // have equal bytes.
     const uint8_t *arguments;
     size_t len;
 };
@@ -151,12 +154,13 @@ size_t objects_command_call(uint8_t *buffer, size_t size, const struct objects_c
 size_t objects_command_open(uint8_t *buffer, size_t size, const char *node, uint64_t nonce);
 // Closes a session. Its locks pass to the next waiters immediately.
 size_t objects_command_end(uint8_t *buffer, size_t size, uint64_t session);
-// Raises the version of the custom objects' commands that the cluster uses. A lower version is
-// ignored.
+// Encodes the command that switches the application-defined objects to a newer version. A lower
+// version is ignored.
 size_t objects_command_version(uint8_t *buffer, size_t size, uint32_t version);
-// Sets the memory limit in bytes, from 1 to OBJECTS_LIMIT_MAX. Once this command has been applied,
-// taking a lock succeeds even when memory is full, as does a write that frees as much as it adds.
-// No member may run release 0.2.0, which ignores the command and cannot load later snapshots.
+// Encodes the command that sets the memory limit to `bytes_max` (1 to OBJECTS_LIMIT_MAX). After
+// that command, two things succeed even when memory is full: taking a lock, and a write that frees
+// as much as it adds. Do not use it while any member runs release 0.2.0, which would ignore the
+// command and fail to load later snapshots.
 size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max);
 
 // --- Leases (TTLs) of locks, dict entries and sessions -----------------------------------------
@@ -165,10 +169,10 @@ size_t objects_command_limit(uint8_t *buffer, size_t size, size_t bytes_max);
 // while the host is suspended. Members never compare clocks: a new leader restarts all leases, so
 // a lease may end late but never early.
 
-// Declares this member the leader and restarts the timers of all leases. The member must have
-// applied the first log entry of its `term` (at least 1), so that no command of an earlier leader
-// is still pending. A lease is not restarted if this member has already proposed its expiry in the
-// same term, because that command may still commit.
+// Call this when this member has become the Raft leader of `term` (at least 1) and has applied that
+// term's first log entry, so that no command of an earlier leader is pending. Restarts the
+// countdown of every lease (TTL), except those whose expiry this member has already proposed in
+// `term`: that proposal may still be committed.
 void objects_become_leader(struct objects *objects, uint64_t term, int64_t now_ns);
 // Declares that this member is not the leader, or can no longer be sure that it is. Keepalives are
 // then refused and no lease expires.
@@ -192,7 +196,8 @@ int64_t objects_due_ns(struct objects *objects);
 size_t objects_expire(struct objects *objects, int64_t now_ns, uint8_t *buffer, size_t size);
 
 // --- Snapshots ---------------------------------------------------------------------------------
-// Equal states serialize to identical bytes on all members.
+// A snapshot is the whole state as a byte stream. The same state gives the same bytes on every
+// member.
 
 // Starts a snapshot of the current state. Entries may be applied while the snapshot is written: an
 // object is serialized to memory just before its first change (copy-on-write). Starting another

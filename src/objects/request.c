@@ -96,8 +96,8 @@ static int change_object(struct call *call, const struct object_type *type, stru
 {
     struct objects *objects = call->objects;
     if (call->object == NULL) {
-        // Locks are exempt from a memory limit set by a log entry; OBJECTS_MAX limits their number
-        // instead.
+        // A new lock may exceed the memory limit, provided that a log entry has set the limit. The
+        // maximum number of objects still applies to locks.
         bool is_exempt = type == &type_lock && objects->limit != 0;
         call->is_over_limit = objects->registry.count >= OBJECTS_MAX ||
                               (!is_exempt && !has_memory(objects, registry_cost(name)));

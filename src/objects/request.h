@@ -16,9 +16,9 @@ uint8_t *request_write(uint8_t *to, const uint8_t *end, const char *object, cons
                        struct span arguments);
 bool request_read(struct span bytes, struct request *request);
 
-// Executes a request as call `number` of `session`; a NULL session permits only reads. Returns a
-// result code and leaves the response value in objects->reply. *reads reports that the operation
-// was read-only and is safe to execute again.
+// Executes a request, which is call `number` of `session`. Without a session, only reads are
+// allowed. Returns a result code and leaves the response value in objects->reply. Sets *reads to
+// whether the operation was read-only, and thus safe to repeat.
 int request_run(struct objects *objects, struct session *session, uint64_t number,
                 const struct request *request, bool *reads);
 

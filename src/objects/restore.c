@@ -54,7 +54,8 @@ static bool load_session(struct objects *objects, uint8_t record_type, struct sp
            session_load_late(objects, record);
 }
 
-// A valid snapshot never contains an object that is empty and has no waiters.
+// Checks the object that was last loaded from the snapshot, if any. Returns false if it is empty
+// and no call waits on it, because a valid snapshot never contains such an object.
 static bool is_object_complete(const struct loading *loading)
 {
     const struct object *object = loading->object;

@@ -256,9 +256,9 @@ static enum item_kind rank(enum item_kind type)
     return type == ITEM_FLOAT ? ITEM_NUMBER : type;
 }
 
-// Returns whether two CBOR values can be compared with memcmp() after skipping *head bytes, without
-// decoding. That is true of two non-negative integers and of two short text strings, which are the
-// most common values.
+// Fast path for comparing two CBOR values without decoding them. Returns true for the most common
+// cases: two non-negative integers, or two short text strings. The caller can then skip *head
+// header bytes of each value and use memcmp().
 static bool are_simple(struct span a, struct span b, size_t *head)
 {
     uint8_t first = a.len > 0 ? a.at[0] : 0xff, second = b.len > 0 ? b.at[0] : 0xff;

@@ -23,7 +23,8 @@ struct item {
     enum item_kind type;
     bool is_negative; // for ITEM_NUMBER: the integer is negative and equals -1 - `number`
     bool is_shortest; // the item uses its shortest encoding
-    // An integer's magnitude, the element count of an array or map, or 0 or 1 for ITEM_BOOL.
+    // For an integer: its value, unless `is_negative`. For an array or map: the number of elements.
+    // For a boolean: 0 or 1.
     uint64_t number;
     double real;         // the value of an ITEM_FLOAT
     struct span content; // the string of an ITEM_TEXT or ITEM_BYTES
@@ -37,8 +38,8 @@ bool item_read(struct span *from, struct item *item);
 // UTF-8 without NUL.
 bool text_is_name(struct span text);
 
-// Encodes a float in the shortest form that preserves its value, and returns the length. As an
-// exception, subnormal short forms are not used: the smallest half-precision values take 5 bytes.
+// Encodes a number as a CBOR float of 16, 32 or 64 bits, whichever is the shortest exact form, and
+// returns the length. A number that would be subnormal in a short form gets the next longer form.
 enum { FLOAT_BYTES_MAX = 9 };
 size_t float_write(uint8_t to[FLOAT_BYTES_MAX], double real);
 

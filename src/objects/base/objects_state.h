@@ -18,12 +18,13 @@ struct cached_response {
     int result; // the call's result: an enum objects_result, or CACHED_READ
 };
 
-// A value for `result` that marks a read-only call. The response to a read is not cached; a retry
-// executes the read again.
+// A special `result` in the response cache: the call was read-only, so its response was not kept.
+// If the client resends the call, the read is simply executed again.
 enum { CACHED_READ = -1 };
 
-// The final response to a call that had to wait for a lock or a queue. It is stored separately if
-// the client has already acknowledged the call's interim "waiting" response.
+// The cached final response to a call that waited for a lock or a queue value. Such a call first
+// gets the response "waiting". Once the client acknowledges that, the call leaves the session's
+// normal response cache, so the final response is kept in this struct instead.
 struct late_response {
     uint64_t number;
     struct cached_response cached;
@@ -65,7 +66,7 @@ struct object {
     struct object *next; // next object in the same hash bucket
     // Neighbours in the list of all objects, which is in creation order.
     struct object *older, *newer;
-    size_t bytes;           // memory accounted to this object; part of the total in objects.bytes
+    size_t bytes;           // this object's share of the total memory usage, in bytes
     struct waiter *waiters; // the calls that are blocked on this object, oldest first
     uint32_t waiting, waiters_capacity;
     uint32_t limit; // maximum length of a queue; 0: unlimited

@@ -21,7 +21,7 @@ static void fill_slot(struct ordered_map *map, uint32_t position)
     map->slots[slot] = position + 1;
 }
 
-// Returns the slot that refers to the entry at `position`, which must exist.
+// Returns the hash table index that points to entries[position]. That entry must exist.
 static uint32_t slot_of(const struct ordered_map *map, uint32_t position)
 {
     uint32_t mask = mask_of(map), slot = map->entries[position].hash & mask;

@@ -180,7 +180,8 @@ void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t num
     }
     const struct cached_response *previous = session_cached_response(session, number);
     if (previous != NULL && previous->result != OBJECTS_WAITING) {
-        // Do not answer twice: a loaded snapshot may list a call as both blocked and answered.
+        // The call already has a final response, so do not send a second. This can happen if a
+        // loaded snapshot listed the call as both waiting and completed.
         return;
     }
     struct cached_response *cached = number > session->confirmed

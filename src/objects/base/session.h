@@ -19,8 +19,9 @@ void session_acknowledge(struct objects *objects, struct session *session, uint6
                          uint64_t late_ack);
 // Returns whether the session's response cache is full.
 bool session_is_full(const struct session *session);
-// Returns the cached response to an executed call, or NULL if the client has already acknowledged
-// the call's latest response (even an interim OBJECTS_WAITING).
+// Returns the cached response to the session's call `number`, which must have been executed.
+// Returns NULL if the client has acknowledged the latest response to that call, even if that
+// response was only "still waiting" (OBJECTS_WAITING).
 const struct cached_response *session_cached_response(const struct session *session,
                                                       uint64_t number);
 // Records the session's next call as executed and caches its response.
@@ -29,7 +30,8 @@ void session_cache_response(struct objects *objects, struct session *session,
 // Records that one more call of the session is blocked. The first blocked call starts the timer
 // `wait_ttl`, which cancels the blocked calls if the client stops sending keepalives.
 void session_wait(struct objects *objects, struct session *session);
-// Restarts the expired timer `wait_ttl` if the session still has blocked calls.
+// Restarts the timer that cancels a silent client's blocked calls. Called after the timer has
+// expired; does nothing unless the session still has blocked calls.
 void session_restart_wait_ttl(struct objects *objects, struct session *session);
 // Completes a blocked call: caches the final response and reports the response to `on_answer`.
 void session_complete_blocked(struct objects *objects, uint64_t id, uint64_t number, int result,

@@ -65,7 +65,8 @@ static bool write_part(struct snapshot *snapshot, struct snapshot_slot *slot)
         return false;
     }
     size_t left = slot->copied.len - (size_t)snapshot->at, chunk = smaller(left, CHUNK_BYTES);
-    // The copy is empty if all records had been written before the object or session changed.
+    // Append the next chunk of the records that were saved just before the object or session
+    // changed. There are none if the snapshot had already written all its records by then.
     if (chunk > 0) {
         bytes_add(&snapshot->out, (struct span){slot->copied.bytes + snapshot->at, chunk});
     }

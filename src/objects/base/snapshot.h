@@ -14,14 +14,14 @@ struct snapshot_part {
     // Encodes the part's next record, or returns false if none remains. *at is the function's own
     // cursor, initially 0.
     bool (*write)(const struct snapshot_part *part, uint64_t *at, struct buffer *record);
-    // 1 + the index of this session or object in snapshot.slots; 0 if no running snapshot still has
-    // to write it.
+    // The position, counted from 1, of this session or object in the running snapshot's list of
+    // things to write (snapshot.slots). 0 if it is already written or no snapshot is running.
     uint32_t position;
 };
 
 struct snapshot_slot {
-    // The session or object to write. NULL if it changed during the snapshot; `copied` then holds
-    // its remaining records as they were before the change.
+    // The session or object to write to the snapshot. If it is modified before it is fully written,
+    // its remaining records are first saved in `copied`, and this pointer becomes NULL.
     struct snapshot_part *part;
     struct buffer copied;
 };
@@ -31,8 +31,8 @@ struct snapshot {
     struct snapshot_slot *slots;
     // Number of slots used and allocated, and the index of the slot being written.
     uint32_t count, capacity, next;
-    // Position within the slot being written: the cursor of its `write` function, or a byte offset
-    // in its `copied` buffer.
+    // How far the current session or object has been written: the cursor of its `write` callback,
+    // or a byte offset into its `copied` buffer if it was saved there before a modification.
     uint64_t at;
     // `record` holds the record being encoded. `out` holds the snapshot's output, of which the
     // caller has already read `consumed` bytes.

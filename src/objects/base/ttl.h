@@ -48,8 +48,8 @@ struct ttl_heap {
     bool is_leader;
 };
 
-// Starts a lease's timer at the current time. The caller must have set the fields from `object` to
-// `keepalive`.
+// Starts the countdown of a lease (TTL) from the current time. The caller must first fill in the
+// fields of `ttl` from `object` up to and including `keepalive`.
 void ttl_begin(struct ttl_heap *ttls, struct ttl *ttl);
 void ttl_end(struct ttl_heap *ttls, struct ttl *ttl); // unlinks and zeroes the lease
 

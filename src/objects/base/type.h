@@ -24,14 +24,16 @@ struct call {
     struct object *object;
     struct session *session; // the caller's session; NULL for a read without a session
     uint64_t number;
-    // The object was newly created for this call although the object count or memory limit is
-    // reached. The call must not add anything, so that the object is deleted again.
+    // True if the call names a new object although the limit on objects or memory is reached. The
+    // object is then only temporary: the call must leave it empty, so that it is deleted
+    // afterwards.
     bool is_over_limit;
     uint32_t count; // number of arguments that the caller gave
-    // The decoded arguments, in an array of OBJECTS_ARGUMENTS_MAX. Of a repeated argument, only the
-    // last occurrence is kept.
+    // The decoded arguments (at most OBJECTS_ARGUMENTS_MAX). If the operation's last argument was
+    // given several times, this array holds only its last value.
     struct argument *arguments;
-    // For a variadic operation: the CBOR items of all occurrences of the last argument.
+    // For an operation whose last argument may be repeated: all values given for that argument, as
+    // consecutive CBOR items.
     struct span rest;
     uint32_t rest_count;
 };
@@ -79,8 +81,8 @@ static inline bool call_may_grow(const struct call *call, size_t more)
     return !call->is_over_limit && (more == 0 || has_memory(call->objects, more));
 }
 
-// Returns whether a call is allowed even at the memory limit because it frees at least as many
-// bytes as it adds. This exception applies only once a log entry has set the limit.
+// Returns whether a write may proceed even if memory is full, because it frees at least as many
+// bytes as it adds. Always false until a log entry has set the memory limit.
 static inline bool call_is_overwrite(const struct call *call, size_t added, size_t removed)
 {
     return call->objects->limit != 0 && !call->is_over_limit && added <= removed;

@@ -89,7 +89,8 @@ static int write_bytes(void *to, const void *bytes, size_t len)
     return 0;
 }
 
-// The whole object is saved as a single record of any length.
+// Writes an application-defined object to the snapshot by calling its `save` callback. The whole
+// output forms one record, however long, so the second call returns false (no more records).
 static bool write(const struct object *object, uint32_t *at, struct buffer *record)
 {
     if ((*at)++ > 0) {

@@ -106,7 +106,8 @@ static int put(struct call *call)
     return OBJECTS_DONE;
 }
 
-// Returns the position after all values whose priority number is at most `priority`.
+// Finds by binary search where to insert a value into the priority queue: after all values with the
+// same or a lower priority number.
 static uint32_t position_for(const struct deque *deque, const uint8_t priority[PRIORITY_BYTES])
 {
     uint32_t low = 0, high = deque->count;
