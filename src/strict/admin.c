@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Sends administrative requests to the leader: to change a member's role, or to enable a newer
-// version of the custom objects' commands.
+// Sends administrative requests to the leader: to change a member's role, or to switch the
+// application-defined objects to a newer version.
 #include "strict_internal.h"
 
 static void complete_request(struct admin_request *admin, int result)

@@ -42,8 +42,8 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     case FRAME_RPC_RESPONSE:
         return leader_rpc_receive_response(&s->rpc, body, len);
     case FRAME_BOOTSTRAP_VOTE:
-        // Ignore this vote to form a cluster. Nodes of release 0.2.0 send and count such votes,
-        // start the cluster themselves, and then add this node.
+        // Check only the length of a vote for forming a cluster. Only nodes of release 0.2.0 count
+        // these votes; they start the cluster themselves and then add this node.
         return len == 8;
     case FRAME_BOOTSTRAP_REPORT:
         return bootstrap_driver_receive_report(&s->membership, from, body, len);
@@ -131,7 +131,7 @@ static struct objects *make_objects(void *context, const struct objects_config *
     return objects;
 }
 
-// Returns the highest command version among the custom objects.
+// Returns the highest `version` that any of the application-defined objects declares.
 static uint32_t custom_version(const struct actor_strict_config *config)
 {
     int version = 0;
@@ -207,8 +207,8 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
         return ACTOR_EIO;
     }
     init_modules(s);
-    // Disable the election of ordinary (non-strict) groups for this actor, because Raft elects the
-    // leader from now on.
+    // Turn off the library's default leader election for this node, and route the leadership API to
+    // Raft, which elects the leader from now on.
     actor_disable(actor);
     actor->election_ops = &strict_election_ops;
     actor->election_context = s;
@@ -246,9 +246,9 @@ static void abort_requests(struct actor_strict *s)
     }
 }
 
-// Shuts the member down: aborts pending requests, ends its leadership and frees the modules. If
-// locks are held, the session is left open so that they expire after their TTL instead of being
-// released, because the work that they protect may continue briefly.
+// Shuts the member down: aborts pending requests, ends its leadership and frees the modules. Locks
+// that this node holds are not released but left to expire after their TTL, because the work that
+// they protect may continue briefly.
 static void leave(struct actor_strict *s)
 {
     bool holds_locks = locks_stop(&s->locks);

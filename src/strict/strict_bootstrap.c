@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The public API that creates a cluster: a first one, or a new one after a loss of quorum.
+// The public API for creating a cluster, either from scratch or from one surviving member after a
+// majority has been lost.
 #include "strict/cluster/bootstrap_driver.h"
 #include "strict_internal.h"
 
@@ -20,7 +21,8 @@ static void poll_solo(struct actor_strict *s)
 {
     if (s->wants_solo && replica_force_new_cluster(s->replica)) {
         s->wants_solo = false;
-        // If this member led the old cluster, report that its leadership has ended.
+        // This member has just replaced its cluster with a new one. If it led the old cluster, tell
+        // the application that its leadership has ended.
         strict_end_role(s, "lease");
     }
 }

@@ -185,7 +185,7 @@ int actor_call_wait(struct actor_strict *s, const char *object, const char *oper
     if (index != NULL) {
         *index = waiting.index;
     }
-    // Report an invalid call as ACTOR_BAD. ACTOR_EINVAL has the same value as ACTOR_NO_LEADER, so
-    // the caller would retry the call.
+    // Return ACTOR_BAD for an invalid call, not ACTOR_EINVAL. The latter has the same numeric value
+    // as ACTOR_NO_LEADER, which would make the caller retry.
     return error == ACTOR_OK ? waiting.result : error == ACTOR_EINVAL ? ACTOR_BAD : ACTOR_BUSY;
 }

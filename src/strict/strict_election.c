@@ -3,9 +3,9 @@
 // leadership, and disabling this node as a leader.
 #include "strict_internal.h"
 
-// Transfers leadership if a hand-over was requested or this node is disabled. If the application
-// has asked to keep the lease until its work has stopped (rule L7), the transfer waits until the
-// application releases the lease.
+// Hands leadership to another member if the application has asked for that or has disabled this
+// node. An application may choose to finish its work first (rule L7); the transfer then waits until
+// the application reports that it has stopped.
 void strict_poll_handover(struct actor_strict *s)
 {
     int64_t end_ns = raft_lease_until_ns(replica_raft(s->replica));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Translates Raft state into the events of a group.
+// Turns Raft's state changes (leader, lease, members) into events for the application.
 #include "strict_internal.h"
 
 #include <inttypes.h>
@@ -28,9 +28,9 @@ void strict_emit(struct actor_strict *s, struct actor_event event)
 
 // --- This member's role --------------------------------------------------------------------------
 
-// Tells the application that this member leads until `until_ns`. An ordinary group has two kinds of
-// leader, a rotating one (TAG and RENEW events) and a long-term one (STEADY events). The Raft
-// leader acts as both, so both events are emitted.
+// Tells the application that this member is the leader until `until_ns`. The public API has events
+// for two kinds of leader: TAG and RENEW for a rotating leader, and STEADY for a long-term leader.
+// The Raft leader fills both roles, so one event of each kind is emitted.
 static void emit_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
 {
     strict_emit(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,
@@ -112,10 +112,10 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
     return name;
 }
 
-// Emits the `ping` event, which tells the application who leads. The event is postponed while the
-// leader is disconnected or only its id is known, because the application would mistake either for
-// a change of leader. The name can be unknown if a leader of release 0.2.0 connects before its
-// announcement arrives.
+// Emits the periodic `ping` event, which tells the application the leader's name. The event is
+// postponed while the leader is disconnected or its name is unknown, so that the application does
+// not see a false change of leader. The name is unknown if a leader running release 0.2.0 connects
+// before its announcement arrives.
 static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
     if (!membership_has_leader(&s->membership)) {
@@ -164,8 +164,10 @@ static void follow_leader(struct actor_strict *s, uint64_t id)
     }
 }
 
-// Emits the events that report on the leader: `strict-ready` when the group first has a leader,
-// `strict-lost` after four election timeouts without one, and the periodic `ping` that names it.
+// Tells the application whether the cluster has a leader, with these events:
+//  - `strict-ready` once, when there is a leader for the first time;
+//  - `strict-lost` after four election timeouts without a leader;
+//  - `ping` periodically, with the leader's name.
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns)
 {
     const struct raft *raft = replica_raft(s->replica);
@@ -216,8 +218,8 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
         membership_on_removed(&s->membership);
         return;
     case RAFT_INSTALL_SNAPSHOT:
-        // Resend the pending calls: a call that the snapshot already includes is never applied on
-        // this member, so its response would not arrive otherwise.
+        // A snapshot has replaced the local state, so resend all pending calls. This member never
+        // applies the calls that the snapshot covers, and would otherwise not get their responses.
         calls_resend_all(&s->calls);
         return;
     case RAFT_SEND:

@@ -45,7 +45,8 @@ struct actor_strict {
     void *backup_context;
     void (*on_closed)(void *context); // called once the member has closed; may be NULL
     void *closed_context;
-    // The actor's link, kept while closing because the actor may already be freed.
+    // A copy of actor->link (the object that owns the event loop), for use during closing, when
+    // `actor` may already be freed.
     struct actor_link *closing_on;
     uint64_t leader; // the id of the leader that Raft last reported; 0: none, or this member
     int64_t heard_ns, ping_ns;
@@ -58,14 +59,15 @@ struct actor_strict {
     bool is_disabled; // the application has disabled this node, so it must give up any leadership
     bool is_handing_over; // a hand-over to `successor` was requested
     uint64_t successor;   // id of the member to hand over to; 0: the most up-to-date voter
-    // The application was told to stop leading, but this member keeps the lease until the
-    // application has stopped its work (rule L7).
+    // A hand-over of leadership is waiting: the application was told to stop, and this member
+    // remains leader until the application has finished its work (rule L7).
     bool is_stopping;
-    bool is_released; // the application has stopped its work and released the retained lease
+    // The application has finished its work as leader, so the hand-over may proceed.
+    bool is_released;
 };
 
-// Locks the link's mutex until the end of the scope, because any thread may call the API after
-// actor_link_start(). Also wakes the event loop, so that it notices the changes.
+// Takes the mutex shared with the event loop until the end of the enclosing scope, because after
+// actor_link_start() any thread may call the API. Also wakes the loop, so that it sees the changes.
 #define STRICT_LOCK_SCOPE(s)           \
     LINK_LOCK_SCOPE((s)->actor->link); \
     link_wake(held)
@@ -76,8 +78,8 @@ void strict_log(void *context, int level, const char *text);
 // Emits an event with the Raft term added.
 void strict_emit(struct actor_strict *s, struct actor_event event);
 void strict_emit_untag(struct actor_strict *s, const char *reason);
-// Emits the `stopping` event: the application may finish its work until `until_ns`. An `until_ns`
-// of 0 means that the lease has ended.
+// Emits the `stopping` event, which tells an outgoing leader that it may finish its work until
+// `until_ns`. 0 means that its time is up.
 void strict_emit_stopping(struct actor_strict *s, int64_t until_ns);
 void strict_end_role(struct actor_strict *s, const char *reason);
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns);

@@ -14,8 +14,9 @@
 #define BACKOFF_NS (10 * NS_PER_MS) // backoff after a call was rejected or could not be sent
 
 enum {
-    // The maximum number of pending calls. The members cache each response until this client
-    // confirms that it has all responses up to that one, so this limit also bounds their cache.
+    // The maximum number of calls that may be pending at once. This also bounds the members'
+    // response cache, which keeps a response until this client has acknowledged it and all earlier
+    // responses.
     PENDING_MAX = OBJECTS_CALLS_MAX,
     PENDING_BYTES = 4 * 1024 * 1024,
     FRAME_BYTES = 256 * 1024, // a frame of calls is sent once it reaches this size
@@ -24,8 +25,9 @@ enum {
 struct pending_call {
     STAILQ_ENTRY(pending_call) next;
     uint64_t number; // the call's sequence number in the session; 0: never sent
-    // The sequence number of an earlier call that had to wait, such as for a lock. This call
-    // confirms that its final response has arrived; 0: none. Unchanged when this call is resent.
+    // An acknowledgement that travels with this call: the sequence number of an earlier, blocked
+    // call (such as a wait for a lock) whose final response has arrived; 0: none. A resend repeats
+    // it.
     uint64_t late_ack;
     int64_t until_ns;
     bool needs_outcome, has_timed_out;
@@ -284,7 +286,9 @@ void calls_on_response(struct calls *c, const struct objects_response *response)
         unlink_call(c, &c->active, p);
         if (response->result == OBJECTS_WAITING) {
             STAILQ_INSERT_TAIL(&c->waiting, p, next);
-            if (p->has_timed_out) { // the caller has given up, so cancel the wait at once
+            // The call already timed out before it became blocked. Make its deadline due now, so
+            // that the next poll cancels the wait.
+            if (p->has_timed_out) {
                 p->until_ns = c->due_ns = 0;
             }
             return;
@@ -337,9 +341,9 @@ static bool has_leader(const struct calls *c)
     return leader != 0 && (is_leader(c) || mesh_is_up(replica_mesh(c->replica), leader));
 }
 
-// Sends the batched calls to the leader in one frame. The frame starts with the sequence number of
-// its first call, or with 0 if it opens or ends a session, or resends calls that are blocked in a
-// wait queue.
+// Sends the batched calls to the leader in one frame, which starts with the first call's sequence
+// number. That number is 0 for a frame that opens or ends a session, or that resends blocked calls
+// (such as waits for a lock).
 static bool send_frame(struct calls *c)
 {
     uint64_t leader = raft_leader(replica_raft(c->replica));
@@ -383,8 +387,9 @@ static void back_off(struct calls *c, int64_t now_ns)
     c->backoff_until_ns = now_ns + BACKOFF_NS;
 }
 
-// Gives a call its sequence number, and attaches one pending acknowledgement of an earlier
-// response. Both are assigned only once, so that a resent call is identical.
+// Gives a call the session's next sequence number. If the final response to an earlier, blocked
+// call has yet to be acknowledged, this call also carries that acknowledgement. A resent call keeps
+// both values, so that it is identical to the original.
 static void assign_number(struct calls *c, struct pending_call *p)
 {
     if (p->number == 0) {
@@ -483,9 +488,9 @@ static void withdraw(struct calls *c, struct pending_call *p)
                                             .len = sizeof number});
 }
 
-// Handles the timeout of a call that was already sent: reports CALLS_UNKNOWN and discards the later
-// result. With `needs_outcome`, the callback waits for the real result instead. In both cases the
-// call stays pending, and is resent if necessary.
+// Handles the timeout of a call that was already sent. The callback gets CALLS_UNKNOWN now, and is
+// not called again. If the caller has set `needs_outcome`, the callback instead runs later, with
+// the real result. Either way the call stays pending, and is resent if necessary.
 static void report_unknown(struct pending_call *p)
 {
     struct calls_response response = {.result = CALLS_UNKNOWN, .number = p->number};

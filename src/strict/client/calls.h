@@ -32,8 +32,9 @@ struct calls_request {
     const uint8_t *arguments; // a CBOR array; copied
     size_t len;
     int64_t timeout_ns; // 0: no timeout
-    // If true, the callback gets the call's real result even after a timeout, instead of
-    // CALLS_UNKNOWN. The timeout then only asks the cluster to cancel the call if it is waiting.
+    // If true, a timeout does not complete the call with CALLS_UNKNOWN. It only asks the cluster to
+    // cancel the call if that is blocked (such as on a lock), and the callback gets the real
+    // result.
     bool needs_outcome;
     calls_response_fn *on_response;
     void *context;
@@ -49,8 +50,9 @@ struct calls {
     // response; 0: none.
     uint64_t session, nonce;
     uint64_t number; // the sequence number of the last call sent
-    // Sequence numbers of calls that waited (such as for a lock) and have since completed. Later
-    // calls report these numbers to the members, which can then drop the cached responses.
+    // Acknowledgements yet to be sent: the sequence numbers of blocked calls (such as waits for a
+    // lock) whose final response has arrived. Each new call carries one of these numbers, so that
+    // the members can drop that response from their cache.
     uint64_t late_ack[OBJECTS_WAITING_MAX];
     uint32_t late_ack_count;
     // How long to wait for the leader's response before resending calls.

@@ -8,8 +8,9 @@
 #include "strict/replica/replica.h"
 
 enum rpc_type {
-    // Asks which log index a linearizable read must wait for. The leader first confirms its
-    // leadership with a majority. The response also answers earlier read requests (rule Q6).
+    // Asks the leader up to which log index this member must apply before it serves a linearizable
+    // read. The leader responds once a majority has confirmed that it still leads. One response
+    // also covers this member's earlier read requests (rule Q6).
     RPC_READ_INDEX,
     // Asks which log index a read must wait for. While the leader's lease is valid, the leader
     // responds without contacting other members.
@@ -17,8 +18,8 @@ enum rpc_type {
     RPC_KEEPALIVE,   // keepalive for session `id`
     RPC_RECONFIGURE, // give member `id` a `role`; the leader responds once the change is committed
     RPC_TRANSFER,    // transfer leadership to `id`, or to any voter if 0
-    // Enable version `id` of the custom objects' commands; the leader responds once the change is
-    // committed.
+    // Switch the application-defined objects to version `id` of their commands. The leader responds
+    // once the switch is committed.
     RPC_VERSION,
     RPC_TYPES,
 };
@@ -42,8 +43,8 @@ enum { RPC_PENDING_MAX = 256 };
 struct rpc_pending {
     enum rpc_type type;
     uint64_t from, ticket;
-    // For a read, the number under which Raft confirms it. For a change, the log index that must be
-    // committed before the response is sent.
+    // What the request waits for. For a read: the read's sequence number in Raft, which Raft must
+    // report as ready. For a change: the index of its log entry, which must be committed.
     uint64_t at;
 };
 

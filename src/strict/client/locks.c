@@ -16,8 +16,8 @@ enum lock_state {
     LOCK_QUEUED, // waiting behind another request of this node for the same lock
     LOCK_FIRST,  // first in this node's queue; the `take` call is not submitted yet
     LOCK_TAKING, // the `take` call is submitted and awaits its final response
-    // The request was cancelled while its `take` call was pending. If that call still acquires the
-    // lock, the lock is released at once.
+    // The request was cancelled after it had asked the cluster for the lock. If the cluster still
+    // grants the lock, the lock is released at once.
     LOCK_ABANDONED,
     LOCK_GRANTED,
     // The request is finished. It stays in the list until locks_poll() frees it, so that a callback
@@ -35,10 +35,10 @@ struct lock_request {
     int64_t deadline_ns; // when the request times out if the lock has not been acquired by then
     // When the right to use the lock ends; 0 until the leader has acknowledged a keepalive.
     int64_t until_ns;
-    uint64_t token; // the fencing token; 0: not granted
-    // Nonzero if the application has already acquired this lock with a plain `take` call, bypassing
-    // this module; holds the fencing token of that acquisition. This request then waits locally,
-    // because the cluster cannot make a session wait for a lock that the same session holds.
+    uint64_t token; // the log index at which the lock was granted (fencing token); 0: not granted
+    // Nonzero if this node already holds the lock because the application called the `take`
+    // operation directly; the value is that holder's fencing token. This request then waits on this
+    // node, because the cluster cannot queue a session behind itself.
     uint64_t blocking_token;
     lock_fn *on_lock;
     void *context;
@@ -104,8 +104,8 @@ struct lock_request *locks_find(const struct locks *l, const char *name, const v
     return NULL;
 }
 
-// Returns this node's first request for the lock. Unlike locks_find_first(), the search includes a
-// cancelled request whose `take` call is still pending.
+// Returns the request at the head of this node's queue for the lock. Unlike locks_find_first(),
+// this includes a cancelled request that still awaits the cluster's response.
 static struct lock_request *front_of_queue(const struct locks *l, const char *name)
 {
     struct lock_request *lock;
@@ -132,8 +132,8 @@ static void leave_queue(struct lock_request *lock)
 
 // --- Ending a request ----------------------------------------------------------------------------
 
-// Submits the call that releases the lock. A session's calls are applied in order, so the release
-// precedes the `take` call of the next local request.
+// Asks the cluster to release the lock. The next request on this node may ask for the lock right
+// away, because a node's calls are applied in the order of submission.
 static void submit_release(const struct lock_request *lock)
 {
     calls_submit(lock->locks->calls,
@@ -147,8 +147,8 @@ static bool is_same(const void *context, const void *wanted)
     return context == wanted;
 }
 
-// Ends a lock request: releases the lock or cancels the wait in the cluster, and notifies the
-// observer if the lock was ever held.
+// Ends a lock request: releases the lock, or cancels the wait in the cluster. If the lock was ever
+// held, also notifies the callback that watches all locks.
 static void end_request(struct lock_request *lock, const char *reason)
 {
     struct locks *l = lock->locks;
@@ -233,18 +233,20 @@ static const char *reason_of(int result)
     }
 }
 
-// Returns whether a request that is willing to wait should try again to acquire the lock. That is
-// the case if this session already holds the lock through a plain `take` call, or if the cluster
-// cancelled the wait or ended the session because this node's keepalives did not arrive.
+// Returns whether to ask for the lock again after an attempt failed with `result`. Only a request
+// that is willing to wait retries, and only after these results:
+//  - OBJECTS_EXISTS: this node already holds the lock, through a direct `take` call.
+//  - OBJECTS_NONE or CALLS_UNKNOWN: the cluster missed this node's keepalives, and has cancelled
+//    the wait or ended the session.
 static bool should_retry(const struct lock_request *lock, int result)
 {
     return lock->waits &&
            (result == OBJECTS_EXISTS || result == OBJECTS_NONE || result == CALLS_UNKNOWN);
 }
 
-// Handles the response to the `take` call that acquires a lock. The application may use a granted
-// lock only after the leader has also acknowledged a keepalive, which may have been sent before
-// this response.
+// Handles the cluster's response to a request for a lock. A grant is not reported to the
+// application yet: that happens once the leader has also acknowledged a keepalive, even one sent
+// before the grant.
 static void on_response(void *context, const struct calls_response *response)
 {
     struct lock_request *lock = context;
@@ -284,8 +286,8 @@ static size_t write_options(uint8_t *to, int64_t ttl_ns, bool waits)
     return sizeof ttl + 8 + sizeof wait + 1;
 }
 
-// Submits the `take` call that requests the lock. If memory runs out, the request stays in
-// LOCK_FIRST.
+// Asks the cluster for the lock, with a `take` call. If memory runs out, the request's state stays
+// LOCK_FIRST (not yet submitted).
 static bool submit_take(struct lock_request *lock)
 {
     uint8_t options[32];
@@ -342,8 +344,8 @@ int64_t locks_until_ns(const struct lock_request *lock)
 
 // --- Keepalives ----------------------------------------------------------------------------------
 
-// Reports that the lock is held until `until_ns`. The observer is called before the request's own
-// callback, and may release the lock.
+// Tells the application that it holds the lock until `until_ns`. The callback that watches all
+// locks runs before the request's own callback, and may release the lock.
 static void confirm(struct lock_request *lock, int64_t until_ns)
 {
     const struct locks *l = lock->locks;
@@ -358,14 +360,14 @@ static void confirm(struct lock_request *lock, int64_t until_ns)
     }
 }
 
-// Extends the validity of a granted lock to 90% of its TTL after `sent_ns`, the send time of an
-// acknowledged keepalive. Also detects that the lock has been lost.
+// Renews a granted lock after the leader has acknowledged the keepalive sent at `sent_ns`. The lock
+// is then valid for 90% of its TTL from that time. Also detects that the lock has been lost.
 static void renew(struct lock_request *lock, int64_t sent_ns)
 {
     int64_t now_ns = replica_now_ns(), until_ns = sent_ns + lock->ttl_ns * 9 / 10;
     bool is_confirmed = lock->until_ns != 0;
     if (current_token(lock) != lock->token) {
-        lock->state = LOCK_FIRST; // the lock is already lost, so no release must be sent
+        lock->state = LOCK_FIRST; // mark the lost lock as not held, so that no release is sent
         if (lock->waits && !is_confirmed) {
             lock->token = 0; // the application never learned that it had the lock, so keep waiting
             poll_soon(lock->locks);
@@ -399,9 +401,8 @@ static void count_keepalives(struct locks *l)
     }
 }
 
-// Handles the leader's acknowledgement of a keepalive. The keepalive's id (`ticket`) is its send
-// time, so no state is needed per keepalive, and the next may be sent before this one is
-// acknowledged.
+// Handles the leader's acknowledgement of a keepalive. The acknowledgement echoes the keepalive's
+// send time in `ticket`, so several keepalives can be in flight without a record of each.
 void locks_on_response(struct locks *l, const struct rpc_response *response)
 {
     if (response->result != RAFT_ACCEPTED || response->ticket > (uint64_t)l->keepalive_sent_ns) {
@@ -453,9 +454,9 @@ static const char *expiry_reason(const struct lock_request *lock)
     return raft_leader(replica_raft(lock->locks->replica)) != 0 ? "timeout" : "no-leader";
 }
 
-// Returns whether a non-waiting request must fail because an earlier request of this node is ahead
-// of it. If the earlier request was cancelled, or the lock is free, this request may still succeed
-// and stays queued.
+// Returns whether a try-lock request (one that does not wait) must fail without asking the cluster:
+// the lock is held, and another request of this node is ahead in the queue. A cancelled request
+// ahead of it does not count.
 static bool is_refused_locally(const struct lock_request *lock)
 {
     return lock->state == LOCK_QUEUED && !lock->waits && current_token(lock) != 0 &&

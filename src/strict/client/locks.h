@@ -24,7 +24,7 @@ struct lock_options {
     const char *name;
     int64_t ttl_ns;
     int64_t timeout_ns; // the longest wait for the lock; 0: no timeout
-    bool waits;         // queue behind a holder instead of failing with "held"
+    bool waits;         // if the lock is taken, wait for it instead of failing at once
     lock_fn *on_lock;
     void *context;
 };
@@ -34,7 +34,7 @@ struct lock_request;
 // A keepalive that the leader has acknowledged.
 struct keepalive_ack {
     int64_t sent_ns; // when the keepalive was sent; 0: no acknowledgement is stored here
-    uint64_t index;  // the log index that the leader had applied when it acknowledged
+    uint64_t index;  // the leader's last applied log index when it acknowledged the keepalive
 };
 
 struct locks {
@@ -46,9 +46,9 @@ struct locks {
     int64_t keepalive_sent_ns;       // when the last keepalive was sent
     // A keepalive acknowledgement has arrived since the last keepalive was sent.
     bool is_acknowledged;
-    // Keepalive acknowledgements that cannot be used until this member has applied the log up to
-    // their index. The oldest is kept as well as the newest, because under steady load this member
-    // may never reach the index of the newest.
+    // The oldest and the newest keepalive acknowledgement that have not renewed the locks yet. Each
+    // must wait until this member has applied the log up to its `index`. Keeping only the newest
+    // would not do: under constant load, this member might never catch up with it.
     struct keepalive_ack oldest_ack, newest_ack;
     bool is_keepalive_due; // a lock was just granted: send a keepalive now
     bool is_stopped;
@@ -58,8 +58,8 @@ struct locks {
 
 void locks_init(struct locks *locks, struct replica *replica, struct leader_rpc *rpc,
                 struct calls *calls);
-// Sets an observer that sees each lock's acquisition, renewal and end before the lock's own
-// callback does. Failed requests are not reported. The observer may acquire and release locks.
+// Sets a callback that watches all locks. It sees each acquisition, renewal and end before the
+// lock's own callback does, but no failed requests. It may acquire and release locks.
 void locks_set_observer(struct locks *locks, lock_fn *observer, void *context);
 // Ends all requests with reason "stop", without releasing their locks, and refuses new requests.
 // Returns whether any lock had been granted.

@@ -53,7 +53,9 @@ bool bootstrap_is_candidate(const struct bootstrap *b, const struct neighbours *
                             !discovery_is_replaced(others, peer)));
 }
 
-// Returns the bootstrap state that a connected candidate node has reported, or NULL.
+// Returns the Paxos state that `peer` has sent. Returns NULL if there is none, or if the peer
+// cannot help to form the cluster: it is disconnected, has a cluster, or expects another number of
+// voters.
 static const struct bootstrap_report *report_of(const struct bootstrap *b,
                                                 const struct neighbour *peer)
 {
@@ -119,8 +121,8 @@ static bool is_same(struct ballot a, struct ballot b)
 // A summary of the Paxos states that the nodes have reported, including this node's.
 struct tally {
     uint32_t reports;
-    // How many nodes have promised the same Paxos ballot as this node, and how many have accepted
-    // the same ballot as this node.
+    // Paxos vote counts: the nodes whose promised ballot (proposal number) equals this node's, and
+    // the nodes whose accepted ballot equals this node's.
     uint32_t promises, acceptances;
     struct ballot highest;                 // the highest Paxos ballot that any node has promised
     const struct bootstrap_report *latest; // the report with the highest accepted ballot
@@ -146,8 +148,8 @@ static struct tally count_reports(const struct bootstrap *b, const struct neighb
     return tally;
 }
 
-// Chooses the new cluster's first voters: `expect` nodes out of those that have sent their Paxos
-// state. Nodes that are configured to vote are preferred.
+// Chooses the voters that the new cluster starts with: the configured number (`expect`) of the
+// nodes that have sent their Paxos state. Nodes that are configured to vote are preferred.
 static void choose_list(struct bootstrap *b, const struct neighbours *others)
 {
     for (int pass = 0; pass < 2; pass++) {
@@ -170,8 +172,8 @@ static void accept_list(struct bootstrap *b, const struct bootstrap_report *from
     memmove(b->state.list, from->list, sizeof b->state.list);
 }
 
-// Proposes the new cluster's first voters. As Paxos requires, if a node has already accepted a
-// list, the most recently accepted list is proposed again instead of a new one.
+// Proposes the list of voters that the new cluster starts with. As Paxos requires, if a node has
+// already accepted a list, the most recently accepted list is proposed instead of a new one.
 static void propose(struct bootstrap *b, const struct neighbours *others, const struct tally *tally)
 {
     accept_list(b, tally->latest);
@@ -180,9 +182,9 @@ static void propose(struct bootstrap *b, const struct neighbours *others, const 
     }
 }
 
-// Returns whether another node has already started the cluster with the voter list that this node
-// has accepted. The cluster id is a hash of the list, so a matching id proves that Paxos chose this
-// list.
+// Returns whether another node already runs the cluster whose voter list this node has accepted in
+// Paxos. A cluster's id is the hash of its first voters, so a matching id proves that this list was
+// agreed.
 static bool sees_own_cluster(const struct bootstrap *b, const struct neighbours *others)
 {
     uint64_t cluster = bootstrap_cluster_id(b->state.list, bootstrap_list_len(b->state.list));
@@ -220,8 +222,9 @@ bool bootstrap_step(struct bootstrap *b, const struct neighbours *others, int64_
         }
     } else if (state->has_quorum && !tally.yields && now_ns >= b->next_ballot_ns) {
         state->promised = (struct ballot){state->promised.round + 1, b->id};
-        // Wait longer before each new ballot. Two proposers that cannot reach each other then
-        // eventually stop interrupting each other's ballots, however slow the disks are.
+        // Back off longer with each Paxos round. Two nodes that cannot reach each other may keep
+        // overriding each other's proposals; a growing delay lets one finish, however slow the
+        // disks are.
         uint64_t factor = state->promised.round < 64 ? state->promised.round : 64;
         b->next_ballot_ns = now_ns + b->retry_ns * (int64_t)factor;
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Forms a new cluster automatically; this module does no I/O (doc/strict.md, Q19). Nodes that have
-// no cluster and are configured to expect N nodes agree on the first N voters by single-decree
-// Paxos (Lamport, "Paxos Made Simple", 2001). Instead of exchanging requests and responses, each
-// node sends its stored Paxos state to the others.
+// Chooses the initial voters of a new cluster; this module does no I/O (doc/strict.md, Q19). Each
+// node is configured with the number of voters, N. The nodes without a cluster agree on N of them
+// by single-decree Paxos (Lamport, "Paxos Made Simple", 2001). There are no requests and responses:
+// each node just sends its stored Paxos state to the others.
 //
-// A quorum has at least N nodes, and is a majority of the nodes that are known to be present. Two
-// quorums therefore intersect if fewer than 2 N nodes exist, or if the nodes hear each other.
+// A quorum needs at least N nodes, and more than half of all discovered nodes. Any two quorums thus
+// overlap, so that only one cluster forms, if fewer than 2 N nodes exist or all discover each
+// other.
 #ifndef STRICT_CLUSTER_BOOTSTRAP_H
 #define STRICT_CLUSTER_BOOTSTRAP_H
 
@@ -15,7 +16,7 @@ enum { BOOTSTRAP_REPORT_BYTES = 4 * 8 + RAFT_VOTERS_MAX * 8 + 5 };
 
 struct bootstrap {
     uint64_t id;
-    uint32_t expect; // the number of first voters, from 1 to RAFT_VOTERS_MAX
+    uint32_t expect; // how many voters the new cluster starts with, from 1 to RAFT_VOTERS_MAX
     bool may_vote;
     int64_t retry_ns;       // the minimum time between two Paxos ballots that this node starts
     int64_t next_ballot_ns; // the earliest time at which this node may start its next ballot
@@ -40,14 +41,16 @@ bool bootstrap_is_candidate(const struct bootstrap *bootstrap, const struct neig
 struct bootstrap_census bootstrap_count(const struct bootstrap *bootstrap,
                                         const struct neighbours *others, int64_t now_ns);
 
-// Runs one Paxos step: updates `state` from the states that the connected nodes have sent. Call it
-// only when `state` is on disk, and after discovery has had time to find the other nodes. Returns
-// true, without changing `state`, once the voters in `state.list` are agreed; those nodes then
-// start the cluster.
+// Runs one step of the Paxos agreement on a new cluster's voters: updates this node's `state` from
+// the states that its peers have sent. Returns true, with `state` unchanged, once `state.list` is
+// agreed; the listed nodes then start the cluster.
+//
+// Call it only when `state` is on disk and discovery has had time to find the other nodes.
 bool bootstrap_step(struct bootstrap *bootstrap, const struct neighbours *others, int64_t now_ns);
 
-// Builds the voter list as release 0.2.0 does: this node and the connected candidates, in ascending
-// order of id. Returns false unless there are exactly `expect` of them and one runs that release.
+// Lists a new cluster's voters the way release 0.2.0 does: the ids of this node and of the
+// connected nodes that could form the cluster, in ascending order. Returns false unless their
+// number is exactly the configured one (`expect`) and at least one of them runs release 0.2.0.
 bool bootstrap_legacy_list(const struct bootstrap *bootstrap, const struct neighbours *others,
                            int64_t now_ns, uint64_t list[RAFT_VOTERS_MAX]);
 

@@ -55,9 +55,10 @@ bool bootstrap_driver_create_alone(struct membership *m, int64_t now_ns)
 
 // --- Release 0.2.0 -------------------------------------------------------------------------------
 
-// Helps nodes of release 0.2.0 to form a cluster with their older protocol: they start the cluster
-// once exactly `expect` nodes have voted for the same voter list. Like them, this node votes only
-// once. It joins the cluster when their first election begins.
+// Takes part in forming a cluster with nodes that run release 0.2.0, which has no Paxos. In that
+// release, each node votes once for a list of voters, and the cluster starts when the configured
+// number of nodes has voted for the same list. This node only casts its vote; it joins the cluster
+// when the older nodes hold their first election.
 static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t now_ns)
 {
     struct replica *replica = m->config.replica;
@@ -138,8 +139,8 @@ static void store_state(struct membership *m)
     }
 }
 
-// Starts the cluster if this node is one of the decided first voters. Any other node waits until
-// the leader adds it.
+// Starts the new cluster if this node is among its agreed initial voters. Any other node waits
+// until the leader adds it.
 static void start_if_listed(struct membership *m)
 {
     const uint64_t *list = m->bootstrap.state.list;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Peer discovery. Each node of a strict group broadcasts a "hello" message with its identity and
-// endpoints over the group's transport. These broadcasts bypass the encrypted connections and are
-// not authenticated by them; they only supply names, endpoints and preferences. Connected nodes
-// also send each other their hellos directly.
+// Peer discovery. Each node broadcasts a "hello" message with its id and network addresses to the
+// whole group. A broadcast does not use the encrypted connections between members, so it is trusted
+// only for names, addresses and preferences. Nodes that are connected also send each other their
+// hellos directly.
 #ifndef STRICT_CLUSTER_DISCOVERY_H
 #define STRICT_CLUSTER_DISCOVERY_H
 
@@ -20,7 +20,7 @@ enum {
 struct hello {
     uint64_t id, cluster;
     uint32_t expect;
-    uint32_t version; // the newest version of the custom objects' commands that the node supports
+    uint32_t version; // the newest version of the application-defined objects that the node can run
     bool may_vote;
     bool wants_to_join; // the node wants to be a member
     bool wants_reply;   // the node asks all other nodes to announce themselves
@@ -34,11 +34,12 @@ struct ballot {
     uint64_t round, proposer;
 };
 
-// A node's Paxos state in the agreement on a new cluster's first voters; see bootstrap.h.
+// One node's Paxos state while the nodes agree on which of them start a new cluster as voters; see
+// bootstrap.h.
 struct bootstrap_report {
     struct ballot promised, accepted;
     uint64_t list[RAFT_VOTERS_MAX]; // the accepted voters in ascending order; 0 ends the list
-    uint32_t present; // how many nodes that could form the cluster the sender has discovered
+    uint32_t present; // the sender's count of discovered nodes that could form the cluster
     bool has_quorum;  // the sender receives the Paxos state of enough nodes to form a quorum
 };
 

@@ -130,9 +130,9 @@ struct records {
     size_t len;
 };
 
-// Serializes the name and announcement of this node and of each other member. In the other members'
-// records, the flags that change often are cleared, so that a new announcement rarely causes a
-// write to the store.
+// Serializes the name and discovery announcement (id and addresses) of this node and of every other
+// member. The other members' short-lived request flags are left out, so that the stored copy need
+// not be rewritten whenever such a flag changes.
 static void write_records(const struct membership *m, struct records *records)
 {
     const struct raft_members *members = latest_members(m);
@@ -234,8 +234,8 @@ void membership_init(struct membership *m, const struct membership_config *confi
     m->members = *latest_members(m);
     while (bytes != NULL && peer_record_read(&record, &bytes, &len)) {
         if (record.hello.id == replica_id(config->replica)) {
-            // Connect to this member's previous address to detect a copied store: the process with
-            // the original store would still be listening there (rule Q20).
+            // Dial this member's own previous address. If this process was started on a copy of the
+            // store, the original process still answers there, which exposes the copy (rule Q20).
             dial(m, &record.hello);
         }
         learn_record(m, &record);
@@ -348,9 +348,9 @@ bool membership_receive_hello(struct membership *m, const char *name, const char
     if (hello.wants_reply) {
         schedule_reply(m);
     }
-    // An announcement with this member's own id, or with a connected member's id under another
-    // name, may come from a copied store. It is not recorded, so that the copy cannot rename the
-    // real member (rule Q20).
+    // Do not record an announcement that may come from a process running on a copy of a member's
+    // store: one with this member's own id, or with a connected member's id but another name. The
+    // copy could otherwise rename the real member (rule Q20).
     const struct neighbour *known = discovery_find(&m->others, hello.id);
     if (hello.id == replica_id(replica_of(m))) {
         if (replica_now_ns() < m->started_ns + STARTING_S * NS_PER_S && !hello.wants_reply) {
@@ -416,9 +416,9 @@ bool membership_receive_dismissal(struct membership *m, size_t len)
     return len == 0;
 }
 
-// Records a member's removal, and tells the member if an operator removed it. The leader attributes
-// to an operator every removal that it did not make automatically, except those committed before
-// its lease began, which the previous leader made (rule Q21).
+// Records that member `id` was removed. If an operator removed it, the leader tells it so, to keep
+// it from rejoining (rule Q21). The leader assumes an operator unless it made the removal
+// automatically, or the removal was committed before its lease began (by the previous leader).
 static void on_member_removed(struct membership *m, uint64_t id)
 {
     bool is_by_operator = m->leader_since_ns != 0 && id != m->evicted;
@@ -482,8 +482,8 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     int64_t heard_ns = now_ns;
     bool is_me = member->id == replica_id(replica_of(m));
     raft_progress(raft, member->id, &match, &heard_ns);
-    // Do not count the time before this node became leader as silence: until then, the member sent
-    // its messages to another leader.
+    // Measure the member's silence only from when this node became leader. Before that, the member
+    // was responding to another leader.
     heard_ns = heard_ns > m->leader_since_ns ? heard_ns : m->leader_since_ns;
     bool is_caught_up = is_me || match + LAG_ENTRIES_MAX >= raft_last(raft);
     int64_t since_ns = caught_up_since(m, member->id, is_caught_up, now_ns);
@@ -500,9 +500,9 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     };
 }
 
-// Returns whether a node's software release allows it to join. Release 0.2.0 cannot join once the
-// Raft log contains a memory limit: it would ignore the limit and fail to load the snapshots (rule
-// Q16).
+// Returns whether a node's software is new enough to join the cluster. Release 0.2.0 is refused
+// once a log entry has set the memory limit, because it would ignore that entry and fail to load
+// the snapshots (rule Q16).
 static bool is_compatible(const struct membership *m, uint64_t id)
 {
     return membership_is_upgraded(m, id) || !replica_has_logged_limit(replica_of(m));

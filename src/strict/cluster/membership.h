@@ -16,7 +16,7 @@ struct membership_config {
     int64_t election_ns, replace_ns;
     uint32_t voters, expect;
     bool votes;
-    // The newest version of the custom objects' commands that this program supports.
+    // The newest version of the application-defined objects that this program can run.
     uint32_t version;
     // Broadcasts a message to the group. Returns false if that is currently impossible.
     bool (*broadcast)(void *context, const char *text, size_t len);
@@ -42,8 +42,8 @@ struct membership {
     int64_t started_ns, hello_ns, last_hello_ns, poll_ns;
     int64_t leaderless_ns; // since when this node has had no leader; 0: it has one
     struct {
-        // Hash of the last warning about missing members, to avoid repeating it; 0: no warning was
-        // logged since the group last had a leader.
+        // Hash of the last logged warning about unreachable members, used to suppress repeats.
+        // Reset to 0 when the group has a leader again.
         uint64_t hash;
         int64_t check_ns, repeat_ns;
     } warning;
@@ -109,7 +109,8 @@ bool membership_admit(struct membership *membership, uint64_t id);
 bool membership_is_replaced(const struct membership *membership, const struct neighbour *peer);
 // Returns whether this member leads, or is connected to its leader.
 bool membership_has_leader(const struct membership *membership);
-// Returns the newest version of the custom objects' commands that a member supports; 0 if unknown.
+// Returns the newest version of the application-defined objects that member `id` can run; 0 if
+// unknown.
 uint32_t membership_version(const struct membership *membership, uint64_t id);
 
 #endif

@@ -25,9 +25,9 @@ static int64_t warning_delay_ns(const struct membership *m)
 
 // --- Members -------------------------------------------------------------------------------------
 
-// Returns whether a connected member has sent nothing for too long. This can be judged only on the
-// leader, which all members respond to, or while there is no leader, when all members announce
-// themselves regularly.
+// Returns whether a member is connected but has sent nothing for too long. Silence is meaningful in
+// only two cases: this node leads, so every member should respond to it; or there is no leader, so
+// every member should be announcing itself regularly.
 static bool is_silent(const struct membership *m, uint64_t id, int64_t now_ns)
 {
     uint64_t match;

@@ -40,9 +40,9 @@ static bool may_lose_vote(const struct counts *counts)
     return counts->successors > 0 && 2 * counts->reachable_voters > counts->voters;
 }
 
-// Returns whether an observer may be promoted to voter. An even number of voters tolerates no more
-// failures than one voter fewer, so a promotion that makes the number even is allowed only if a
-// second observer is ready to follow.
+// Returns whether a non-voting member may become a voter. Promotions aim at an odd number of
+// voters, because four tolerate no more failures than three. A promotion that makes the number even
+// therefore needs a second member that is ready to be promoted next.
 static bool may_gain_vote(const struct counts *counts, uint32_t voters)
 {
     bool gets_even = counts->voters % 2 == 1;
@@ -78,8 +78,8 @@ struct promotion_step promotion_next(const struct promotion_node *nodes, uint32_
             return (struct promotion_step){nodes[i].id, RAFT_VOTER};
         }
     }
-    // Demote a dead voter only if no promotion is due, so that a voter that was demoted earlier is
-    // replaced before the next is demoted.
+    // Demote a dead voter last, after the promotions above. Each demoted voter is thus replaced
+    // before the next one loses its vote.
     dead = find_dead(nodes, count, RAFT_VOTER, replace_ns);
     if (dead != NULL && may_lose_vote(&counts)) {
         return (struct promotion_step){dead->id, RAFT_OBSERVER};

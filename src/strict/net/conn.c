@@ -137,8 +137,9 @@ static void check_host(struct conn *c)
     socklen_t size = sizeof info;
     uint32_t silent_ms = 0, ack_timeout_ms = c->host->ack_timeout_ms;
     getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
-    // Also check for unanswered TCP probes: if the route or the source address is gone, the kernel
-    // sends no data, so no data counts as unacknowledged.
+    // The peer's host counts as silent if TCP is waiting for it to acknowledge data or probes.
+    // Probes matter when the route or the source address is gone: the kernel then sends no data at
+    // all.
     if (info.tcpi_unacked > 0 || info.tcpi_probes > 1) {
         silent_ms = info.tcpi_last_ack_recv;
     }
@@ -147,7 +148,7 @@ static void check_host(struct conn *c)
     } else if (info.tcpi_unacked > 0 || conn_queued_bytes(c) > 0) {
         c->deadline_ms = conn_now_ms() + ack_timeout_ms - silent_ms;
     } else {
-        c->deadline_ms = CONN_NEVER; // the next send sets a new deadline
+        c->deadline_ms = CONN_NEVER; // nothing awaits an ACK, so stop checking until the next send
     }
 }
 

@@ -240,10 +240,10 @@ static void dial(struct mesh *m, struct mesh_peer *peer)
 
 // --- Connection events ---------------------------------------------------------------------------
 
-// Returns whether the newer of two connections to one process replaces the older; both ends decide
-// alike. Normally it does: a peer connects again only if it has lost the older connection, as after
-// an address change. If both ends connected at about the same time, the connection opened by the
-// member with the lower id is kept.
+// Decides which of two connections to the same peer process to keep; returns true for the newer.
+// Both ends reach the same decision. The newer normally wins, because a peer reconnects only after
+// losing the older, as when its address changes. If both ends dialled at about the same time, the
+// connection dialled by the lower member id wins.
 static bool replaces(const struct mesh *m, const struct conn *newer, const struct conn *older)
 {
     bool is_lower = m->host.local.id < newer->remote.id;
@@ -259,9 +259,9 @@ static void report_duplicate(const struct mesh *m, const struct conn *c)
     }
 }
 
-// Rejects a connection with a process that has this member's own id, which means that the store was
-// copied. The end that opened the connection reports itself as the duplicate, because only a newly
-// started process connects to its own id (rule Q20).
+// Closes a connection to another process that has this member's own id, which means that one of the
+// two runs on a copy of the store. If this process dialled, it reports that it is the copy: only a
+// newly started process dials its own id (rule Q20).
 static void refuse_twin(struct mesh *m, struct conn *c)
 {
     conn_close(c, MESH_DROP_DUPLICATE, "");
@@ -270,10 +270,11 @@ static void refuse_twin(struct mesh *m, struct conn *c)
     }
 }
 
-// Rejects a second process that has the id of a connected peer: either the peer's host has
-// restarted, or its store was copied (rule Q20). The existing connection is probed; if it is dead,
-// it closes and the newcomer's next attempt succeeds. If the first process still sends after all
-// data in flight must have arrived, the second is a copy.
+// Closes a new connection from a second process with the id of an already connected peer, and tests
+// the old connection. There are two explanations (rule Q20):
+//  - The peer's host has restarted. The test closes the old connection, so the next attempt works.
+//  - The second process runs on a copy of the peer's store. This is assumed, and the process is
+//    told so, if the old connection still delivers data `ack_timeout_ms` after the first attempt.
 static void refuse_rival(struct mesh *m, struct mesh_peer *peer, struct conn *rival)
 {
     if (peer->rival_ms == 0 || peer->rival_incarnation != rival->remote.incarnation) {
@@ -326,8 +327,7 @@ static void on_authenticated(struct conn *c)
         bool is_better = replaces(m, c, peer->up);
         conn_close(is_better ? peer->up : c, MESH_DROPS, "duplicate connection");
     }
-    // Stop if this connection was just closed, either as the duplicate or by the on_down()
-    // callback.
+    // Stop if `c` was closed above, either directly or by the application's on_down() callback.
     if (c->state != CONN_ESTABLISHED) {
         return;
     }
@@ -364,9 +364,9 @@ static void remove_if_unused(struct mesh *m, const struct mesh_peer *peer)
     }
 }
 
-// Returns whether this connection belongs to the start-up check for another process with this
-// member's id. The check usually reaches this process itself or an unrelated node, so its
-// rejections are not counted.
+// Returns whether `c` results from this process dialling its own member id at start-up, to check
+// for a second process with that id. Such a connection usually reaches this process itself or an
+// unrelated node, so rejecting it is not counted as an error.
 static bool is_own_search(const struct mesh *m, const struct conn *c)
 {
     const struct identity *local = &m->host.local;
@@ -495,7 +495,7 @@ static void on_timer(uv_timer_t *timer)
             conn_on_deadline(c);
         }
     }
-    if (m->on_freed != NULL) { // on_down() has called mesh_free()
+    if (m->on_freed != NULL) { // the mesh was freed by a callback in the loop above
         return;
     }
     for (size_t i = 0; i < m->peers.count; i++) {
@@ -685,7 +685,8 @@ uint64_t mesh_silent_ms(const struct mesh *m, uint64_t id)
     return c != NULL ? conn_now_ms() - c->received_ms : 0;
 }
 
-// Finds a connection whose peer did not name this member's cluster id in the handshake.
+// Returns a connection on which the peer has not confirmed this member's current cluster id in its
+// handshake, or NULL.
 static struct conn *find_unaware(const struct mesh *m)
 {
     struct conn *c = LIST_FIRST(&m->conns);

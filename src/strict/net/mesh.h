@@ -17,7 +17,7 @@ enum {
     MESH_FRAME_MAX = 1024 * 1024,     // the maximum size of a frame body, in bytes
     MESH_QUEUE_MAX = 4 * 1024 * 1024, // the maximum number of queued bytes per member
     MESH_KEY_BYTES = 32,
-    MESH_FRAME_DUPLICATE = 255, // a frame type that the mesh reserves for itself
+    MESH_FRAME_DUPLICATE = 255, // the type of the mesh's internal "your id is in use" frame
 };
 
 // Why this end has rejected a connection. Each reason is counted, and logged once a minute.
@@ -74,11 +74,12 @@ const char *mesh_endpoint(const struct mesh *mesh);
 // is closed and reopened, so that a new handshake carries the id.
 void mesh_set_cluster(struct mesh *mesh, uint64_t cluster);
 
-// Sets a member's endpoints, in the format of mesh_endpoint() or as "NAME:PORT". They are dialled
-// in turn until a connection is established, and again after each loss. The member with the lower
-// id dials at once; the other dials after twice `ack_timeout_ms` without a connection. Call it for
-// each new announcement of the member, because that resets the backoff. With this member's own id,
-// dials each endpoint once to look for an older process with that id.
+// Sets the addresses at which member `id` is dialled, as mesh_endpoint() formats them or as
+// "NAME:PORT". They are tried one by one until a connection is up, and again whenever it is lost.
+// Of two members, the lower id dials at once; the other waits twice `ack_timeout_ms` first.
+//
+// Each call resets the reconnect backoff, so call it whenever the member announces itself. If `id`
+// is this member's own, each address is dialled once to look for an older process with that id.
 void mesh_set_endpoints(struct mesh *mesh, uint64_t id, const char *const *endpoints, size_t count);
 
 // Closes the connection to a member and stops dialling it. The member may still connect.

@@ -30,7 +30,8 @@ struct mesh_peer {
     char failure[96], failed_endpoint[ENDPOINT_TEXT_MAX];
     // Since when a second process with this peer's id has been trying to connect; 0: none is.
     uint64_t rival_ms;
-    uint64_t rival_incarnation; // the random number that identifies that second process
+    // The random number that identifies the second process that is using this peer's id.
+    uint64_t rival_incarnation;
 };
 
 struct mesh_peers {

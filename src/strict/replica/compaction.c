@@ -12,8 +12,8 @@ enum {
     // Bytes of recent log entries that compaction keeps for lagging members.
     TAIL_BYTES = 1024 * 1024,
     SLACK_BYTES = 2 * 1024 * 1024, // how much obsolete data any store may hold, even a small store
-    // Bytes added to each entry's length when the stored log's size is estimated. Many tiny entries
-    // thus also trigger a snapshot, which limits how many entries a restart must replay.
+    // The overhead in bytes that each entry adds to the estimated size of the stored log. With it,
+    // even tiny entries eventually trigger a snapshot, which limits the replay after a restart.
     ENTRY_COST = 96,
     // Log entries are kept for a member that is receiving a snapshot until it has made no progress
     // for this many seconds.
@@ -30,8 +30,8 @@ static bool is_in_force(const struct replica *r, const struct compaction_hold *h
     return hold->index + 1 >= raft_first(r->raft) && clock_boottime_ns() < hold->until_ns;
 }
 
-// Returns the index up to which the log may be discarded: `index`, or less if a member that is
-// receiving a snapshot still needs those entries. Returns 0 if nothing can be discarded.
+// Returns the index up to which the log may be discarded: `index`, or a lower one if a member that
+// is receiving a snapshot will need the entries after it. Returns 0 if nothing can be discarded.
 static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
 {
     for (uint32_t i = 0; i < r->compaction.hold_count; i++) {
@@ -41,9 +41,8 @@ static uint64_t limit_to_holds(const struct replica *r, uint64_t index)
     return index >= raft_first(r->raft) ? index : 0;
 }
 
-// Returns the index up to which the log can be discarded while the most recent entries up to
-// `index` (about TAIL_BYTES) are kept for lagging members. Returns 0 if there is nothing to
-// discard.
+// Returns the last log index that may be discarded, or 0 if none. About TAIL_BYTES of entries,
+// counted back from `index`, are kept so that lagging members can catch up without a snapshot.
 static uint64_t before_tail(const struct replica *r, uint64_t index)
 {
     uint64_t retained = 0, first = raft_first(r->raft);
@@ -91,9 +90,9 @@ static void add_hold(struct compaction *c, uint64_t id, int64_t now_ns)
     }
 }
 
-// Tracks the progress of a member that receives a snapshot and then the log entries after it.
-// Returns false once entries need no longer be kept for it. If the transfer stalls, the expired
-// `hold` stays in the list, so that add_hold() does not start a new timeout.
+// Updates `hold`, the record that keeps log entries from being discarded while a member receives a
+// snapshot and the entries after it. Returns false when the record can be deleted. The record of a
+// stalled transfer is kept although it has expired, or add_hold() would restart its timeout.
 static bool update_hold(const struct replica *r, struct compaction_hold *hold, int64_t now_ns)
 {
     const struct snapshots_receiver *receiver = snapshots_find_receiver(&r->snapshots, hold->id);
@@ -212,7 +211,7 @@ void compaction_poll(struct replica *r)
         postpone_snapshot(r, now_ns);
     }
     update_holds(r, now_ns);
-    if (r->store == NULL) { // without a store, snapshots are made only to be sent to other members
+    if (r->store == NULL) { // a memory-only member discards old log entries without a snapshot
         compaction_discard(r, r->wants_snapshot ? before_tail(r, r->applied)
                                                 : compaction_due_index(r, r->applied));
         r->wants_snapshot = false;
@@ -227,7 +226,7 @@ void compaction_poll(struct replica *r)
     r->wants_snapshot = false;
     c->covered_bytes = c->log_bytes;
     snapshots_begin(&r->snapshots, &metadata, is_due);
-    update_holds(r, now_ns); // transfers continue with the new snapshot
+    update_holds(r, now_ns); // keep the log entries that receivers need after the new snapshot
 }
 
 void replica_compact(struct replica *r)

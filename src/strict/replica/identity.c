@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Records the node name and the listening port in the store, and stops a process that runs on a
-// copy of another's store (doc/strict.md, Q20).
+// Records the node name and the listening port in the store. Also stops this process if it runs on
+// a copy of another member's store (doc/strict.md, Q20).
 #include "replica_internal.h"
 
 #include <inttypes.h>
@@ -35,9 +35,9 @@ uint16_t identity_port(const struct replica *r)
     return port != NULL ? (uint16_t)strtoul(port, NULL, 10) : 0;
 }
 
-// Stores the listening port if it was chosen automatically, so that the next start reuses it. A
-// configured port is not stored: once it is removed from the configuration, another listener may
-// need it.
+// Stores the listening port if the kernel chose it, so that the next start can reuse it. A port
+// from the configuration is not stored: if the user later removes that setting, the port may be
+// meant for another listener.
 void identity_store_port(struct replica *r)
 {
     const char *port = strrchr(mesh_endpoint(r->mesh), ':') + 1;

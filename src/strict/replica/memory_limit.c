@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <syslog.h>
 
-// Returns whether all members support a memory limit in the log. Release 0.2.0 would ignore it, and
-// a member that has not responded yet may run that release.
+// Returns whether every member is known to understand the log entry that sets the memory limit.
+// Release 0.2.0 does not, and a member that has not responded yet might run that release.
 static bool is_understood_by_all(const struct replica *r)
 {
     bool is_committed;

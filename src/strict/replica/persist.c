@@ -70,9 +70,9 @@ static size_t choose_entries(struct replica *r, uint64_t first)
     return count;
 }
 
-// Records in the store the index up to which the in-memory log is about to be discarded. Those
-// entries are committed, so the next start can apply them directly, without loading them into the
-// in-memory log.
+// If old entries are due to be dropped from the in-memory log, records the last of them in the
+// store. Entries up to there are committed, so after a restart they can be applied straight from
+// disk, without being loaded into the in-memory log.
 static void record_compaction(struct replica *r)
 {
     struct raft_snapshot base;
@@ -257,8 +257,9 @@ static bool read_snapshot(struct restore_state *restore)
     return ok;
 }
 
-// Finds the position (index, term and member list) after which log entries are loaded into memory
-// at start-up: the stored compaction point, or the snapshot if that is newer.
+// Sets `base` to the log position after which entries are loaded into memory at start-up. That is
+// the later of two positions: the end of the stored snapshot, and the last entry that the previous
+// run dropped from its in-memory log.
 static bool read_base(const struct replica *r, const struct store_snapshot *snapshot,
                       struct raft_snapshot *base)
 {
@@ -273,9 +274,9 @@ static bool read_base(const struct replica *r, const struct store_snapshot *snap
     return raft_codec_decode_members(&base->members, snapshot->members, snapshot->members_len);
 }
 
-// Sets the memory limit for log entries that precede the first entry that sets a limit. The limit
-// is stored on first use and reused afterwards, so that replaying those entries gives the same
-// results even if the configured limit changes (rule Q16).
+// Sets the default memory limit, which applies until a log entry sets another. The configured limit
+// is stored at first, and the stored value is used once the store has a log. Replaying the log then
+// gives the same results even if the configuration has changed (rule Q16).
 static void pin_default_limit(struct replica *r, bool has_log)
 {
     size_t len;
@@ -407,8 +408,8 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)
     if (error != 0) {
         return -1;
     }
-    // A store that has a cluster id but no member id was restored from a backup. This also detects
-    // a restore that an earlier process did not finish.
+    // A store with a cluster id but no member id is a restored backup. Testing the store's content
+    // also catches a restore that an earlier process did not finish.
     r->is_restored = r->me.id == 0 && r->me.cluster != 0;
     r->snapshots.store = r->store;
     r->stored_bootstrap_vote = r->me.bootstrap_vote;

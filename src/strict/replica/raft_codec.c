@@ -10,23 +10,25 @@
 
 enum { HEAD_BYTES = 2 + 7 * 8 + 4 };
 
-// Flags of an encoded Raft message. Release 0.2.0 knows the first three and ignores the others. It
-// also ignores `index_hint` in an append message and `commit` in a response, if they are below
-// RAFT_NUMBER_MAX. Newer releases put additional data into those two fields, which keeps the format
-// compatible.
+// The flag bits of an encoded Raft message. Release 0.2.0 uses the first three and ignores the
+// rest.
+//
+// To stay compatible with that release, newer data travels in two fields that it ignores if they
+// are below RAFT_NUMBER_MAX: `index_hint` in an append, and `commit` in a response.
 enum {
     FLAG_OK = 1,
     FLAG_PRE = 2,
     FLAG_BY_TRANSFER = 4,
     FLAG_NOT_LEGACY = 8,
     FLAG_PAIR = 16,
-    // Set in an append message if `index_hint` carries `catch_up`, the id with which the leader
-    // tells a member that its recovery from data loss is complete.
+    // In an append: the leader tells the receiver that its recovery from data loss is complete. The
+    // `index_hint` field then holds the id of that recovery (`catch_up`).
     FLAG_CAUGHT_UP = 32,
 };
 
-// In an append response, the `commit` field carries two other values: the sender's election timeout
-// in milliseconds in this many low bits, and `catch_up` in the bits above.
+// An append response packs two values into its otherwise unused `commit` field. The low
+// ELECTION_BITS hold the sender's election timeout in milliseconds. The higher bits hold
+// `catch_up`, the id of the sender's recovery from data loss.
 enum { ELECTION_BITS = 20 };
 
 static void write_head(uint8_t *to, const struct raft_message *m)

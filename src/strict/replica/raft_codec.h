@@ -15,8 +15,8 @@ enum frame_type {
     FRAME_RPC_REQUEST,    // a request to the leader; see leader_rpc.h
     FRAME_RPC_RESPONSE,   // the leader's response
     FRAME_BOOTSTRAP_VOTE, // a vote to form a new cluster, in the protocol of release 0.2.0
-    // Release 0.2.0 rejects the following frame types, so they are sent only to nodes that announce
-    // `is_upgraded`.
+    // The following frame types are sent only to nodes known to be newer than release 0.2.0,
+    // because that release rejects them.
     FRAME_HELLOS = 64, // the names and endpoints of the sender and of the members that it knows
     FRAME_BOOTSTRAP_REPORT, // the sender's Paxos state while a new cluster is being formed
     FRAME_DISMISSAL,        // tells the receiver that an operator has removed it from the cluster

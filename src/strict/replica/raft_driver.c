@@ -140,8 +140,9 @@ static void send_or_hold(struct replica *r, const struct raft_effect *effect)
         return; // drop the message; Raft tolerates lost messages
     }
     size_t len = buffer_len(&r->encoded);
-    // A leadership transfer is sent only after the queued events are delivered: the successor may
-    // lead at once, so the application must first learn that its own leadership has ended.
+    // Delay the message that hands leadership to another member until the application has received
+    // its pending events. The successor may take over at once, so the application must already know
+    // that this node no longer leads.
     bool follows_events = effect->send.message.type == RAFT_TIMEOUT_NOW;
     if (effect->send.after <= r->stored_seq && STAILQ_EMPTY(&r->held) && !follows_events) {
         uv_buf_t body = uv_buf_init((char *)r->encoded.bytes, (unsigned)len);
@@ -267,8 +268,8 @@ void raft_driver_step(struct replica *r, struct raft_input input)
             install(r);
         }
     }
-    // Stop if installing a snapshot failed: the entries that would be applied next are no longer in
-    // the log.
+    // If loading a received snapshot has just failed, apply nothing more: Raft has already
+    // discarded the log entries that the old state would need next.
     if (r->has_failed) {
         return;
     }

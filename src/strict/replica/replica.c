@@ -69,8 +69,8 @@ static void run(struct replica *r)
     r->snapshots.term = raft_term(r->raft);
     step_timers(r);
     persist_poll_incoming(r);
-    // Stop after a failure: if a received snapshot could not be loaded, the log that follows it
-    // must not be written to the store.
+    // Do no more work once the replica has failed. In particular, if a received snapshot could not
+    // be loaded, the log entries after that snapshot must not be written to disk.
     if (r->has_failed) {
         return;
     }
@@ -146,7 +146,8 @@ static bool receive_raft_message(struct replica *r, uint64_t from, const uint8_t
         return false;
     }
     if (!replica_join_cluster(r, from)) {
-        return true; // ignore the frame; the sender reconnects once it has a cluster
+        // Ignore the message: neither node has a cluster id. The sender reconnects once it has one.
+        return true;
     }
     message.to = r->me.id;
     raft_driver_step(r, (struct raft_input){.type = RAFT_IN_MESSAGE, .message = &message});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// One replica of a strict group: drives src/raft and src/objects with a clock, a store and
-// connections. Call all functions in the loop's thread. Raft events are queued and delivered from
-// the loop, never from within a call.
+// One member's copy of a Raft-replicated group. Connects the pure state machines (src/raft and
+// src/objects) to a clock, a store and the network. Call all functions in the event loop's thread.
+// Raft events are queued and delivered from the loop, never from within a call.
 #ifndef STRICT_REPLICA_REPLICA_H
 #define STRICT_REPLICA_REPLICA_H
 
@@ -12,14 +12,14 @@
 
 struct replica;
 
-// Callbacks to the member's owner. `response` and `change` run while entries are being applied, so
-// they must not propose commands or feed input to the member.
+// The callbacks through which a replica notifies its user. `response` and `change` run while log
+// entries are being applied, so they must not call replica_propose() or replica_input().
 struct replica_callbacks {
     // Delivers the result of a call. `response` is borrowed (see objects.h).
     void (*response)(void *context, const struct objects_response *response);
     void (*change)(void *context, const char *object, const char *key, uint64_t index);
-    // Delivers a Raft output that concerns the application: RAFT_INSTALL_SNAPSHOT,
-    // RAFT_LEASE_ACQUIRED, or any type listed after the latter in raft.h.
+    // Delivers the Raft outputs that concern the application: RAFT_INSTALL_SNAPSHOT, and all values
+    // of enum raft_effect_type from RAFT_LEASE_ACQUIRED on.
     void (*effect)(void *context, const struct raft_effect *effect);
     // Called whenever the replica's state may have changed.
     void (*poll)(void *context, int64_t now_ns);
@@ -79,8 +79,8 @@ const struct raft *replica_raft(const struct replica *replica);
 struct objects *replica_objects(struct replica *replica);
 struct mesh *replica_mesh(struct replica *replica);
 uint64_t replica_applied(const struct replica *replica);
-// Returns whether the Raft log has set a memory limit for the objects, or this leader has proposed
-// such an entry (rule Q16).
+// Returns whether a log entry has set the memory limit for the replicated objects, or this leader
+// has proposed such an entry (rule Q16).
 bool replica_has_logged_limit(const struct replica *replica);
 int64_t replica_now_ns(void);
 
@@ -92,9 +92,9 @@ enum raft_result replica_propose(struct replica *replica, const uint8_t *command
 // or the reason for the refusal.
 enum raft_result replica_input(struct replica *replica, struct raft_input input);
 
-// Votes to form the cluster `cluster`, in the protocol of release 0.2.0. A member casts this vote
-// only once in the lifetime of its store. The vote is stored asynchronously; see
-// replica_is_bootstrap_vote_durable().
+// Records this member's vote for forming a new cluster with the id `cluster`; nodes of release
+// 0.2.0 need such votes. A member may vote only once per store. The vote is written to disk
+// asynchronously; see replica_is_bootstrap_vote_durable().
 void replica_cast_bootstrap_vote(struct replica *replica, uint64_t cluster);
 bool replica_is_bootstrap_vote_durable(const struct replica *replica, uint64_t cluster);
 // Bootstraps a cluster with these voters, which include this member. The member must not have a

@@ -37,7 +37,8 @@ bool replica_is_bootstrap_vote_durable(const struct replica *r, uint64_t cluster
     return r->stored_bootstrap_vote == cluster;
 }
 
-// Restarts Raft in the cluster `me.cluster`, from a snapshot of the current objects.
+// Starts a new cluster, whose id the caller has put in r->me.cluster. Raft is reinitialized, and
+// the objects' current state becomes the cluster's first snapshot.
 static void start_cluster(struct replica *r, const struct raft_snapshot *snapshot)
 {
     r->me.vote = 0;
@@ -65,10 +66,10 @@ bool replica_bootstrap(struct replica *r, uint64_t cluster, const uint64_t *ids,
     return true;
 }
 
-// Returns a starting log index or term for a new cluster that is higher than any the lost cluster
-// can have reached, so that fencing tokens keep increasing (rule Q17). The result is the Unix time
-// in milliseconds times `per_ms`; no cluster counts that fast. If the clock is unset or that result
-// is too low, returns `last` plus one hour at the same rate.
+// Returns the first log index or term for a cluster that replaces a lost cluster. The value must
+// exceed any that the lost cluster reached, so that lock tokens keep increasing (rule Q17). It is
+// therefore taken from the clock: Unix milliseconds times `per_ms`, a rate that no cluster reaches.
+// If the clock is unset or gives no more than `last`, returns `last` plus one hour's worth.
 static uint64_t outrun(uint64_t last, uint64_t per_ms)
 {
     const int64_t plausible_ms = INT64_C(1735689600000); // 2025-01-01
@@ -87,8 +88,8 @@ bool replica_force_new_cluster(struct replica *r)
         r->snapshots.stage != SNAPSHOTS_IDLE) {
         return false;
     }
-    // The commit index is never stored, so a restarted member does not know it. The whole log is
-    // therefore applied, which may include calls that were never acknowledged.
+    // Apply the whole log, even entries that may never have been committed or acknowledged. A
+    // restarted member cannot tell which were, because the commit index is not stored.
     raft_driver_apply(r, raft_last(r->raft));
     struct raft_snapshot metadata = {.index = outrun(r->applied, 1000),
                                      .term = outrun(raft_term(r->raft), 1)};

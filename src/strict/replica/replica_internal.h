@@ -25,13 +25,14 @@ struct held {
     uint8_t body[];
 };
 
-// A "hold": prevents compaction of the log entries that a member will need after the snapshot that
-// it is receiving (doc/strict.md, Q22).
+// Keeps the leader from discarding log entries that one member still needs. The member is receiving
+// a snapshot, and will then need the entries that follow it (doc/strict.md, Q22).
 struct compaction_hold {
     uint64_t id;
     uint64_t index; // the member needs the log entries after this log index
     uint64_t acked; // the snapshot bytes that the member has acknowledged
-    // When to stop keeping the entries; extended whenever the member makes progress.
+    // When to give up on the member and allow discarding the log entries that it needs. Postponed
+    // whenever the member makes progress.
     int64_t until_ns;
     bool is_sending; // the snapshot is still being sent to the member
 };
@@ -40,7 +41,8 @@ struct compaction_hold {
 struct compaction {
     uint64_t log_bytes, snapshot_bytes; // sizes of the log and of the snapshot in the store
     uint64_t covered_bytes; // how many of `log_bytes` the snapshot in progress will replace
-    // Bytes by which the last snapshot exceeded the size that objects_bytes() reported.
+    // How many bytes larger the last snapshot was than the objects' reported memory usage. Corrects
+    // the estimate of the next snapshot's size.
     uint64_t unreported_bytes;
     // Log index up to which the in-memory log is discarded after the running transaction.
     uint64_t index;
@@ -77,10 +79,11 @@ struct replica {
     uint64_t stored_snapshot; // the last log index that the snapshot in the store covers
     struct named_values values;
     bool is_writing_values; // the running transaction changes the store's named values (metadata)
-    // The last known values of these two Raft conditions, so that only changes are logged.
+    // Whether this member was recovering from data loss, and whether its disk was stalled, at the
+    // last check. Kept so that only changes are logged.
     bool is_catching_up, is_disk_stalled;
-    // How long this member refuses to vote for others after a message from the leader, as stored
-    // under the key "election"; 0: not set yet.
+    // A copy of the election timeout that is stored under the key "election"; 0: not set yet. After
+    // a restart, the member refuses to vote for this long.
     int64_t promise_ns;
     STAILQ_HEAD(held_list, held) held;
     struct raft_effect *events; // effects queued for the `effect` callback

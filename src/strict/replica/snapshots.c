@@ -19,8 +19,8 @@ enum {
     METADATA_BYTES = 5 * 8 + 2,
 };
 
-// The size limit for a received snapshot. It derives from the largest possible memory limit,
-// because the group's limit may be higher than this member's configured limit.
+// The maximum size of a received snapshot. It is based on the highest memory limit that any cluster
+// can have, because the cluster's limit may exceed the one configured on this member.
 #define RECEIVED_BYTES_MAX (2 * OBJECTS_LIMIT_MAX + SLICE_BYTES)
 
 void snapshots_free(struct snapshots *s)
@@ -95,9 +95,9 @@ static void prepare(struct snapshots *s)
                            s);
 }
 
-// Aborts a snapshot that could not be serialized. An ordinary snapshot is retried later. For the
-// first snapshot of a new cluster the failure is fatal, because the cluster has no other initial
-// state.
+// Aborts a snapshot because serializing the objects has failed. Normally the snapshot is retried
+// later. If it was to be a new cluster's initial state, the error is fatal, because the cluster has
+// nothing else to start from.
 static void abandon(struct snapshots *s)
 {
     objects_save_abort(s->objects);

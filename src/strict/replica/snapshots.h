@@ -14,7 +14,7 @@ enum snapshots_stage {
     SNAPSHOTS_IDLE,
     SNAPSHOTS_SERIALIZING, // the objects are being serialized to memory
     SNAPSHOTS_PREPARING,   // the store is writing the snapshot's data
-    SNAPSHOTS_PREPARED,    // the data is written, and the next transaction must commit the snapshot
+    SNAPSHOTS_PREPARED, // the data is on disk; the next transaction makes it the current snapshot
     SNAPSHOTS_STORING,
 };
 
@@ -42,9 +42,9 @@ struct snapshots {
     uint64_t id, term; // this member's id and term, for chunk headers; set before snapshots_run()
 
     enum snapshots_stage stage;
-    // True if this member took the snapshot to compact its log or to send it. False if the snapshot
-    // came from the leader or starts a new cluster; it must then be stored before any further log
-    // entry.
+    // True for a routine snapshot, which this member takes to shorten its log or to send to others.
+    // False for a snapshot that replaces the log: one from the leader, or a new cluster's initial
+    // state. That kind must be on disk before any further log entry is written.
     bool is_local;
     bool is_for_store; // the snapshot is to be written to the store, not only sent to members
     // Taking a snapshot has failed and should be retried; the caller clears the flag.

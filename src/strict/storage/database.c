@@ -54,7 +54,7 @@ static const char *const texts[STATEMENTS] = {
     [TRIM_PARTS] = "DELETE FROM part WHERE i < min(?1, (SELECT min(i) FROM part) + ?2)",
 };
 
-// The location and size of a snapshot's chunks.
+// Where a snapshot's data lies in the table `part`: the row of its first chunk, and its total size.
 struct parts {
     uint64_t first, bytes;
 };
@@ -229,9 +229,9 @@ static void skip_close_checkpoint(struct database *d, bool skip)
     sqlite3_db_config(d->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, (int)skip, (int *)NULL);
 }
 
-// Locks the database file until it is closed. The pragmas override two defaults of Debian's SQLite:
-// overwriting deleted data, and writing the rollback data of large transactions to other
-// directories. The page size affects only a new file.
+// Configures the connection, and locks the database file until it is closed. Two pragmas undo
+// defaults of Debian's SQLite: `secure_delete` (which overwrites deleted data) and `temp_store`
+// (which puts rollback data in other directories). `page_size` affects only a new file.
 static bool lock(struct database *d)
 {
     _Static_assert(SCHEMA_PAGE_BYTES == 1024, "the page size must match the SQL text below");
@@ -638,9 +638,10 @@ bool database_write_snapshot_chunk(struct database *d, const uint8_t *bytes, siz
            run(d, COMMIT);
 }
 
-// Shrinks a mostly empty file. VACUUM delays other transactions in proportion to the pages in use,
-// so it runs only if they are few. Incremental vacuuming would take quadratic time, and add a page
-// to most transactions.
+// Shrinks the file with VACUUM if it is mostly empty and is not expected to grow back to its size.
+// VACUUM blocks other transactions while it copies the used pages, so it runs only if those are
+// few. SQLite's incremental vacuum is avoided: it takes quadratic time, and adds a page to most
+// transactions.
 static bool shrink(struct database *d, uint64_t needed_bytes)
 {
     uint64_t pages, unused;

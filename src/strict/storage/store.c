@@ -29,8 +29,8 @@ struct store {
         store_stored_fn *on_complete;
         void *context;
     } jobs[JOBS];
-    // For the WRITE job: a copy of the caller's batch. `scratch` holds the entries, values and
-    // payloads.
+    // A copy of the changes that store_write() was asked to write. The copied log entries, named
+    // values and their payloads live in the buffer `scratch`.
     struct store_batch batch;
     bool is_copied; // the batch was copied; false if memory ran out
     struct store_metadata me;
@@ -40,8 +40,8 @@ struct store {
     // For the PREPARE job: the snapshot data to write.
     const uint8_t *bytes;
     size_t len, done;
-    // For the TIDY job: the size that the file is expected to reach, and a copy of it that the pool
-    // thread reads during a step.
+    // For store_tidy(): the size in bytes that the file is expected to grow to again. The worker
+    // thread reads only `step_needed_bytes`, a copy that does not change while it runs.
     uint64_t needed_bytes, step_needed_bytes;
     // For the BACKUP job: the backup in progress.
     struct backup *backup;

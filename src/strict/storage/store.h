@@ -38,11 +38,10 @@ struct store_snapshot {
 
 enum { STORE_NAME_BYTES = 32 }; // maximum size of a named value's name, including the NUL
 
-// Keys of the two stored metadata values that describe the log. Restoring a backup keeps these and
-// drops all others. STORE_COMPACTED holds the log position (index, term and member list) up to
-// which entries are known to be committed.
+// Key of the stored log position (index, term and member list) up to which entries are known to be
+// committed. Restoring a backup drops all metadata values except this one and STORE_MEMORY.
 #define STORE_COMPACTED "compacted"
-// Key of the memory limit used for log entries that precede the first entry that sets a limit.
+// Key of the stored default memory limit, which applies until a log entry sets another limit.
 #define STORE_MEMORY "memory"
 
 // A named value: a small piece of the member's own metadata. `data` is borrowed.
@@ -103,16 +102,18 @@ void store_write(struct store *store, const struct store_batch *batch, store_sto
                  void *context);
 bool store_is_busy(const struct store *store);
 
-// Writes snapshot data in chunks, interleaved with other transactions. `bytes` must stay unchanged
-// until `on_prepared` runs. The data takes effect only when a batch with a `snapshot` is stored;
-// until then, the next store_prepare_snapshot() discards it. Only one call may be in progress, and
-// no batch may have a `snapshot` during that time.
+// Writes a snapshot's data to disk in chunks, between other transactions, and then calls
+// `on_prepared`. Until then, `bytes` must stay unchanged, and the caller may neither call this
+// again nor write a batch with a `snapshot`.
+//
+// The data becomes the current snapshot only when such a batch is written afterwards. Calling this
+// function again before that discards the data.
 void store_prepare_snapshot(struct store *store, const uint8_t *bytes, size_t len,
                             store_stored_fn *on_prepared, void *context);
 
-// Deletes obsolete rows in steps between the other transactions, and then shrinks a mostly empty
-// file unless it is expected to grow to about `needed_bytes` again. A failure shows at the next
-// write.
+// Cleans up in the background: deletes obsolete rows between other transactions, then shrinks the
+// file if it is mostly empty. The file is not shrunk if `needed_bytes`, its expected future size,
+// is close to its present size. An error is reported by the next write.
 void store_tidy(struct store *store, uint64_t needed_bytes);
 
 // Copies the store to a new file while transactions continue. The file appears only when complete,
@@ -139,9 +140,9 @@ struct store_verifier {
     void *context;
 };
 
-// Replaces a closed store with a copy of `backup`. The copy has the member id 0 and, of the named
-// values, only those that describe the log. Blocks. Returns false, with the cause in `errmsg`, if
-// the backup is unusable; the store is then unchanged.
+// Replaces the closed store `file` with a copy of `backup`. The copy gets the member id 0, and
+// loses all metadata values except STORE_COMPACTED and STORE_MEMORY. Blocks. If the backup is
+// unusable, returns false with the cause in `errmsg`, and leaves the store unchanged.
 bool store_restore(const char *file, const char *backup, const struct store_verifier *verifier,
                    char *errmsg, size_t errmsg_size);
 // Deletes a closed store, if it exists. Returns false and sets errno on failure.

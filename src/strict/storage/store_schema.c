@@ -7,8 +7,9 @@
 
 #include <stdbool.h>
 
-// Creates the tables. A snapshot's chunks start at row `first` of the table `part`, and their sizes
-// add up to `bytes`. Earlier rows are obsolete.
+// The SQL that creates the tables. The table `part` holds snapshot data in chunks. In the table
+// `snapshot`, `first` is the row of the current snapshot's first chunk and `bytes` its total size;
+// chunks before that row are obsolete.
 const char schema_create[] =
     "CREATE TABLE me (id INTEGER, cluster INTEGER, promise INTEGER, term INTEGER, vote INTEGER);"
     "CREATE TABLE log (i INTEGER PRIMARY KEY, term INTEGER, kind INTEGER, data BLOB);"
