@@ -31,9 +31,9 @@ static void print_failover(int64_t killed_ns, int64_t silent_ns, int64_t orderly
     printf("  failover, orderly stop: at most %g s\n", bound(orderly_ns));
 }
 
-// The failover bound is three election timeouts: a follower starts an election within two, and an
-// election without a winner is repeated within 3/4 of a timeout. The packet rate follows from ten
-// heartbeats per timeout, each with a response.
+// Prints the timing of a Raft group. Failover takes at most three election timeouts: a follower
+// starts an election within two, and an election without a winner is repeated within 3/4 of a
+// timeout. The packet rate follows from ten heartbeats per timeout, each with a response.
 static void print_strict(const struct settings *settings, const struct group_settings *group)
 {
     int64_t failover_ns = 3 * group->election_ns;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Describes the guarantees of a strict group, and warns of settings that weaken them.
+// Describes the guarantees of a group that uses Raft (--strict), and warns of settings that weaken
+// them.
 #include "check_strict.h"
 
 #include "daemon/base/log.h"

@@ -5,12 +5,12 @@
 
 #include "daemon/config/settings.h"
 
-// Prints the group's guarantees as indented lines, for actord --check.
+// Prints what a Raft group guarantees with these settings, as indented lines for actord --check.
 void check_strict_print_guarantees(const struct settings *settings,
                                    const struct group_settings *group);
 
-// Logs a warning for each strict group that has two voters, or a store on an unsuitable file
-// system.
+// Logs a warning for each Raft group that has just two voters, or whose database is on an
+// unsuitable file system.
 void check_strict_warn(const struct settings *settings);
 
 #endif

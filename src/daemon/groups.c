@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Joins, drains, resets and leaves groups, and dispatches their events.
+// Joins and leaves groups, resets their Raft members, and dispatches their events.
 #include "groups.h"
 
 #include "daemon/agent/agent.h"
@@ -29,13 +29,13 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
                    event->group, event->node);
         group->agent->end(group->agent, STATUS_ERROR);
     } else if (event->type == ACTOR_EVENT_STRICT_FAILED) {
-        // The library has logged the cause.
+        // Raft has failed on this node, so the agent exits. The library has logged the cause.
         group->agent->end(group->agent, STATUS_ERROR);
     }
 }
 
-// Dispatches the event that ends a leader role. Before it leaves a group, the agent disables this
-// node to make its services stop; the event's reason is then changed to the real one, "stop".
+// Dispatches an event that ends this node's leadership. If the agent has disabled the node only to
+// stop its services before leaving the group, the event's reason is corrected to "stop".
 static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
     struct actor_event copy = *event;
@@ -85,7 +85,8 @@ static struct agent_group *find_free(struct agent *agent)
     return &agent->groups[i];
 }
 
-// Starts this node's Raft member. The member starts enabled, so it is disabled here if necessary.
+// Starts this node's Raft member. A new member is always eligible to lead, so it is disabled again
+// if this node is disabled in the group.
 static int open_strict(struct agent_group *group)
 {
     int error = actor_strict_new(&group->strict, group->actor, group->settings->strict);
@@ -130,9 +131,9 @@ static const char *join_error_text(const struct group_settings *settings, int er
     return error == ACTOR_EINVAL ? actor_config_why(settings->config) : actor_strerror(error);
 }
 
-// Sets whether this node starts disabled or drained in the group, from the settings or from the
-// stored result of `actorctl disable`. The group that serves --bloc is never drained, because the
-// clients of that listener depend on it.
+// Sets whether this node starts disabled (unable to lead) or drained (not joined at all), from the
+// settings or from the stored result of `actorctl disable`. The group that serves the clients of
+// --bloc is always joined, because they depend on it.
 static void restore_participation(struct agent_group *group)
 {
     const struct settings *all = group->agent->settings;
@@ -202,7 +203,7 @@ bool groups_set_drained(struct agent_group *group, bool drained)
         return true;
     }
     if (drained) {
-        actor_away(group->actor, 0); // otherwise the group would reserve this node's index
+        actor_away(group->actor, 0); // do not let the group reserve this node's member index
         modules_leave(group);
         groups_leave(group);
     } else {
@@ -238,15 +239,15 @@ bool groups_release_stopped(struct agent *agent)
 // A request to reset or restore a Raft member, kept while the member closes and is reopened.
 struct reset {
     struct agent_group *group;
-    struct actor *actor; // the group's actor at the time of the request
+    struct actor *actor; // detects if the group was left or rejoined since the request
     char *backup;        // NULL: none
     actor_answer_fn *on_done;
     void *context;
 };
 
-// Reopens the member with an empty store, or from the backup. An unusable backup leaves the store
-// unchanged, so the member is reopened as it was; the error message is then written to `answer` as
-// a CBOR string, and its length to `*len`.
+// Reopens this node's Raft member with an empty database, or from a backup. If the backup is
+// unusable, the member is reopened unchanged, and the error message is written to `answer` as a
+// CBOR string of `*len` bytes.
 static int reopen_member(const struct reset *reset, uint8_t *answer, size_t size, size_t *len)
 {
     struct actor_strict_config *config = reset->group->settings->strict;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the links, listeners, files and groups in the settings, without using them.
+// Checks the transports, listeners, files and groups in the settings, without using them.
 #include "preflight.h"
 
 #include "daemon/api/listener_check.h"
@@ -70,9 +70,9 @@ static int open_stub(struct actor_transport **transport,
     return uv_idle_init(config->loop, &(*transport)->handle);
 }
 
-// Replaces the transport of `url` with the stub. UDP and the local transport need no stub, because
-// they send nothing until a group is joined. One stub is enough for all links of a configuration,
-// because Serf cannot be combined with other links.
+// Replaces the transport of `url` with a stub that never connects. The schemes "udp" and "local"
+// need no stub, because they send nothing until a group is joined. One static stub is enough,
+// because the transports that need it, MQTT and Serf, cannot be combined.
 static void install_stub(struct actor_link_config *config, const char *url)
 {
     static struct actor_transport_ops stub_ops;

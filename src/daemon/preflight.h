@@ -7,7 +7,8 @@
 #include "daemon/config/settings.h"
 
 // Adds the problems that prevent a start to `errors`, and those that cause a later failure to
-// `warnings`. The link configuration of `settings` cannot open a link afterwards.
+// `warnings`. Replaces the transport in `settings` with a stub, so these settings cannot be used to
+// connect afterwards.
 void preflight(const struct settings *settings, struct diagnostics *errors,
                struct diagnostics *warnings);
 
@@ -15,8 +16,8 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
 void preflight_links(const struct settings *settings, struct diagnostics *errors);
 void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors);
 void preflight_files(const struct settings *settings, struct diagnostics *warnings);
-// Checks the settings of one strict group. `running` are the settings now in force, or NULL; a
-// store that they name is already open in this process, and is not checked.
+// Checks the settings of one Raft group. `running` are the settings now in force, or NULL; a
+// database file that they name is already open in this process, and is not checked.
 void preflight_group(const struct group_settings *group, const struct settings *running,
                      struct diagnostics *errors);
 

@@ -149,7 +149,7 @@ static bool stop_services(const struct reload *reload)
 }
 
 // The state set by `actorctl enable` or `disable` is kept, unless the setting `disabled` itself has
-// changed. A drained group always stays drained.
+// changed. A node that the operator has taken out of a group (drained) always stays out.
 void reload_carry_over(struct reload *reload)
 {
     for (int i = 0; i < reload->current->group_count; i++) {
@@ -278,8 +278,9 @@ void reload_begin(struct reload *reload, struct settings *next)
     }
 }
 
-// Some errors, such as a store that another process has locked, appear only when a group is joined.
-// The loop then runs once more with the previous settings, to roll the reload back.
+// Switches to the new settings and joins their groups. Some errors, such as a database that another
+// process has locked, appear only at the join. The `while` loop then runs once more with the
+// previous settings, to roll the reload back.
 bool reload_advance(struct reload *reload)
 {
     struct agent *agent = reload->agent;

@@ -20,16 +20,17 @@ struct reload {
 // Whether a reload has begun and has no result yet.
 bool reload_is_running(const struct reload *reload);
 
-// Takes ownership of `next`. NULL means that the settings could not be read; the report's errors
-// must give the cause. Call reload_advance() afterwards.
+// Starts a reload, and takes ownership of the new settings `next`. If they could not be read, pass
+// NULL and put the cause into the report's errors. Call reload_advance() afterwards.
 void reload_begin(struct reload *reload, struct settings *next);
 
 // Runs the reload until it ends or has to wait. Returns true if it has ended and `report` holds the
 // result. Otherwise call again after agent->await_stop() has been called.
 bool reload_advance(struct reload *reload);
 
-// Copies each group's enabled, disabled or drained state into the new settings, `next`. Before a
-// restart, call this while the groups are still joined.
+// Copies into the new settings whether the operator has enabled or disabled this node in each
+// group, or taken it out of the group. Before a restart, call this while the groups are still
+// joined.
 void reload_carry_over(struct reload *reload);
 
 void reload_free(struct reload *reload);

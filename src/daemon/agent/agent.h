@@ -10,31 +10,34 @@
 // node has left at the operator's request.
 struct agent_group *agent_next_group(struct agent *agent, const struct agent_group *group);
 
-// Like agent_next_group(), but includes drained groups, whose `actor` is NULL.
+// Like agent_next_group(), but includes the groups that this node has left at the operator's
+// request. Their `actor` is NULL.
 struct agent_group *agent_next_group_or_drained(struct agent *agent,
                                                 const struct agent_group *group);
 
-// Finds a group by name, drained groups included. Returns NULL if there is none.
+// Finds a configured group by name, even if this node has left it at the operator's request.
+// Returns NULL if there is none.
 struct agent_group *agent_find_group(struct agent *agent, const char *group_name);
 
 // Sets or clears one reason to disable the node. While any reason is set, the node cannot lead, and
-// it immediately gives up both leader roles: the rotating turn and the steady role. May be called
-// before the group is joined.
+// it immediately steps down as both rotating and long-term leader. May be called before the group
+// is joined.
 void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set);
 bool agent_group_is_enabled(const struct agent_group *group);
 
-// Returns whether the operator has enabled, disabled or drained this node. Health checks are not
-// considered.
+// Returns whether the operator has enabled this node, disabled it, or taken it out of the group.
+// Health checks are not considered.
 enum participation agent_group_participation(const struct agent_group *group);
 
-// From now on, when this node gives up the steady leadership, it keeps the lease until its hooks
-// and commands have stopped the service. May be called before the group is joined.
+// From now on, when this node steps down as the long-term leader, it keeps the lease until its
+// hooks and commands have stopped the service. May be called before the group is joined.
 void agent_group_retain_lease(struct agent_group *group);
 // Whether this node must stop its service before it leaves the group. Otherwise the next leader
 // could start the service while it still runs here.
 bool agent_group_must_stop_first(const struct agent_group *group);
 
-// Whether this node is the rotating leader (holds the turn), and whether it is the steady leader.
+// Whether this node is currently the group's rotating leader, and whether it is the long-term
+// leader.
 bool agent_group_has_turn(const struct agent_group *group);
 bool agent_group_is_steady(const struct agent_group *group);
 

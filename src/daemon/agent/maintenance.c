@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Marker files for the groups in which the operator has disabled or drained this node.
+// Marker files that record across restarts that the operator has disabled this node in a group, or
+// taken it out of the group.
 #include "maintenance.h"
 
 #include "daemon/base/log.h"

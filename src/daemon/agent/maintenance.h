@@ -6,11 +6,12 @@
 
 #include "module.h"
 
-// Returns PARTICIPATION_UNSET unless the group was stored as disabled or drained.
+// Returns the stored result of `actorctl disable` for the group, or PARTICIPATION_UNSET if there is
+// none.
 enum participation maintenance_load(const struct agent *agent, const char *group);
 
-// Writes a marker file if `state` is disabled or drained, and otherwise removes the file. Errors
-// are logged.
+// Writes a marker file if `state` says that this node is disabled or taken out of the group, and
+// otherwise removes the file. Errors are logged.
 void maintenance_store(const struct agent *agent, const char *group, enum participation state);
 
 #endif

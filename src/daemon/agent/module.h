@@ -20,19 +20,19 @@ struct agent_group {
     struct agent *agent;
     int number; // position in the agent's `groups` array
     const struct group_settings *settings;
-    struct actor *actor;         // NULL: not joined yet, or no longer
-    struct actor_strict *strict; // the Raft member; NULL: not a strict group
+    struct actor *actor;         // the library's handle for the group; NULL while not joined
+    struct actor_strict *strict; // this node's Raft member; NULL: the group does not use Raft
     bool drained;                // the operator has taken this node out of the group
     bool rejoins;                // a reload is leaving the group, and will join it again
     unsigned disable_reasons;    // a bit mask of enum disable_reason
     struct directory *directory; // members and their addresses; NULL while not joined
     struct group_state state;    // all zero while not joined
-    // When this node stops being the steady leader, it keeps the lease until its service has
+    // When this node stops being the long-term leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
-    bool retains_lease; // enabled by `actorctl run` or by hooks on the `unsteady` event
-    bool is_steady;     // this node is the steady leader, according to the last event
+    bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
+    bool is_steady;     // this node is the long-term leader, according to the last event
     bool is_stopping;   // the leadership has ended, but the lease is not released yet
-    bool wants_drain;   // the operator's drain request waits until the lease is released
+    bool wants_drain;   // the operator's request to leave the group waits for the lease's release
 };
 
 // The result of a reload.
@@ -49,17 +49,18 @@ enum { MODULES_MAX = 20 };
 struct agent {
     void *owner; // the daemon
     void (*end)(struct agent *agent, enum status status);
-    // Notifies all modules that the directory of a group has changed.
+    // Notifies all modules that a group's list of nodes and addresses has changed.
     void (*directory_changed)(struct agent_group *group);
-    // With `drained`, leaves the group and gives up this node's index; otherwise rejoins the group.
-    // Returns false if the rejoin fails.
+    // With `drained`, leaves the group and gives up this node's member index; otherwise rejoins the
+    // group. Returns false if the rejoin fails.
     bool (*set_drained)(struct agent_group *group, bool drained);
-    // Resets a strict member, or restores the member from `backup` unless that is NULL. Returns
-    // false if out of memory.
+    // Erases this node's Raft state, or restores it from the file `backup` unless that is NULL.
+    // Returns false if out of memory.
     bool (*reset_member)(struct agent_group *group, const char *backup, actor_answer_fn *on_done,
                          void *context);
-    // Makes the daemon check whether a waiting shutdown, drain or reload can continue. Called when
-    // this node stops leading a group with `retains_lease`, and when a Raft member has closed.
+    // Makes the daemon check whether a waiting shutdown, reload or departure from a group can
+    // continue. Called when this node stops leading but keeps the lease for a stopping service, and
+    // when a Raft member has closed.
     void (*await_stop)(struct agent *agent);
     // Requests a reload. Returns the `serial` that the reload's report will have.
     uint64_t (*request_reload)(struct agent *agent);
@@ -77,16 +78,16 @@ struct agent {
 // agent or the group at each use. `self` is the state that open() has created. While `self` is
 // NULL, no other callback is called. Every callback except open() may be NULL.
 struct module {
-    // Called once the link exists. Leaves `self` NULL if the settings do not need the module. Logs
-    // its errors.
+    // Creates the module's state in `*self`, or leaves it NULL if the settings do not need the
+    // module. Called once `agent->link` exists. Logs its errors.
     enum status (*open)(struct agent *agent, void **self);
     // Called before a group is joined. Sets `*has_memory` to false if an allocation fails.
     void (*join)(void *self, struct agent_group *group, bool *has_memory);
     // Delivers an event of a group; `json` is the encoded event.
     void (*event)(void *self, struct agent_group *group, const struct actor_event *event,
                   const char *json);
-    // This node is no longer the steady leader, but keeps the lease while its service stops. No
-    // other node becomes the leader before `until_ns`.
+    // Called when this node is no longer the long-term leader, but keeps the lease while its
+    // service stops. No other node becomes the leader before `until_ns`.
     void (*retained)(void *self, struct agent_group *group, int64_t until_ns);
     // Whether the module is still stopping the service that this node ran as the leader. The module
     // enforces its own timeout.
@@ -107,14 +108,14 @@ struct module {
     // The information that this node publishes about itself, such as its address and tags, has
     // changed (actor_announced_fn).
     void (*announced)(void *self, const char *about);
-    // The directory of a group has changed.
+    // Called when a group's list of nodes and addresses has changed.
     void (*directory_changed)(void *self, struct agent_group *group);
     // Called before this node leaves a group. The module may still receive events of that group.
     void (*leave)(void *self, struct agent_group *group);
-    // Whether the loop must keep running after the link has closed. The module enforces its own
-    // timeout.
+    // Whether the event loop must keep running for this module at shutdown, after the connection to
+    // the other nodes has closed. The module enforces its own timeout.
     bool (*is_busy)(const void *self);
-    // The group has been left.
+    // Called after this node has left a group. Frees the module's state for that group.
     void (*part)(void *self, struct agent_group *group);
     // Closes the module's loop handles before the loop ends.
     void (*stop)(void *self);
@@ -122,23 +123,23 @@ struct module {
     void (*free)(void *self);
 };
 
-extern const struct module tracker_module;         // the directory of each group
-extern const struct module export_files_module;    // the directory in files
-extern const struct module export_redis_module;    // the directory in Redis
+extern const struct module tracker_module;         // tracks each group's nodes and addresses
+extern const struct module export_files_module;    // writes the nodes' addresses to files
+extern const struct module export_redis_module;    // writes the nodes' addresses to Redis
 extern const struct module export_http_module;     // sends this node's address to URLs
 extern const struct module legacy_sync_module;     // polling of nodes without actord
 extern const struct module legacy_listener_module; // accepts requests from nodes without actord
-extern const struct module stdout_module;          // standard output
-extern const struct module topics_module;          // MQTT
+extern const struct module stdout_module;          // prints events on standard output
+extern const struct module topics_module;          // publishes events to MQTT topics
 extern const struct module homeassistant_module;   // Home Assistant's discovery topics
-extern const struct module systemd_module;         // the service manager
+extern const struct module systemd_module;         // sends notifications to systemd
 extern const struct module hooks_module;           // hook programs and HTTP receivers
 extern const struct module health_module;          // health checks
-extern const struct module runners_module;         // commands that run on the steady leader
+extern const struct module runners_module;         // follows commands that run on the leader
 extern const struct module api_module;             // the local API
-extern const struct module epoch_file_module;      // the highest epoch, on disk
+extern const struct module epoch_file_module;      // stores the highest fencing token on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log
 extern const struct module reaper_module;          // reaping of child processes
-extern const struct module bloc_module;            // endpoints for bloc clients
+extern const struct module bloc_module;            // serves shard indexes to clients (--bloc)
 
 #endif

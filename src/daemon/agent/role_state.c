@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Classifies events by subject, and stores the last event of each role.
+// Classifies events by the state that they report on, and stores the last event about each kind of
+// leadership and about the member index.
 #include "role_state.h"
 
 #include "format/exact_json.h"
@@ -92,8 +93,8 @@ void role_state_free(struct role_state *roles)
     }
 }
 
-// Stores the role's latest event. A renewal is merged into the stored event, so fields that it
-// omits keep their values.
+// Stores `json` as the latest event about `role` (a leadership or the member index). A renewal is
+// merged into the stored event, so fields that it omits keep their values.
 static void store_event(struct role_state *roles, enum event_subject role, bool is_renewal,
                         const char *json)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Tracks this node's roles in a group from its events, so that the current state of each role can
-// be sent to the hooks again ("reasserted"). Reads no clock.
+// Tracks this node's roles in a group (rotating leader, long-term leader, holder of a member index)
+// from its events, so that the current state of each role can be sent to the hooks again. Reads no
+// clock.
 #ifndef DAEMON_AGENT_ROLE_STATE_H
 #define DAEMON_AGENT_ROLE_STATE_H
 
@@ -9,40 +10,43 @@
 // The piece of state that an event reports on. A later event on the same subject supersedes an
 // earlier one.
 enum event_subject {
-    SUBJECT_TURN,   // tag, renew; untag, detag
-    SUBJECT_STEADY, // steady; unsteady
-    SUBJECT_INDEX,  // settled; settling
+    SUBJECT_TURN,   // whether this node is the rotating leader: tag, renew, untag and detag events
+    SUBJECT_STEADY, // whether this node is the long-term leader: steady and unsteady events
+    SUBJECT_INDEX,  // this node's index among the members: settled and settling events
     ROLE_COUNT,
-    SUBJECT_LINK = ROLE_COUNT, // link-up; link-down
-    SUBJECT_OTHER,             // ping, steady-ping, slot, ...: each type is its own subject
-    SUBJECT_NONE,              // join, leave, ...: never superseded
+    SUBJECT_LINK = ROLE_COUNT, // whether this node is connected: link-up and link-down events
+    SUBJECT_OTHER,             // an event such as `ping`, superseded only by one of its type
+    SUBJECT_NONE,              // an event such as `join`, which is never superseded
 };
 enum event_subject event_subject_of(enum actor_event_type type);
 
-// Whether the event reports the start of a state (such as `steady`) and not its end (`unsteady`).
+// Whether the event reports the start of a state, such as leadership, and not its end.
 bool event_begins_state(enum actor_event_type type);
 
-// Whether the event only extends the expiry time of a lock or of a turn. Such events are frequent.
+// Whether the event only extends the expiry time of a lock or of the rotating leadership. Such
+// events are frequent.
 bool event_is_renewal(const struct actor_event *event);
 
 struct role_state {
-    struct json_t *last[ROLE_COUNT]; // the last event of each role
+    struct json_t *last[ROLE_COUNT]; // the last event about each kind of leadership, and the index
     bool has[ROLE_COUNT];
-    uint64_t epoch; // epoch of the last `steady` event
+    uint64_t epoch; // fencing token of this node's last long-term leadership
     bool has_begun, was_down;
 };
 
-// Starts without any role. Returns false if out of memory.
+// Initializes the state to that of a node with no leadership and no member index. Returns false if
+// out of memory.
 bool role_state_init(struct role_state *roles, const char *group, const char *node);
 void role_state_free(struct role_state *roles);
 
-// Records an event, and returns whether hooks should receive it. They do not receive the start of a
-// role that is already held, unless the steady role has a new epoch, nor the end of a role that was
-// not held.
+// Records an event, and returns whether hooks should receive it. Hooks are not sent an event that
+// leaves this node's leadership or member index as it was. A new epoch (fencing token) of the
+// long-term leader counts as a change.
 bool role_state_event(struct role_state *roles, const struct actor_event *event, const char *json);
 
-// Whether the state of all roles must be sent to the hooks again after this event. That is so for
-// the first event, the end of a partition, and a reconnect. Call before role_state_event().
+// Whether this node's leadership state and member index must be sent to the hooks again after this
+// event. That is so for the first event, the end of a partition, and a reconnect. Call before
+// role_state_event().
 bool role_state_must_reassert(const struct role_state *roles, const struct actor_event *event);
 
 struct role_state_now {
@@ -50,8 +54,8 @@ struct role_state_now {
     int64_t mono_ns;
 };
 
-// Returns an event with the role's current state and the reason "reassert". The caller frees the
-// text. NULL: out of memory.
+// Returns a JSON event that repeats the current state of one kind of leadership, or of the member
+// index, with the reason "reassert". The caller frees the text. NULL: out of memory.
 char *role_state_reassert(const struct role_state *roles, enum event_subject role,
                           struct role_state_now now, enum actor_event_type *type);
 

@@ -249,7 +249,8 @@ static void get_live(void *context, const struct request *request, struct respon
     (void)response;
 }
 
-// Returns false after setting an error response, if a strict group cannot serve calls.
+// Returns false, after setting an error response, if the group uses Raft and this node cannot serve
+// requests for it yet.
 static bool is_group_ready(const struct agent_group *group, struct response *response)
 {
     json_t *strict = api_state_strict_json(group);
@@ -332,7 +333,8 @@ static void control(struct api *api, const struct request *request, control_fn *
         response_error(response, 409, "this node has left the group: enable it first");
         return;
     }
-    // Values may contain U+0000. The other bodies hold names, which are used as C strings.
+    // Allow U+0000 only in requests that carry application data. The other requests contain names,
+    // which are used as C strings.
     bool has_value =
         handler == control_value || handler == control_tell || handler == strict_routes_call;
     json_t *body = json_loadb(request->body, request->body_len,

@@ -35,8 +35,8 @@ void control_value(struct agent_group *group, const json_t *body, struct respons
     free(text);
 }
 
-// Whether this group serves the clients of --bloc, whose indexes depend on it. Only the first group
-// does.
+// Whether this group assigns the shard indexes for the HTTP clients of --bloc. Only the first
+// configured group does.
 static bool serves_bloc(const struct agent_group *group)
 {
     const struct settings *settings = group->agent->settings;
@@ -205,7 +205,8 @@ static bool set_parameters(struct actor_config *config, const json_t *changes,
     return true;
 }
 
-// Omitted parameters keep their values. The version defaults to the next number.
+// Changes the group's protocol parameters, such as its timing. Parameters that the request omits
+// keep their values, and the version number of the parameter set is incremented by default.
 void control_parameters(struct agent_group *group, const json_t *body, struct response *response)
 {
     struct actor_config *config = actor_config_new();

@@ -105,8 +105,8 @@ bool listener_is_moved(const struct settings *old, const struct settings *next,
 }
 
 // Returns whether a new listener needs the port or path of an old one, which requires a restart. A
-// change from one strict-listen address to another does not count, because a strict group closes
-// its listener before it rejoins.
+// change from one Raft address (--strict-listen) to another does not count, because a reload closes
+// the old Raft listener before it opens the new one.
 bool listener_is_any_moved(const struct settings *old, const struct settings *next)
 {
     struct listeners before, after;

@@ -17,7 +17,8 @@ bool listener_is_moved(const struct settings *old, const struct settings *next,
                        const char *endpoint);
 bool listener_is_any_moved(const struct settings *old, const struct settings *next);
 
-// Adds an error for each new address of bloc, sync-listen or strict-listen that is in use.
+// Adds an error for each address that a reload adds with --bloc, --sync-listen or --strict-listen,
+// and that is already in use.
 void listener_check_free(const struct settings *old, const struct settings *next,
                          struct diagnostics *errors);
 

@@ -50,8 +50,8 @@ static const char *add(struct agent_group *group, const struct request *request,
     return runners_add(group, &options) ? NULL : "too many runners";
 }
 
-// If the registration fails, the event stream stays open. The runner can still tell from the events
-// when it must stop its command.
+// A failure is only logged, and the event stream stays open: the `actorctl run` client can still
+// tell from the events when it must stop its command.
 bool registration_open(struct agent_group *group, const struct request *request,
                        struct stream *stream)
 {

@@ -15,7 +15,8 @@ struct stream;
 bool registration_open(struct agent_group *group, const struct request *request,
                        struct stream *stream);
 
-// Handles a runner's report on its command, {"id": ID, "state": WORD}. Has the type control_fn.
+// Handles the request in which `actorctl run` reports the state of its command. The body is {"id":
+// ID, "state": WORD}. Has the type control_fn.
 void registration_report(struct agent_group *group, const struct json_t *body,
                          struct response *response);
 

@@ -89,7 +89,7 @@ struct pending {
     struct stream *stream; // NULL: the connection has closed
     bool has_responded;
     enum quota quota;
-    char *export_path;        // the temporary copy of the store for an export, or NULL
+    char *export_path;        // temporary database copy for a backup download, or NULL
     char *object, *operation; // names from a call request; otherwise NULL
     bool is_read;
 };
@@ -318,8 +318,8 @@ void strict_routes_call(struct agent_group *group, const json_t *body, struct re
 
 enum { PART_BYTES = 256 * 1024 };
 
-// Each group's latest copy of the store, as an open but unlinked file. The file is closed after its
-// last part is sent, or by the next export.
+// Each group's latest copy of its Raft database for a backup download, as an open but unlinked
+// file. The file is closed after its last part is sent, or when the next copy is made.
 static struct exported {
     int64_t id; // 0: none
     int64_t bytes;
@@ -334,8 +334,8 @@ static void export_close(struct exported *copy)
     }
 }
 
-// Opens the copy at `path` for download, and returns the response as a new reference. The export's
-// ID is derived from the clock, so that a restarted agent does not reuse an ID.
+// Opens the database copy at `path` for download, and returns the JSON response (ID and size) as a
+// new reference. The ID is derived from the clock, so that a restarted agent does not reuse an ID.
 static json_t *export_open(struct exported *copy, const char *path)
 {
     static int64_t last_id;
@@ -380,8 +380,9 @@ static void on_exported(void *context, int result, const void *value, size_t len
     pending_finish(pending);
 }
 
-// Creates a private directory for the copy next to the store, where the agent has write access.
-// Returns the copy's path, or NULL after setting an error response.
+// Creates a private directory for a temporary copy of the Raft database. It lies next to the
+// database, where the agent has write access. Returns the path for the copy, or NULL after setting
+// an error response.
 static char *prepare_export(const struct agent_group *group, struct response *response)
 {
     json_t *status = api_state_strict_json(group);
@@ -493,8 +494,8 @@ static void create(struct agent_group *group, struct response *response)
     }
 }
 
-// Only a node outside any cluster may restore a backup. Otherwise two clusters would share a
-// history.
+// Restores the Raft database from a backup file. Refused while this node belongs to a cluster,
+// because two clusters would then share a history.
 static void restore(struct agent_group *group, const char *file, struct response *response)
 {
     json_t *status = api_state_strict_json(group);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// API handlers for strict groups: operations on shared objects, locks and membership.
+// API handlers for groups that use Raft (--strict): operations on replicated objects, locks and
+// membership.
 #ifndef DAEMON_API_STRICT_ROUTES_H
 #define DAEMON_API_STRICT_ROUTES_H
 

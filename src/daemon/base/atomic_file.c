@@ -239,8 +239,9 @@ static struct atomic_file *new_file(const char *path)
     return file;
 }
 
-// If a freed object is still writing the same path, as happens when a group is rejoined, that
-// object is reused. Two writer threads would overwrite each other's output.
+// Reuses an object for the same path that atomic_file_free() has released but whose thread is still
+// writing, as happens when a group is rejoined. Two writer threads would overwrite each other's
+// output.
 struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_fn *merge)
 {
     pthread_mutex_lock(&lock);

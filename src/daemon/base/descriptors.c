@@ -43,7 +43,7 @@ static int open_null(void)
     return open("/dev/null", O_RDWR);
 }
 
-// Relies on open() returning the lowest free descriptor.
+// open() returns the lowest free descriptor, so /dev/null is opened until 0, 1 and 2 are all taken.
 void descriptors_fill_standard(void)
 {
     int fd = open_null();
@@ -55,7 +55,8 @@ void descriptors_fill_standard(void)
     }
 }
 
-// Opens each descriptor separately, because dup() would not reveal a full system-wide file table.
+// Counts the free descriptors by opening /dev/null repeatedly. dup() is not used, because it
+// succeeds even when the system-wide file table is full.
 int descriptors_count_free(int enough)
 {
     int held[DESCRIPTORS_COUNTED_MAX];
@@ -71,8 +72,8 @@ int descriptors_count_free(int enough)
 
 // --- Close-on-exec -------------------------------------------------------------------------------
 
-// Marks all descriptors with one close_range() call, which needs Linux 5.11 for this. Uses
-// syscall(), because musl has no wrapper.
+// Sets close-on-exec on all descriptors above 2 with one close_range() call, which needs Linux 5.11
+// for this. Uses syscall(), because musl has no wrapper.
 static bool mark_range(void)
 {
 #ifdef SYS_close_range
@@ -94,8 +95,8 @@ static void mark_named(const char *name)
     }
 }
 
-// Marks the descriptors listed in /proc/self/fd. Uses getdents64 directly, because opendir()
-// allocates memory, which is not safe after a fork.
+// Sets close-on-exec on the descriptors listed in /proc/self/fd. Uses getdents64 directly, because
+// opendir() allocates memory, which is not safe after a fork.
 static bool mark_listed(void)
 {
     enum { LENGTH_OFFSET = 16, NAME_OFFSET = 19 }; // in the kernel's struct linux_dirent64
@@ -116,9 +117,9 @@ static bool mark_listed(void)
     return size == 0;
 }
 
-// Marks every descriptor number up to the process's limit, but at most CAP, because the limit may
-// be 2^30 in a container. The kernel assigns the lowest free number, so the agent never reaches
-// CAP.
+// Sets close-on-exec on every descriptor number up to the process's limit, but at most CAP, because
+// the limit may be 2^30 in a container. The kernel assigns the lowest free number, so the agent
+// never reaches CAP.
 static void mark_all_possible(void)
 {
     enum { CAP = 1 << 20 };

@@ -12,8 +12,8 @@
 bool proxy_variables_hide(void);
 void proxy_variables_restore(void);
 
-// Returns `environment` plus the hidden variables, or NULL without memory. The caller frees the
-// array; the strings are borrowed.
+// Returns `environment` plus the proxy variables that proxy_variables_hide() has removed, or NULL
+// if out of memory. The caller frees the array; the strings are borrowed.
 char **proxy_variables_add_to(char *const *environment);
 
 #endif

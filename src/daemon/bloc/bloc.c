@@ -31,7 +31,7 @@ struct bloc {
     struct actor *actor; // NULL: not joined yet, or stopped
     bool is_away;        // a reload has left the group, and will join it again
     uv_timer_t timer;
-    struct log_failure failure; // rate-limits warnings about why no indexes are assigned
+    struct log_failure failure; // rate-limits the warning that clients get no shard index
 };
 
 // --- Messages between agents ---------------------------------------------------------------------
@@ -225,8 +225,8 @@ static int64_t default_settle_ns(const struct bloc_settings *settings, int64_t g
     return sessions_settle_min_ns(settings->timeout_ns, gap_ns) + gap_ns + NS_PER_S / 2;
 }
 
-// Returns the largest --gap, in steps of 10 ms, that is valid with this timeout and settle time, or
-// 0 if there is none.
+// Returns the largest message latency (--gap), in steps of 10 ms, that the given --bloc-timeout and
+// --bloc-settle allow, or 0 if there is none.
 static int64_t largest_gap_ns(int64_t timeout_ns, int64_t settle_ns)
 {
     const int64_t step_ns = 10 * NS_PER_MS;
@@ -271,8 +271,8 @@ static enum status fail_start(int error, const char *message)
     return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
 }
 
-// Returns the connection limit: one connection per session, because clients keep connections open,
-// or fewer if descriptors are short.
+// Returns the HTTP connection limit: one for each possible client, because clients keep their
+// connections open, or fewer if file descriptors are short.
 static unsigned count_connections(const struct agent *agent)
 {
     int others = OTHER_DESCRIPTORS + GROUP_DESCRIPTORS * agent->settings->group_count;
@@ -351,8 +351,8 @@ static enum status open_bloc(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Closes the server. Clients must get no further responses, because other agents may reassign their
-// indexes.
+// Closes the HTTP server. Clients must get no further responses, because the other agents may give
+// their shard indexes to other clients.
 static void stop(void *self)
 {
     struct bloc *bloc = self;
@@ -364,7 +364,7 @@ static void stop(void *self)
     }
 }
 
-// Discards all sessions and their indexes. Returns false if out of memory.
+// Discards all client sessions and their shard indexes. Returns false if out of memory.
 static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
 {
     struct actor_times times;
@@ -379,8 +379,8 @@ static bool reset_sessions(struct bloc *bloc, const struct agent_group *group)
     return sessions != NULL;
 }
 
-// Closes the server, unless a reload will rejoin the group. In that case the port stays open, and
-// clients get the status SETTLING meanwhile.
+// Closes the HTTP server when this node leaves the group. If a reload will rejoin the group, the
+// port stays open instead, and clients are told to wait (status SETTLING).
 static void leave(void *self, struct agent_group *group)
 {
     struct bloc *bloc = self;

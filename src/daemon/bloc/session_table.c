@@ -73,6 +73,6 @@ bool session_table_add_piece(struct session_table *table, uint32_t first, const 
     if (table->digest == digest) {
         return true;
     }
-    session_table_begin(table, table->count, digest); // wrong digest: discard all pieces
+    session_table_begin(table, table->count, digest); // the reassembled table is corrupt: restart
     return false;
 }

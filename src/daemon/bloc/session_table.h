@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The session table: sessions in index order. A table is sent in pieces and identified by its
-// digest.
+// The index table: a list of client sessions, in which a client's position is its shard index. A
+// table is sent to the other agents in pieces, and is identified by its hash (`digest`).
 #ifndef DAEMON_SESSION_TABLE_H
 #define DAEMON_SESSION_TABLE_H
 
@@ -28,7 +28,7 @@ void session_sum_add(struct session_sum *sum, session_key key);
 void session_sum_remove(struct session_sum *sum, session_key key);
 bool session_sum_equal(const struct session_sum *a, const struct session_sum *b);
 
-// Recomputes the digest and the sum. Call after changing the keys.
+// Recomputes the table's two hashes, `digest` and `sum`. Call after changing the keys.
 void session_table_rehash(struct session_table *table);
 
 // Returns the 1-based index of `key`, or 0 if the key is absent.

@@ -28,14 +28,14 @@ enum session_packet_type {
 };
 
 struct session_packet {
-    int64_t view;    // table
-    uint64_t digest; // table, piece, request
+    int64_t view;    // version of the group's member list; SESSION_WIRE_TABLE only
+    uint64_t digest; // hash of the index table; in TABLE, PIECE and REQUEST packets
     enum session_packet_type kind;
-    uint32_t timeout_ms, settle_ms; // table
-    uint32_t count, first;          // sessions in the table; table index of this packet's first key
-    uint32_t key_count;             // polled, left, piece
+    uint32_t timeout_ms, settle_ms; // the leader's settings; SESSION_WIRE_TABLE only
+    uint32_t count, first;          // size of the index table; position of `keys[0]` in it
+    uint32_t key_count;             // used entries of `keys`; in POLLED, LEFT and PIECE packets
     session_key keys[SESSION_WIRE_KEYS_MAX];
-    bool settled; // table
+    bool settled; // the leader's index table is in effect; SESSION_WIRE_TABLE only
 };
 
 // Returns how many keys fit into a packet of `capacity` bytes.

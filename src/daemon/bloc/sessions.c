@@ -9,54 +9,55 @@
 #include <string.h>
 
 #define NEVER INT64_MAX
-// The lower bound on the interval between table broadcasts. The interval is computed from the
-// settle time, and falls below this bound only if the settle time is too short for the group's gap.
+// The shortest interval at which the leader broadcasts the table of client indexes. The computed
+// interval is shorter only if --bloc-settle is too short for the maximum message latency.
 #define PERIOD_MIN_NS (200 * NS_PER_MS)
 
-// Each session update is sent twice, to survive the loss of one packet.
+// A client's poll or departure is broadcast twice, to survive the loss of one packet.
 enum { SEND_COUNT = 2, NAME_BYTES = 64, MEMBERS_MAX = 512 };
 
 struct session {
     session_key key;
-    int64_t polled_ns;   // time of the last poll, at any agent
-    uint32_t index;      // index in the table; 0: none
-    uint32_t sends_left; // remaining transmissions of the update
+    int64_t polled_ns;   // when the client last sent a request, to any agent
+    uint32_t index;      // the client's shard index, from 1; 0: none
+    uint32_t sends_left; // how many more times to broadcast the client's poll or departure
     bool has_left;       // the client has left; kept until the other agents have been told
-    bool is_from_table;  // learned from the leader's table; no poll has been seen yet
+    bool is_from_table;  // known only from the leader's index table, not from a client request
 };
 
-// The configured timeout, settle time and gap (maximum latency), and times derived from them.
+// The configured times (--bloc-timeout, --bloc-settle and the maximum message latency), and the
+// times derived from them.
 struct sessions_times {
     int64_t timeout_ns, settle_ns, gap_ns;
-    int64_t late_ns;     // a longer pause between steps means that the process was suspended
-    int64_t batch_ns;    // interval between batches of session updates
-    int64_t expiry_ns;   // a session expires after this time without a poll
-    int64_t validity_ns; // how long a table may be used after the leader's broadcast
-    int64_t period_ns;   // interval between table broadcasts
+    int64_t late_ns;     // a longer pause between calls means that the process was suspended
+    int64_t batch_ns;    // interval at which client polls and departures are broadcast
+    int64_t expiry_ns;   // a session expires after this time without a request from its client
+    int64_t validity_ns; // how long the index table stays valid after the leader's broadcast
+    int64_t period_ns;   // interval between the leader's broadcasts of the index table
 };
 
 struct sessions {
     struct sessions_times times;
-    int64_t step_ns;        // time of the last step
+    int64_t step_ns;        // when advance_time() was last called
     int64_t quiet_until_ns; // after a suspension, packets received until then may be stale
     uint32_t count;
     struct session_sum live_sum;
     struct session all[SESSIONS_MAX]; // sorted by key
-    // The current table, and the table being reassembled.
+    // The table of client indexes in use, and a newer one being reassembled from packets.
     struct session_table table, incoming;
     bool is_table_settled;
     int64_t broadcast_ns;
-    // The group's member list, and this agent's role.
+    // Whether the group has an agreed member list, and whether this agent builds the index table.
     bool has_roster, is_leading;
-    // The table was valid when the member list began to change. Since then no session has changed,
-    // and no other table has been received.
+    // The next leader may keep the index table: it was valid when the group's membership began to
+    // change, and since then no client has come or gone, and no other table has been received.
     bool can_reuse_table;
     int64_t view;
     char leader[NAME_BYTES + 1];
-    int64_t leader_seen_ns; // start of the wait for the leader's next broadcast
+    int64_t leader_seen_ns; // since when this agent has waited for the leader's next broadcast
     size_t member_count;
     uint64_t members[MEMBERS_MAX];
-    int64_t settled_from_ns; // leader only: when the current table takes effect
+    int64_t settled_from_ns; // leader only: when the newest index table takes effect
     // When each packet type is due, and when it was last sent.
     int64_t batch_due_ns, batch_sent_ns, table_due_ns, pieces_due_ns, pieces_sent_ns,
         request_due_ns, request_sent_ns;
@@ -79,10 +80,11 @@ static bool times_fit(const struct sessions *s)
     return s->times.settle_ns >= sessions_settle_min_ns(s->times.timeout_ns, s->times.gap_ns);
 }
 
-// Derives all times from the gap. An agent uses a table for `validity_ns` after the leader's last
-// broadcast. The broadcast may be delayed by `gap_ns` plus `late_ns`, and a client keeps its index
-// for up to `timeout_ns`. These four times add up to the settle time, so all old indexes have
-// expired when a new table takes effect.
+// Sets the maximum message latency `gap_ns`, and derives the other times from it. The wait before a
+// new index table takes effect (`settle_ns`) is the sum of four times, so that all old indexes have
+// expired by then: an agent uses a table for `validity_ns` after the leader's last broadcast, the
+// broadcast may be delayed by `gap_ns` plus `late_ns`, and a client keeps its index for up to
+// `timeout_ns`.
 bool sessions_set_gap(struct sessions *s, int64_t gap_ns)
 {
     struct sessions_times *times = &s->times;
@@ -142,8 +144,8 @@ static struct session *get(struct sessions *s, session_key key)
     return at < s->count && s->all[at].key == key ? &s->all[at] : NULL;
 }
 
-// Call when a session is added or removed. The next leader can then not continue with the old
-// table.
+// Call when a client session is added or removed. The table of client indexes is then outdated, so
+// the next leader must not reuse it.
 static void invalidate_reuse(struct sessions *s)
 {
     s->can_reuse_table = false;
@@ -186,8 +188,9 @@ static void expire(struct sessions *s, int64_t now_ns)
 
 // --- Passage of time -----------------------------------------------------------------------------
 
-// Detects a suspension of the process. Sessions do not age during the pause, since no poll could
-// arrive, and packets queued meanwhile are stale.
+// Records the current time, and detects whether the process was suspended since the last call. Such
+// a pause does not count toward the clients' timeouts, since no request could arrive, and packets
+// queued meanwhile are treated as stale.
 static void advance_time(struct sessions *s, int64_t now_ns)
 {
     int64_t passed_ns = now_ns - s->step_ns;
@@ -200,7 +203,7 @@ static void advance_time(struct sessions *s, int64_t now_ns)
     s->step_ns = now_ns;
 }
 
-// Whether the table may be used to assign indexes.
+// Whether clients may be given their indexes from the current index table.
 static bool is_table_valid(const struct sessions *s, int64_t now_ns)
 {
     return s->has_roster && s->is_table_settled &&
@@ -219,7 +222,7 @@ static bool was_member(const struct sessions *s, uint64_t member)
     return i < s->member_count;
 }
 
-// Stores the members. Returns true if no member is new.
+// Stores the group's member list. Returns true if all its members were in the previous list too.
 static bool set_members(struct sessions *s, const struct sessions_roster *roster)
 {
     uint64_t members[MEMBERS_MAX] = {0};
@@ -235,9 +238,9 @@ static bool set_members(struct sessions *s, const struct sessions_roster *roster
     return all_known;
 }
 
-// The leader keeps using the existing table if no member has joined and no session has changed.
-// Otherwise it waits for the settle time, because clients may hold indexes from another leader on
-// the other side of a partition.
+// Called when the group has agreed on a member list. The leader keeps the existing client indexes
+// if no member has joined and no client has come or gone. Otherwise it first waits for `settle_ns`,
+// because clients may hold indexes from another leader on the other side of a partition.
 void sessions_settled(struct sessions *s, int64_t now_ns, const struct sessions_roster *roster)
 {
     bool reuses_table = set_members(s, roster) && s->can_reuse_table;
@@ -327,8 +330,8 @@ static void assign_indexes(struct sessions *s)
     }
 }
 
-// Rebuilds the table from the live sessions. Existing sessions keep their order, and new sessions
-// are appended.
+// Rebuilds the table of client indexes from the live sessions. Existing clients keep their order,
+// and new clients are appended.
 static void make_table(struct sessions *s)
 {
     struct session_table *table = &s->table;
@@ -350,8 +353,9 @@ static void make_table(struct sessions *s)
     assign_indexes(s);
 }
 
-// Adds the table's unknown sessions, and drops sessions known only from an earlier table. A newly
-// joined agent learns the sessions this way.
+// Switches to the index table received from the leader. Adds the clients that it lists and this
+// agent does not know, which is how a newly joined agent learns of them, and drops clients known
+// only from an earlier table.
 static void adopt_table(struct sessions *s, int64_t now_ns)
 {
     s->table = s->incoming;
@@ -381,7 +385,7 @@ static void receive_polled(struct sessions *s, int64_t now_ns, const struct sess
         if (session == NULL) {
             session = add(s, packet->keys[i]);
         }
-        // Ignore the poll if the client has ended its session at this agent, which happened later.
+        // Ignore this relayed poll if the client has since ended its session at this agent.
         if (session != NULL && !session->has_left) {
             session->polled_ns = now_ns;
             session->is_from_table = false;
@@ -421,8 +425,8 @@ static bool is_leader(const struct sessions *s, const char *sender)
     return s->has_roster && !s->is_leading && strcmp(s->leader, sender) == 0;
 }
 
-// Handles a table from a node that is not the known leader. Clients may hold indexes from that
-// table, so a leader restarts its wait before assigning indexes.
+// Handles a table of client indexes from a node that is not the known leader. Clients may hold
+// indexes from that table, so if this node leads, it restarts its wait before assigning its own.
 static void receive_rival_table(struct sessions *s, int64_t now_ns,
                                 const struct session_packet *packet)
 {
@@ -629,7 +633,8 @@ void sessions_step(struct sessions *s, int64_t now_ns, size_t capacity, sessions
     advance_time(s, now_ns);
     expire(s, now_ns);
     if (s->live_sum.count == 0) {
-        // Without sessions, no table broadcast is expected from the leader.
+        // Without clients the leader broadcasts nothing, so its silence must not count as a
+        // failure.
         s->leader_seen_ns = now_ns;
     }
     if (s->is_leading && now_ns >= s->quiet_until_ns) {
@@ -663,8 +668,8 @@ static int64_t earlier(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-// A step is due at least every half `late_ns`, so that a pause longer than `late_ns` reliably means
-// that the process was suspended.
+// Asks for a call of sessions_step() at least every `late_ns` / 2, so that a pause longer than
+// `late_ns` reliably means that the process was suspended.
 int64_t sessions_due_ns(const struct sessions *s)
 {
     int64_t due_ns = earlier(s->batch_due_ns, s->table_due_ns);

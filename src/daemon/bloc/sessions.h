@@ -15,18 +15,18 @@ enum { SESSIONS_MAX = 4096 };
 
 struct sessions;
 
-// A session expires after `timeout_ns` without a poll. Indexes are assigned after `settle_ns`
-// without a change. Returns NULL if out of memory.
+// Creates an empty set of client sessions. A session expires after `timeout_ns` without a request.
+// Clients get their shard indexes once the set has not changed for `settle_ns`. Returns NULL if out
+// of memory.
 struct sessions *sessions_new(int64_t timeout_ns, int64_t settle_ns);
 void sessions_free(struct sessions *sessions);
 
-// Returns the minimum settle time, the wait before a new table takes effect, for a message latency
-// of at most `gap_ns`. The wait is long enough for every client to poll again and give up its old
-// index.
+// Returns the minimum wait before new client indexes take effect, for a message latency of at most
+// `gap_ns`. The wait is long enough for every client to poll again and give up its old index.
 int64_t sessions_settle_min_ns(int64_t timeout_ns, int64_t gap_ns);
 
-// Sets the maximum message latency (the group's gap). Call first, and whenever the gap changes.
-// Returns false if the settle time is too short for the gap; no indexes are assigned then.
+// Sets the maximum message latency (--gap). Call first, and whenever it changes. Returns false if
+// the configured wait (--bloc-settle) is too short for this latency; clients then get no indexes.
 bool sessions_set_gap(struct sessions *sessions, int64_t gap_ns);
 
 // The member list that the group has agreed on: the names in index order, and this node's index.
@@ -45,7 +45,7 @@ enum sessions_state { SESSIONS_SETTLING, SESSIONS_SETTLED, SESSIONS_FULL };
 
 struct sessions_response {
     enum sessions_state state;
-    uint32_t index, total; // if settled: 1 <= index <= total
+    uint32_t index, total; // SESSIONS_SETTLED only: the client's shard, from 1 to `total`
 };
 
 // sessions_poll() handles a client's poll and keeps the session alive. sessions_leave() ends the
@@ -54,15 +54,16 @@ struct sessions_response sessions_poll(struct sessions *sessions, int64_t now_ns
 void sessions_leave(struct sessions *sessions, int64_t now_ns, const char *id);
 
 // Handles a message from another agent; messages of other protocols are ignored. Returns false if
-// the leader has a different timeout or settle time; no indexes are assigned then.
+// the leader has a different --bloc-timeout or --bloc-settle; clients then get no indexes.
 bool sessions_receive(struct sessions *sessions, int64_t now_ns, const char *sender,
                       const void *bytes, size_t len);
 
-// Returns the leader's name if its table broadcasts are overdue, or NULL.
+// Returns the leader's name if its periodic broadcast of the client indexes is overdue, or NULL.
 const char *sessions_silent_leader(const struct sessions *sessions, int64_t now_ns);
 
-// sessions_step() runs the work that is due, and sends packets of at most `capacity` bytes.
-// sessions_due_ns() returns the time of the next step; any other call may bring that time forward.
+// sessions_step() expires clients and sends the packets that are due, each of at most `capacity`
+// bytes. sessions_due_ns() returns when to call it next; any other call may bring that time
+// forward.
 typedef void sessions_send_fn(void *context, const uint8_t *bytes, size_t len);
 void sessions_step(struct sessions *sessions, int64_t now_ns, size_t capacity,
                    sessions_send_fn *send, void *context);

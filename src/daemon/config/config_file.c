@@ -32,7 +32,8 @@ struct parser {
     const char *name;
     struct diagnostics *diagnostics;
     int first; // position of this file's first value in `raw_values`
-    // The last list element seen. libconfuse reports that element again at the end of the list.
+    // The last list element seen, and its list. Used to skip the duplicate callback that libconfuse
+    // makes for that element at the end of the list.
     const cfg_opt_t *list;
     const char *element;
     char *includes;                  // one "LINE PATTERN" per line, or NULL

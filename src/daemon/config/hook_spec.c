@@ -175,7 +175,8 @@ bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
     return a->words[i] == NULL && b->words[i] == NULL;
 }
 
-// Parses the short form: a shell command or a URL.
+// Sets the action of a hook or health check from a single string: a URL to request, or else a
+// command for /bin/sh.
 static const char *set_command(struct hook_action *task, const char *command)
 {
     const char *const words[] = {"/bin/sh", "-c", command};

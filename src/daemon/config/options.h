@@ -16,9 +16,9 @@ struct option_value {
     struct settings *settings;    // where a setter applies the value
     struct group_settings *group; // NULL for a setting of the agent
     const char *text;
-    int64_t ns; // SECONDS
-    int number; // NUMBER; WORD: the position in `words`
-    bool is_on; // SWITCH
+    int64_t ns; // the value of an option of type SECONDS
+    int number; // the value of a NUMBER option; for a WORD option, its position in `words`
+    bool is_on; // the value of an option of type SWITCH
 };
 
 // Applies a value. Returns an error message, or NULL.
@@ -32,11 +32,13 @@ struct option_def {
     bool may_repeat;  // each occurrence adds a value
     bool is_secret;   // the value must not be logged
     bool is_mqtt_url; // tcp:// and ssl:// mean mqtt:// and mqtts://
-    bool is_live;     // a reload can change it without a rejoin or a restart
+    bool is_live;     // a reload can change the value without rejoining a group or restarting
     bool is_command_line_only;
-    const char *within;         // enclosing section in files; NULL: none
-    const char *key;            // key in files, if different from `name`
-    const char *path_option;    // the option meant instead if the value is not a number, or NULL
+    const char *within; // enclosing section in files; NULL: none
+    const char *key;    // key in files, if different from `name`
+    // The option that gets the value instead if the value is not a number, or NULL. For example,
+    // --hosts FILE means --hosts-file FILE.
+    const char *path_option;
     const char *const *section; // NULL-terminated keys, if files give the value as a section
     const char *argument;       // placeholder in the help; NULL: no argument
     double minimum, maximum;    // both 0: no bounds

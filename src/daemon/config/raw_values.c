@@ -38,8 +38,8 @@ static bool grow(struct raw_values *raw_values)
     return true;
 }
 
-// Returns the option that the value is meant for. With a value that is not a number, an option may
-// stand for another: --hosts FILE means --hosts-file FILE.
+// Returns the option that receives the value. That is `setting`, unless its name doubles as an
+// alias for a file option and the value is not a number: --hosts FILE means --hosts-file FILE.
 static const struct option_def *resolve_option(const struct option_def *setting, const char *text)
 {
     bool is_number = strchr("+-0123456789", text[0]) != NULL;

@@ -22,8 +22,8 @@ struct raw_value {
 struct raw_values {
     struct raw_value *all;
     int count;
-    int groups;                  // declared by sections, in file order
-    char *group[GROUPS_MAX + 1]; // has one spare entry, to detect too many groups
+    int groups;                  // number of groups that have a section in a file
+    char *group[GROUPS_MAX + 1]; // the groups' names; one spare entry detects too many
 };
 
 // Copies the strings, and stores the value in its canonical spelling. Returns false if out of

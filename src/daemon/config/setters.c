@@ -144,9 +144,9 @@ static const char *link_error(const struct settings *settings, int error)
     return error == ACTOR_OK ? NULL : actor_link_config_why(settings->link);
 }
 
-// Records whether the URL's transport detects crashed peers, and checks that this build has the
-// transport. `error` is the result of passing the URL to the library. Returns an error message, or
-// NULL.
+// Checks that this build supports the transport that the URL names, and records if that transport
+// cannot detect crashed peers. `error` is the library's result for the same URL. Returns an error
+// message, or NULL.
 static const char *note_url(struct settings *settings, const char *url, int error)
 {
     static char message[80];
@@ -247,7 +247,8 @@ const char *option_set_notify(const struct option_value *value)
     return hook_url_error(value->text);
 }
 
-// Returns an error message in a build without libcurl, by validating a dummy URL.
+// Returns an error message if this build has no HTTP support (libcurl), and otherwise NULL. Such a
+// build rejects every URL, so a dummy URL serves as the test.
 const char *option_require_http(const struct option_value *value)
 {
     (void)value;

@@ -17,7 +17,7 @@ static const struct {
     const char *tcp_value; // NULL: the same on every transport
 } profile_values[] = {
     {"lan", "cycle", "5", NULL},
-    {"lan", "gap", "0.12", "0.3"}, // a TCP retransmission takes 0.2 s
+    {"lan", "gap", "0.12", "0.3"}, // more over TCP, where a retransmission takes 0.2 s
     {"metered", "lease", "longest", NULL},
     {"metered", "keepalive", "30", NULL},
     {"metered", "topics", "group", NULL},
@@ -71,7 +71,8 @@ static const char *find_file(const struct raw_values *raw_values)
     return path;
 }
 
-// Adds the credential files that systemd provides (LoadCredential=).
+// Uses the password, certificate and key files that systemd provides (LoadCredential=) as defaults
+// for the corresponding settings.
 static void find_credentials(struct raw_values *raw_values)
 {
     static const struct {

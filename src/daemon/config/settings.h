@@ -26,9 +26,9 @@ enum topics {
 };
 
 struct bloc_settings {
-    const char *endpoint; // listening endpoint; NULL: disabled
-    int64_t timeout_ns;   // a session expires after this time without a poll
-    int64_t settle_ns;    // wait before indexes are assigned; 0: derived from timeout and gap
+    const char *endpoint; // listening address for shard index clients; NULL: disabled
+    int64_t timeout_ns;   // a client is dropped after this time without a request
+    int64_t settle_ns;    // wait before clients get indexes; 0: derived from timeout and latency
 };
 
 struct redis_settings {
@@ -50,18 +50,18 @@ struct group_settings {
     struct actor_config *config;
     struct actor_strict_config *strict; // used only if `is_strict`
     bool is_strict;                     // the leader is elected by majority
-    const char *store, *strict_listen;  // of a strict group; NULL: none
+    const char *store, *strict_listen;  // Raft database file and listening address; NULL: none
     const char *value;                  // JSON
     int64_t election_ns;
     enum actor_takeover takeover;
     bool is_disabled;                 // the node starts disabled (--disabled)
     enum participation participation; // the state set by actorctl, kept across reloads
-    int64_t away_ns;                  // how long the index is reserved after a shutdown
+    int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     struct hook *hooks;
     int hook_count;
     struct health_check *checks; // all must pass
     int check_count;
-    const char *peers_file, *hosts_file; // output files of the directory; NULL: none
+    const char *peers_file, *hosts_file; // files that list the nodes' addresses; NULL: none
 };
 
 #define SETTINGS_FILE "/etc/actord/actord.conf"
@@ -78,12 +78,12 @@ struct settings {
     const char *allowed_hosts[ALLOWED_HOSTS_MAX];
     const char *token_file; // NULL: none
     struct bloc_settings bloc;
-    int64_t forget_ns; // the directory drops a member that is absent for this long
+    int64_t forget_ns; // a member that is absent for this long is dropped from the address list
     struct redis_settings redis;
     int notify_count;
     const char *notify[NOTIFY_MAX]; // URLs that receive this node's address
     int64_t sync_ns;                // interval for polling nodes without actord; 0: never
-    const char *sync_listen;        // listening address for those nodes; NULL: none
+    const char *sync_listen;        // listening address for nodes without actord; NULL: none
     bool events;
     bool is_encrypted;          // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The sorted list of a directory's nodes: updates, restored entries and expiry.
+// The sorted list of a group's known nodes and their addresses: updates, entries restored from a
+// previous run, and expiry.
 #include "directory.h"
 
 #include "format/url.h"
@@ -240,7 +241,8 @@ bool directory_set_link(struct directory *directory, bool is_up)
     return has_changed;
 }
 
-// Discards the unauthenticated data of a legacy entry when a member with that name appears.
+// Discards the address and JSON of an entry for a node without actord, which are unauthenticated.
+// Called when a group member with the same name appears.
 static void clear_legacy_data(struct directory_node *node)
 {
     free(node->json);
@@ -276,9 +278,9 @@ bool directory_update_peer(struct directory *directory, const struct actor_event
     return rewrite_node(node);
 }
 
-// Adds a legacy node, or returns NULL if there is no room. At the limit for legacy nodes, the one
-// that has been absent longest is removed. A member is never removed, because any unauthenticated
-// client can add legacy nodes.
+// Adds an entry for a node without actord, or returns NULL if the list is full. At the limit for
+// such nodes, the one that has been absent longest is removed. A group member is never removed,
+// because any unauthenticated client can cause this call.
 static struct directory_node *add_legacy_node(struct directory *directory, const char *uuid)
 {
     size_t count = 0, oldest = DIRECTORY_MAX;
@@ -297,8 +299,8 @@ static struct directory_node *add_legacy_node(struct directory *directory, const
     return has_capacity ? add(directory, uuid) : NULL;
 }
 
-// Finds or adds a legacy node. Returns NULL if the list is full, or if the UUID belongs to a group
-// member, whose entry only its own agent may change.
+// Finds or adds the entry of a node that does not run actord. Returns NULL if the list is full, or
+// if the UUID belongs to a group member, whose entry only its own agent may change.
 static struct directory_node *find_legacy_node(struct directory *directory, const char *uuid)
 {
     struct directory_node *node = (struct directory_node *)directory_find(directory, uuid);
@@ -359,8 +361,8 @@ bool directory_is_vouched(const struct directory *directory, const struct direct
     return node->is_member || is_listed_at(directory, node->uuid, node->ip);
 }
 
-// Whether the entry is a legacy node at `ip` that release 0.2.0 stored without the "legacy" flag.
-// Such an entry has its UUID as its name, and no address list or tags.
+// Whether the entry describes a node without actord at `ip`, although release 0.2.0 stored it
+// without the "legacy" flag. Such an entry has its UUID as its name, and no address list or tags.
 static bool is_unmarked_legacy(const struct directory_node *node, const char *ip)
 {
     return strcmp(node->name, node->uuid) == 0 && strcmp(node->ip, ip) == 0 && node->json != NULL &&

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Writes the directory of a group to files: JSON for programs, and a hosts file for a name server.
-// A file is written only when its content changes, and at most twice a second, unless a hook is
-// waiting to read it.
+// Writes a group's nodes and their addresses to files: JSON for programs, and a hosts file for a
+// name server. A file is written only when its content changes, and at most twice a second, unless
+// a hook is waiting to read it.
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/module.h"
 
@@ -155,8 +155,8 @@ static json_t *read_old(const char *path)
     return old;
 }
 
-// Restores the directory from the --peers file of a previous run. A malformed file, or the file of
-// another group, is ignored.
+// Restores the list of known nodes from the --peers file of a previous run. A malformed file, or
+// the file of another group, is ignored.
 static void restore_entries(const struct agent_group *group)
 {
     json_t *old = read_old(group->settings->peers_file);

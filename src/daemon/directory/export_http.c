@@ -23,7 +23,7 @@ struct notifier;
 struct receiver {
     struct receiver *next;
     struct notifier *owner;
-    struct hook_action task; // owns the URL
+    struct hook_action task; // holds the allocated copy of the receiver's URL
     struct http_target *target;
     uv_timer_t retry;
     struct backoff backoff;

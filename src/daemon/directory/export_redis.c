@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Exports the directory of each group to Redis. A single transaction writes the whole directory, so
-// readers never see a partial update. Also polls the keys that other programs write.
+// Exports each group's nodes and their addresses to Redis. A single transaction writes the whole
+// list, so readers never see a partial update. Also polls the keys that other programs write.
 // doc/directory.md lists the keys.
 #include "daemon/agent/module.h"
 
@@ -19,7 +19,7 @@
 enum {
     KEY_MAX = 256,
     RETRY_MS = 1000,     // delay before a write that Redis rejected is retried
-    RETRY_PER_KB_MS = 1, // additional delay for each KB of that write
+    RETRY_PER_KB_MS = 1, // additional retry delay for each KB of the rejected write
     SHUTDOWN_MS = 1000,  // the time for the final write at shutdown
     FRESH_INTERVALS = 3,
     RECEIVERS_MAX = 64,
@@ -31,7 +31,7 @@ enum job { RESTORE, READ_RECEIVERS, READ_LEGACY_NODES, REFRESH, WRITE };
 
 struct group_export {          // the state of one group
     struct agent_group *group; // NULL: none
-    bool is_restored;          // the entries of a previous run have been restored
+    bool is_restored;          // the nodes that a previous run stored in Redis have been read
     bool is_stale;
     bool is_due; // the keys that other programs write are due to be read
     bool has_left;
@@ -44,13 +44,13 @@ struct exporter {
     struct log_failure writing, reading;
     uv_timer_t interval, retry, end;
     struct group_export exports[GROUPS_MAX];
-    // The current job and its results.
+    // The Redis operation in progress, and its results so far.
     enum job job;
     int at;
     char cursor[24]; // position in the running HSCAN or SSCAN
     json_t *gathered;
     char failure[256];
-    size_t written; // bytes
+    size_t written; // size of the last write request, in bytes
 };
 
 static void make_key(const struct exporter *exporter, const struct agent_group *group,
@@ -267,7 +267,7 @@ static void on_reply(void *context, const struct resp_reply *reply, bool is_last
             is_writing ? &exporter->writing : &exporter->reading, "Redis refuses to %s: %s",
             is_writing ? "store the directory" : "read or refresh the keys of the group", error);
     }
-    if (state->group == NULL) { // the group was left during the job
+    if (state->group == NULL) { // this node left the group during the Redis request
         if (is_last) {
             start_next(exporter);
         }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Builds a group's block and merges the block into the text of a hosts file.
+// Builds a group's section of a hosts file, between two marker lines, and merges the section into
+// the file's text.
 #include "hosts_block.h"
 
 #include "render.h"

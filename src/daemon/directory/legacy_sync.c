@@ -167,8 +167,8 @@ static void add_call(struct syncer *syncer, struct agent_group *group, const cha
     }
 }
 
-// Queues a request to every legacy node, unless requests from the previous interval are still
-// queued.
+// Queues an HTTP request to every listed node that does not run actord, unless requests from the
+// previous interval are still queued.
 static void on_interval(uv_timer_t *timer)
 {
     struct syncer *syncer = timer->data;
@@ -220,7 +220,8 @@ static enum status open_syncer(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Starts the expiry timer, because the change may have added a legacy node that can time out.
+// Starts the timer that marks silent nodes without actord as absent, because such a node may just
+// have been added.
 static void directory_changed(void *self, struct agent_group *group)
 {
     struct syncer *syncer = self;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Formats a directory as JSON and as hosts entries.
+// Formats a group's nodes and their addresses as JSON and as lines of a hosts file.
 #include "render.h"
 
 #include "os/clock.h"
@@ -63,8 +63,8 @@ char *render_peers(const struct directory *directory, const char *group, int64_t
     return render_finish(out, &text);
 }
 
-// Finds the timestamp by searching for the text of WRITTEN. Earlier string values cannot match,
-// because quotes inside them are escaped.
+// Compares two JSON texts, skipping the timestamp under the key "written". A plain text search
+// finds the key: a string value cannot match, because its quotes are escaped.
 bool render_is_equal(const char *a, const char *b)
 {
     const char *written_a = strstr(a, WRITTEN), *written_b = strstr(b, WRITTEN);

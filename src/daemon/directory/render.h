@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Formats the directory of a group as text, for files and the API. Does no I/O.
+// Formats a group's nodes and their addresses as text, for files and the API. Does no I/O.
 #ifndef DAEMON_DIRECTORY_RENDER_H
 #define DAEMON_DIRECTORY_RENDER_H
 
@@ -11,11 +11,11 @@
 // memory.
 char *render_finish(FILE *out, char **text);
 
-// Returns the directory as a JSON object with one line per node, this node first. The caller frees
-// the text. NULL: out of memory.
+// Returns the group's known nodes as a JSON object with one line per node, this node first. The
+// caller frees the text. NULL: out of memory.
 char *render_peers(const struct directory *directory, const char *group, int64_t now_ms);
 
-// Whether two texts are equal apart from their "written" time.
+// Whether two results of render_peers() are equal apart from their timestamp ("written").
 bool render_is_equal(const char *a, const char *b);
 
 // Returns a line "IP NAME" for each available node that has a valid host name and an address that

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Maintains the directory of each group, which other modules export and the API serves.
+// Maintains each group's list of nodes and their addresses (struct directory), which other modules
+// export and the API serves.
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
@@ -20,7 +21,9 @@ struct tracker {
     uv_timer_t timer;
     char *about; // this node's addresses and tags as JSON; NULL: not known yet
     bool is_about_new;
-    int64_t confirm_by_ms[GROUPS_MAX]; // deadline for restored nodes to reappear; 0: passed
+    // For each group, when the nodes restored from a previous run count as absent unless they have
+    // reappeared; 0: that time has passed.
+    int64_t confirm_by_ms[GROUPS_MAX];
     bool has_left[GROUPS_MAX];
 };
 
@@ -42,7 +45,8 @@ static void set_self(struct tracker *tracker, struct agent_group *group)
     }
 }
 
-// Expires entries. Returns the milliseconds until the next expiry.
+// Marks restored nodes that have not reappeared as absent, and removes nodes that have been absent
+// for the --forget time. Returns the milliseconds until the next such deadline.
 static int64_t expire_entries(struct tracker *tracker, struct agent_group *group)
 {
     int64_t *until_ms = &tracker->confirm_by_ms[group->number];
@@ -141,8 +145,8 @@ static enum status open_tracker(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Creates the group's directory. Entries restored from a previous run get no deadline yet: until
-// the link is up, this node cannot tell which nodes are absent.
+// Creates the group's list of known nodes. Nodes restored from a previous run get no deadline to
+// reappear yet, because this node cannot tell who is absent until it is connected.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct tracker *tracker = self;
@@ -163,8 +167,8 @@ static void on_reloaded(void *self, const struct reload_report *report)
     schedule_update(self);
 }
 
-// Marks the link as down in the directory and ignores later events, so the entries keep their last
-// state.
+// Marks this node as disconnected in the group's node list and ignores later events, so the entries
+// keep their last state.
 static void leave(void *self, struct agent_group *group)
 {
     struct tracker *tracker = self;

@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 struct epoch_file {
-    struct atomic_file *writer; // NULL for a strict group, whose Raft store has the term
+    struct atomic_file *writer; // NULL in a Raft group, whose database stores the term
     uint64_t stored;
-    bool is_restored; // the stored epoch has been passed to the library
+    bool is_restored; // the fencing token from the file has been passed to the library
 };
 
 struct epoch_files {
@@ -98,7 +98,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (file->writer == NULL) {
         return;
     }
-    // The stored epoch is restored at the group's first event, long before this node can lead.
+    // Pass the stored epoch (fencing token) to the library at the group's first event, long before
+    // this node can lead.
     if (!file->is_restored) {
         file->is_restored = actor_raise_epoch(group->actor, file->stored) == ACTOR_OK;
     }

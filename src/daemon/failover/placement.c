@@ -16,9 +16,9 @@
 // The leader waits this long before it hands over to a member whose own command has recently
 // failed. This limits the rate of hand-overs when the command fails everywhere.
 #define LAST_RESORT_NS NS_PER_S
-// A leader that has had no runner yet waits this long, from another member's first announcement,
-// before it hands over. Runners are often started on all hosts at once, so its own may be about to
-// register.
+// A leader with no `actorctl run` process yet waits this long before it hands over to a member that
+// has just reported one. These processes are often started on all hosts at once, so the leader's
+// own may be about to register.
 #define START_NS (2 * NS_PER_S)
 
 enum { DOUBLINGS_MAX = 4 };
@@ -111,8 +111,8 @@ static bool lacks_runners(const struct placement *placement)
            placement->runners < placement->expected;
 }
 
-// Whether this node runs the service. A missing runner counts against this node only while another
-// member has more runners; otherwise the operator has removed the runner on purpose.
+// Whether this node runs the service. A missing `actorctl run` process counts against this node
+// only while another member has more of them; otherwise the operator has removed it on purpose.
 static bool is_serving(const struct placement *placement, int64_t now_ns)
 {
     return !placement->has_failed &&
@@ -198,9 +198,9 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
 
 // --- Verdicts ------------------------------------------------------------------------------------
 
-// Whether `standby` would be a better leader than this node. Unless a command has just failed here,
-// `standby` qualifies only if it has more runners, or if this node is in backoff and `standby` is
-// not. The leadership therefore cannot be passed around forever.
+// Whether the member `standby` would be a better leader than this node. Unless a command has just
+// failed here, the member must have more `actorctl run` processes, or this node must be in backoff
+// and the member not. The leadership therefore cannot be passed around forever.
 static bool is_improvement(const struct placement *placement, const struct standby *standby,
                            int64_t now_ns)
 {
@@ -231,8 +231,8 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
     return best;
 }
 
-// Returns false if the table of standbys is full, because the node's announcement may have been
-// dropped.
+// Returns false if the `standbys` array is full, because `node` may then be able to run the service
+// although it has no entry.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns)
 {
     int others = 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Decides when the steady leader should hand its role to another member that is better able to run
-// the service (PROTOCOL.md L10). A "runner" is an `actorctl run` process, which runs a command
-// while its node leads. Reads no clock; times are CLOCK_BOOTTIME.
+// Decides when the long-term leader should hand the leadership to another member that is better
+// able to run the service (PROTOCOL.md L10). A "runner" is an `actorctl run` process, which runs a
+// command while its node leads. Reads no clock; times are CLOCK_BOOTTIME.
 #ifndef DAEMON_FAILOVER_PLACEMENT_H
 #define DAEMON_FAILOVER_PLACEMENT_H
 
@@ -10,60 +10,66 @@
 
 enum { STANDBYS_MAX = 32 };
 
-// Another member that has announced runners (`actorctl run`), and so could take over the service.
+// Another member that has reported waiting `actorctl run` processes, and so could take over the
+// service.
 struct standby {
     char node[65];
     int runners;
     int prefer;
-    int64_t backoff_end_ns; // its command has failed: other members are preferred until then
-    int64_t expires_ns;     // when the announcement expires
-    int64_t known_ns;       // when the member first announced runners
-    int64_t retry_ns;       // the earliest time for another hand-over to the member
+    int64_t backoff_end_ns; // the member's command has failed: others are preferred until then
+    int64_t expires_ns;     // when this entry expires, unless the member reports again
+    int64_t known_ns;       // when the member first reported that it can run the service
+    int64_t retry_ns;       // the earliest time to offer this member the leadership again
 };
 
-// This node's runners and the other members' announcements. Zero-initialize before use.
+// The `actorctl run` processes ("runners") of this node and of the other members, from which the
+// best leader is chosen. Zero-initialize before use.
 struct placement {
     struct standby standbys[STANDBYS_MAX];
-    int runners;  // local runners that are able to run their command
-    int expected; // the most local runners seen at once, minus those that have finished
+    int runners;  // local `actorctl run` processes that are able to run their command
+    int expected; // the highest value of `runners` so far, minus commands that have finished
     int finished; // commands that have exited with status 0 in this leadership term
     int failures; // consecutive leadership terms in which a command has failed
     bool is_leader;
-    bool has_failed;        // a command has failed, and no runner has registered since
+    bool has_failed;        // a command has failed, and no `actorctl run` has registered since
     bool has_counted;       // `failures` already counts the current leadership term
     int64_t backoff_end_ns; // this node's command has failed: others are preferred until then
-    int64_t serving_ns;     // since when this node has led with all its runners, or 0
-    int64_t degraded_ns;    // since when runners have been missing, ignoring short recoveries
+    int64_t serving_ns;     // since when this node has led and run all its commands, or 0
+    int64_t degraded_ns;    // since when some commands cannot run here, ignoring short recoveries
 };
 
-// Records how many runners another member has announced. A count of 0 removes the member.
+// Records how many `actorctl run` processes another member has reported. A count of 0 removes the
+// member.
 void placement_update_standby(struct placement *placement, const struct standby *standby,
                               int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);
 
-// Whether `node` has announced runners, and is not in the backoff period after a failed command.
+// Whether `node` can run the service: it has reported an `actorctl run` process, and is not in the
+// backoff period after a failed command.
 bool placement_is_able(const struct placement *placement, const char *node, int64_t now_ns);
 
 void placement_set_leader(struct placement *placement, bool is_leader, int64_t now_ns);
 void placement_set_runners(struct placement *placement, int runners, int64_t now_ns);
 
-// Records that a runner is exiting because its command has ended by itself. Call
+// Records that an `actorctl run` process is exiting because its command has ended by itself. Call
 // placement_set_runners() next.
 void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns);
 
 // Returns the member to which this node should hand the leadership now, or NULL.
 struct standby *placement_successor(struct placement *placement, int64_t now_ns);
 
-// Whether a hand-over to `node` would stop the service: this node leads with a working runner, and
-// `node` is known to have no runner.
+// Whether handing the leadership to `node` would stop the service: this node leads and runs it, and
+// `node` is known to have no `actorctl run` process.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns);
 
-// Whether this node, as the leader, should look for a successor again soon.
+// Whether this node leads but is not running the service properly, while another member could. The
+// caller should then call placement_successor() again soon.
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns);
 
 // Whether this node may take the leadership from a lower-priority leader. False if that could stop
-// the service: a command has failed here, or this node lacks runners that another member has.
+// the service: a command has failed here, or this node lacks an `actorctl run` process that another
+// member has.
 bool placement_may_preempt(const struct placement *placement, int64_t now_ns);
 
 #endif

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Registers runners, announces them to the group, and carries out the hand-overs of placement.h.
+// Registers the local `actorctl run` processes ("runners"), broadcasts their number to the group,
+// and hands the leadership to another node when placement.c decides so.
 #include "runners.h"
 
 #include "placement.h"
@@ -19,43 +20,44 @@
 
 enum {
     RUNNERS_MAX = 32,
-    CONFIRM_MIN_MS = 2000,  // a runner gets at least this long to report that its command started
-    POLL_MS = 100,          // how often a leader without its runners looks for a successor
-    MEMBERS_PER_CYCLE = 16, // each 16 members add one cycle to the announcement interval
-    IDLE_PERIODS = 30,      // the interval grows by this factor while the leader runs the service
-    NUMBER_MAX = 2000000000 // limit for the numbers in an announcement
+    CONFIRM_MIN_MS = 2000,  // minimum time for `actorctl run` to report its command's start
+    POLL_MS = 100,          // how often a leader that cannot run its service seeks a successor
+    MEMBERS_PER_CYCLE = 16, // the status broadcast interval grows by one --cycle per 16 members
+    IDLE_PERIODS = 30,      // the status is sent this much less often while the service runs
+    NUMBER_MAX = 2000000000 // upper limit for each number in a status broadcast
 };
 
-// Prefix of the messages that announce runners. Other programs send messages through actor_tell()
-// too.
+// Prefix of the messages in which a node broadcasts how many `actorctl run` processes it has. It
+// distinguishes them from messages that other programs send through actor_tell().
 static const char message_prefix[] = "runners:";
 
-// A runner refers to its group by name, because a reload may leave and rejoin the group.
+// An `actorctl run` process (or `unit` or `vip`) that has registered with this agent. It refers to
+// its group by name, because a reload may leave and rejoin the group.
 struct runner {
-    char id[RUNNER_ID_MAX + 1]; // "": free
+    char id[RUNNER_ID_MAX + 1]; // "": unused entry
     char group[65];
     int64_t grace_ns;
     bool is_once;
     void *connection; // NULL: disconnected, but the command may run until `expires_ns`
     void (*send)(void *connection, const char *json);
     int64_t expires_ns;
-    bool is_engaged;       // was told that this node leads, so its command may be running
-    bool has_started;      // has reported that it started its command
-    bool is_unresponsive;  // did not report the start of its command in time
-    int64_t confirm_by_ns; // deadline for reporting the start; 0: no report is expected
+    bool is_engaged;       // the process was told that this node leads; its command may be running
+    bool has_started;      // the process has reported that it started its command
+    bool is_unresponsive;  // the process did not report the start of its command in time
+    int64_t confirm_by_ns; // deadline for reporting the command's start; 0: none is expected
     int64_t stop_by_ns;    // deadline for the command to stop after the leadership ends
 };
 
 struct group_runners {
     struct placement placement;
-    int64_t until_ns;    // end of this node's lease, from the last `steady` event
-    uint64_t epoch;      // epoch of the last leader that was seen
+    int64_t until_ns;    // end of this node's lease as the long-term leader
+    uint64_t epoch;      // fencing token of the last leader seen; a change means a new leader
     int64_t move_ns;     // a hand-over is in progress until then
-    int announced;       // the number of runners in the last announcement
-    int64_t announce_ns; // when the next announcement is due
-    int64_t sent_ns;     // when the last announcement was sent
-    bool repeats;        // a changed announcement is sent twice, in case of loss
-    bool is_suspended;   // this node does not take over from a lower-priority leader
+    int announced;       // number of local `actorctl run` processes, as last broadcast
+    int64_t announce_ns; // when this node's next status broadcast is due
+    int64_t sent_ns;     // when this node's last status broadcast was sent
+    bool repeats;        // a changed status is broadcast a second time, in case of loss
+    bool is_suspended;   // this node currently refrains from preempting a lower-priority leader
 };
 
 struct runners {
@@ -77,7 +79,8 @@ static bool belongs_to(const struct runner *runner, const struct agent_group *gr
     return runner->id[0] != '\0' && strcmp(runner->group, group->settings->name) == 0;
 }
 
-// The group's runner after `runner` (NULL: the first), or NULL.
+// Iterates over the group's registered `actorctl run` processes. Returns the one after `runner`
+// (NULL: the first), or NULL.
 static struct runner *next_runner(const struct agent_group *group, struct runner *runner)
 {
     struct runner *list = group->agent->runners->list;
@@ -89,7 +92,8 @@ static struct runner *next_runner(const struct agent_group *group, struct runner
     return NULL;
 }
 
-// Also counts a disconnected runner, until its entry expires or a new runner replaces it.
+// An `actorctl run` process that has disconnected is still counted, until its entry expires or a
+// new process replaces it.
 int runners_count(const struct agent_group *group)
 {
     const struct group_runners *state = group->agent->runners->groups[group->number];
@@ -125,8 +129,8 @@ static bool leader_has_runners(const struct group_runners *state, const struct a
                                 placement_is_able(&state->placement, leader, now));
 }
 
-// Sends the number of local runners to the group, if that is due. A disabled node announces 0.
-// Nothing is sent in a group where no node has runners.
+// Broadcasts the number of local `actorctl run` processes to the group, if that is due. A disabled
+// node reports 0. Nothing is sent in a group where no node has such a process.
 static void announce(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
     int count = agent_group_is_enabled(group) ? state->placement.runners : 0;
@@ -140,7 +144,7 @@ static void announce(struct group_runners *state, const struct agent_group *grou
     int64_t period_ns =
         params.cycle_ns * (1 + actor_members(group->actor, NULL, NULL) / MEMBERS_PER_CYCLE);
     int64_t idle_ns = IDLE_PERIODS * period_ns;
-    bool is_repetition = state->announce_ns >= state->sent_ns + period_ns; // nothing has changed
+    bool is_repetition = state->announce_ns >= state->sent_ns + period_ns; // same status as before
     if (is_repetition && now < state->sent_ns + idle_ns && leader_has_runners(state, group, now)) {
         state->announce_ns = now + period_ns;
         return;
@@ -168,7 +172,8 @@ static int number_of(const json_t *object, const char *key)
 
 // --- Reviewing a group ---------------------------------------------------------------------------
 
-// Checks the runner's deadlines, and returns the time of the next check.
+// Removes an `actorctl run` process that has stayed disconnected, or marks it unresponsive if it
+// has not started its command in time. Returns the time of the next check.
 static int64_t review_runner(struct runner *runner, const struct agent_group *group, int64_t now)
 {
     if (runner->connection == NULL && now >= runner->expires_ns) {
@@ -194,8 +199,8 @@ static int64_t review_runner(struct runner *runner, const struct agent_group *gr
 }
 
 // Hands the leadership to a better member, if there is one. The next attempt waits until the
-// library has given up on this one, which it does if the successor does not answer within 2 gap +
-// gap/8 (PROTOCOL.md L5).
+// library has given up on this one, which it does if the successor does not answer within 2.125
+// times the maximum message latency (`gap_ns`; PROTOCOL.md L5).
 static void hand_over(struct group_runners *state, const struct agent_group *group, int64_t now)
 {
     int64_t gap_ns = params_of(group).gap_ns;
@@ -305,8 +310,9 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
     return true;
 }
 
-// A runner whose command may be running stays in the table for one more gap. The command can
-// outlive the runner, or the runner's connection, by at most half a gap.
+// If the disconnected process's command may still be running, its entry is kept for one maximum
+// message latency (`gap_ns`). The command can outlive the process, or its connection, by at most
+// half that time.
 void runners_disconnect(struct agent *agent, const void *connection)
 {
     struct runners *runners = agent->runners;
@@ -347,7 +353,7 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
     runner->confirm_by_ns = 0;
     runner->has_started = report == RUNNER_STARTED;
     if (report == RUNNER_STOPPED) {
-        runner->is_engaged = group->is_steady; // this node may be the leader again by now
+        runner->is_engaged = group->is_steady; // a new leadership may have restarted the command
     } else if (report != RUNNER_STARTED) {
         *runner = (struct runner){0};
     }
@@ -360,9 +366,9 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
-// Updates the runners' stop deadlines when this node gains, renews or loses the leadership. A
-// deadline is never before the end of the last lease, because the command of a frozen runner may
-// run until then.
+// Updates the deadline by which each `actorctl run` process must stop its command, when this node
+// gains, renews or loses the leadership. A deadline is never before the end of the last lease,
+// because the command of a frozen process may run until then.
 static void follow_role(struct group_runners *state, const struct agent_group *group,
                         const struct actor_event *event)
 {
@@ -381,8 +387,9 @@ static void follow_role(struct group_runners *state, const struct agent_group *g
     placement_set_leader(&state->placement, group->is_steady, event->mono_ns);
 }
 
-// Tracks the leader, and repeats this node's announcement when others may have missed it. A new
-// leader must learn of all runners, and the other members must learn if the leader has none.
+// Tracks the leader, and repeats this node's status broadcast when others may have missed it. A new
+// leader must learn which nodes can run the service, and the other members must learn if the leader
+// cannot.
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
@@ -431,13 +438,16 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     bool had_runners = leader_has_runners(state, group, now);
     placement_update_standby(&state->placement, &standby, now);
     if (had_runners && !leader_has_runners(state, group, now) && state->announced > 0) {
-        announce_now(state); // the leader may have missed or forgotten the last announcement
+        // The leader can no longer run the service. Tell it again that this node can, because it
+        // may have missed or forgotten the last broadcast.
+        announce_now(state);
     }
     review_soon(runners);
 }
 
-// Sends each runner a `stopping` event with the deadline for stopping its command. The deadline is
-// no later than the end of the runner's grace period, because the agent does not wait beyond that.
+// Sends each `actorctl run` process a `stopping` event with the deadline for stopping its command.
+// The deadline is no later than the end of the process's grace period, because the agent does not
+// wait beyond that.
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;

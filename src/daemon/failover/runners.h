@@ -11,16 +11,18 @@ enum { RUNNER_ID_MAX = 32 };
 
 struct runner_options {
     const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
-    int64_t grace_ns; // time that the command gets to stop; negative: the group's --gap
-    bool is_once;     // the runner does not wait to lead, and never causes a hand-over
+    int64_t grace_ns; // time for the command to stop; negative: the maximum latency (--gap)
+    bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
     void *connection;
     void (*send)(void *connection, const char *json);
 };
 
-// Registers a runner for the lifetime of its connection. Returns false if the table is full.
+// Registers an `actorctl run` process for the lifetime of its connection. Returns false if too many
+// are registered.
 bool runners_add(struct agent_group *group, const struct runner_options *options);
 
-// Reports a closed connection. A connection without a runner is ignored.
+// Call when a client's connection has closed. Does nothing unless an `actorctl run` process has
+// registered over that connection.
 void runners_disconnect(struct agent *agent, const void *connection);
 
 enum runner_report {
@@ -32,10 +34,11 @@ enum runner_report {
     RUNNER_FAILED    // the command has ended by itself with an error or a signal
 };
 
-// Records a runner's report. Returns false if the group has no runner with this ID.
+// Records what an `actorctl run` process reports about its command. Returns false if no process
+// with this ID is registered in the group.
 bool runners_report(struct agent_group *group, const char *id, enum runner_report report);
 
-// How many runners of the group are able to run their command.
+// Returns how many local `actorctl run` processes of the group are able to run their command.
 int runners_count(const struct agent_group *group);
 
 // Whether a hand-over to `node` would stop a command that works here and cannot start there.

@@ -20,10 +20,10 @@ struct child_options {
 };
 
 enum child_outcome {
-    CHILD_EXITED,    // number: the exit status
-    CHILD_KILLED,    // number: the signal
-    CHILD_TIMED_OUT, // number: 0
-    CHILD_NOT_RUN    // number: an errno
+    CHILD_EXITED,    // the program exited; child_result.number is its exit status
+    CHILD_KILLED,    // a signal ended the program; child_result.number is the signal
+    CHILD_TIMED_OUT, // the program exceeded its timeout; child_result.number is 0
+    CHILD_NOT_RUN    // the program could not be executed; child_result.number is the errno
 };
 
 struct child_result {

@@ -32,7 +32,7 @@ struct hook_exec {
     int next;                   // the index of the current hook
     struct child *child;
     uv_timer_t retry;
-    uint64_t ends_ms; // loop time by which the last hooks must end; 0: still in the group
+    uint64_t ends_ms; // after leaving the group, the loop time by which hooks must end; else 0
     bool is_dropping; // events are being dropped, and a warning has been logged
 };
 

@@ -26,9 +26,9 @@ const struct group_settings *hook_exec_update(struct hook_exec *exec,
 void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const char *json,
                        bool is_reassert);
 
-// Call when this node leaves the group. From then on, programs run only for the last event of each
-// role, and must end within `left_ms`, which is at least 1 s. A program that is already running
-// gets half a second.
+// Call when this node leaves the group. From then on, hooks run only for the final state of this
+// node's leaderships and member index, and must end within `left_ms`, which is at least 1 s. A
+// program that is already running gets half a second.
 void hook_exec_begin_shutdown(struct hook_exec *exec, int64_t left_ms);
 bool hook_exec_is_busy(const struct hook_exec *exec);
 

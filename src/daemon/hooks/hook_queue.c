@@ -32,7 +32,8 @@ static bool is_same_subject(enum actor_event_type a, enum actor_event_type b)
            (subject != SUBJECT_OTHER || a == b);
 }
 
-// Returns the first event from `event` on with the same subject as `type`, or NULL.
+// Returns the first queued event, from `event` on, that reports on the same piece of state as
+// events of `type`, or NULL.
 static struct queued_event *find(struct queued_event *event, enum actor_event_type type)
 {
     while (event != NULL && !is_same_subject(event->type, type)) {
@@ -49,9 +50,9 @@ static void drop_counted(struct hook_queue *queue, struct queued_event *event)
     queue->dropped++;
 }
 
-// Tries to make room by dropping `event`, the next event on the same subject, or both. Returns
-// whether any was dropped. Never drops the end of a role whose start has been delivered, nor the
-// latest state of a subject.
+// Tries to shorten the queue by dropping `event`, the next event about the same piece of state, or
+// both. Returns whether any was dropped. Never drops the latest state, nor the end of a leadership
+// or member index whose start the hooks have already received.
 static bool try_evict(struct hook_queue *queue, struct queued_event *event)
 {
     struct queued_event *next = find(TAILQ_NEXT(event, entry), event->type);

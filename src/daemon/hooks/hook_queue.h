@@ -20,20 +20,21 @@ struct queued_event {
 struct hook_queue {
     TAILQ_HEAD(queued_event_list, queued_event) list; // oldest first
     int count;
-    bool coalesces;        // only the newest event of each subject is kept
-    bool is_shutting_down; // only events about roles are accepted
+    bool coalesces;        // a new event replaces a queued event about the same piece of state
+    bool is_shutting_down; // only events about leadership or the member index are accepted
     uint64_t dropped;      // events dropped on overflow; the owner resets the count
 };
 
-// With `coalesces`, a new event replaces a queued event on the same subject (enum event_subject),
-// such as the same role.
+// With `coalesces`, a new event replaces a queued event about the same piece of state, such as this
+// node's leadership (see enum event_subject).
 void hook_queue_init(struct hook_queue *queue, bool coalesces);
 void hook_queue_clear(struct hook_queue *queue);
 
 // Appends an event. Returns false if out of memory. A full queue first drops an event that a later
 // one supersedes, an event such as `join` that carries no state, or both the start and the end of a
-// role. The hooks therefore still get events in order and end in the correct state. An event with
-// `is_reassert` is skipped if an event about the same role is already queued.
+// state such as leadership. The hooks therefore still get events in order and end in the correct
+// state. An event that only repeats a state (`is_reassert`) is skipped if an event about that state
+// is already queued.
 bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const char *json,
                      bool is_reassert);
 
@@ -46,7 +47,8 @@ struct queued_event *hook_queue_pop(struct hook_queue *queue);
 // Puts a popped event back at the head of the queue, or frees it if a queued event supersedes it.
 void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event);
 
-// For shutdown: from now on the queue holds only the newest event of each role.
+// For shutdown: from now on the queue holds only the newest event about each kind of leadership and
+// about the member index.
 void hook_queue_begin_shutdown(struct hook_queue *queue);
 
 #endif

@@ -22,13 +22,13 @@ struct hooks;
 struct group_hooks {
     struct hooks *owner;
     struct group_hooks *next;        // in the list of groups that were left
-    struct group_settings *settings; // a copy of the name and the hooks
-    struct group_settings *previous; // a copy that a running program may still need; NULL: none
+    struct group_settings *settings; // a private copy of the group's name and hook settings
+    struct group_settings *previous; // the pre-reload copy, kept for a running hook; or NULL
     struct role_state roles;
     struct hook_exec *exec;
     struct webhooks *webhooks;
-    uv_timer_t end;     // expires when the hooks of a group that was left must end
-    int64_t stop_by_ns; // deadline of the hooks for the `unsteady` event
+    uv_timer_t end;     // after this node has left the group, expires when the hooks must end
+    int64_t stop_by_ns; // deadline for the hooks that run when the leadership is lost
 };
 
 struct hooks {
@@ -166,8 +166,8 @@ static bool needs_client(const struct group_settings *settings)
     return needs;
 }
 
-// Returns how long hooks may still be running from the last time that this node left the group
-// `name`. After a rejoin, new hooks wait that long.
+// Returns how much longer the hooks that ran when this node left the group `name` may still take.
+// After a rejoin, new hooks wait that long.
 static int64_t wait_ms(const struct hooks *hooks, const char *name)
 {
     int64_t max_ms = 0;
@@ -193,7 +193,7 @@ static struct webhooks *open_webhooks(struct hooks *hooks, const struct group_se
 }
 
 // Creates the group's hook state. This is done even if the group has no hooks, because a reload may
-// add hooks that then need the current roles.
+// add hooks, which must then be told whether this node leads.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct hooks *hooks = self;
@@ -241,8 +241,9 @@ static bool replace_hooks(struct group_hooks *group_hooks, const struct group_se
     return true;
 }
 
-// Installs the new hooks, and sends the current state of each role to all hooks. New hooks learn
-// the state this way, and existing hooks can undo changes made by other programs.
+// Installs the new hooks, and sends this node's current leadership state and member index to all
+// hooks. New hooks learn the state this way, and existing hooks can undo changes made by other
+// programs.
 static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
                       bool *has_memory)
 {
@@ -267,8 +268,9 @@ static void free_group(struct group_hooks *group_hooks)
     uv_close((uv_handle_t *)&group_hooks->end, free_handle_data);
 }
 
-// Frees a group that was left, once the time for its last hooks is over. At shutdown the group is
-// not in the list `left`: the timer then only wakes the loop, and part() frees the group.
+// Frees the hook state of a group that this node has left, once the time for its last hooks is
+// over. At shutdown the state is not in the list `left`: the timer then only wakes the loop, and
+// part() frees the state.
 static void on_end(uv_timer_t *timer)
 {
     struct group_hooks *group_hooks = timer->data, **at = &group_hooks->owner->left;

@@ -18,12 +18,13 @@ struct webhooks *webhooks_new(struct uv_loop_s *loop, struct http_client *client
 // timeout) from `old` to `webhooks`, and frees `old`.
 void webhooks_inherit(struct webhooks *webhooks, struct webhooks *old);
 
-// Queues an event, in order, for the receivers that subscribe to its type. The event replaces an
-// undelivered event on the same subject.
+// Queues an event, in order, for the webhooks that subscribe to its type. The event replaces an
+// undelivered event about the same piece of state, such as this node's leadership.
 void webhooks_enqueue(struct webhooks *webhooks, enum actor_event_type type, const char *json,
                       bool is_reassert);
 
-// Call when the group is left. Only the final state of each role is still sent, without backoff.
+// Call when this node leaves the group. From then on, only the final state of its leaderships and
+// member index is sent, without backoff.
 void webhooks_begin_shutdown(struct webhooks *webhooks);
 bool webhooks_are_busy(const struct webhooks *webhooks);
 

@@ -173,7 +173,8 @@ void http_client_close(struct http_client *client)
 
 // --- Requests ------------------------------------------------------------------------------------
 
-// With QUICK_EXIT, a timeout does not wait for libcurl's resolver thread.
+// Configures the libcurl handle. CURLOPT_QUICK_EXIT keeps a timed-out request from blocking until
+// libcurl's DNS thread has finished.
 static void set_options(const struct http_target *target, const char *url, int64_t timeout_ms)
 {
     CURL *easy = target->easy;

@@ -38,7 +38,7 @@ struct connection {
     struct connection *next;
     int fd;
     struct stream *stream; // NULL: the response is not streamed
-    bool is_withheld;      // see stream_withhold(); `stream` is then freed with the request
+    bool is_withheld;      // `stream` is buffered until complete, and freed with the request
     bool is_evicted;
     uint64_t responded_ms; // time of the last response, or when the connection was accepted
     size_t body_len;       // body bytes received for the current request

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// An HTTP server (libmicrohttpd) with a route table, on the link's event loop. All functions run in
-// the loop's thread.
+// An HTTP server (libmicrohttpd) with a route table, on the agent's libuv event loop. All functions
+// run in the loop's thread.
 #ifndef DAEMON_SERVER_H
 #define DAEMON_SERVER_H
 

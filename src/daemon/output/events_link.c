@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Runs the link of --events-to inside the agent's event loop.
+// Runs the separate MQTT connection for publishing events (--events-to) inside the agent's event
+// loop.
 #include "events_link.h"
 
 #include "daemon/base/log.h"
@@ -9,7 +10,7 @@
 
 struct events_link {
     struct actor_link *link;
-    // Handles of the agent's loop, which drive this link's own loop.
+    // This connection has an event loop of its own, which these handles run from the agent's loop.
     uv_poll_t poll;
     uv_timer_t timer;
     uv_prepare_t prepare;

@@ -11,7 +11,8 @@ struct events_link;
 // Opens the link if the settings name an endpoint; otherwise `*link` stays NULL. Errors are logged.
 enum status events_link_open(struct events_link **link, struct agent *agent);
 
-// Returns the link for publishing: the events link, or the agent's link if `link` is NULL.
+// Returns the connection on which to publish events: that of --events-to, or the agent's main
+// connection if `link` is NULL.
 struct actor_link *events_link_of(struct events_link *link, const struct agent *agent);
 
 // Sets a function that is called after each connect.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Discovery topics of Home Assistant. Each group is a device with sensors for its steady leader and
-// its turn holder, and each node is a device with a connectivity sensor.
+// MQTT discovery topics for Home Assistant. Each group is a device with sensors for its long-term
+// leader and its rotating leader, and each node is a device with a connectivity sensor.
 #include "daemon/agent/module.h"
 #include "events_link.h"
 
@@ -20,7 +20,7 @@ enum { TOPIC_MAX_BYTES = 320 };
 
 struct discovery {
     struct agent *agent;
-    json_int_t expiry_s[GROUPS_MAX]; // 0: the group's timing is not known yet
+    json_int_t expiry_s[GROUPS_MAX]; // lifetime of each group's sensor values; 0: not known yet
 };
 
 // An ID for Home Assistant, which allows only letters, digits, _ and -.
@@ -127,8 +127,9 @@ static enum status open_discovery(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-// Publishes the sensors after a connect or a change of the group's timing. The group's sensors
-// expire after about two cycles, since their state topics are published at least once a cycle.
+// Publishes the sensor definitions after a connect or a change of the group's timing. Sensor values
+// expire after about two leader rotation periods (--cycle), since they are published at least once
+// per period.
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {

@@ -42,7 +42,8 @@ static int64_t seconds_within(int64_t time_ms, int64_t ttl_ms)
     return seconds > 0 ? seconds : 1;
 }
 
-// Adds `until` and `for` to the object, publishes it with an expiry of `expiry_s`, and frees it.
+// Publishes `object` as a retained message with an MQTT expiry of `expiry_s`, and frees it. Adds
+// its validity, `for_ns`, as an end time (key "until") and as a duration (key "for").
 static void publish(struct retained_topics *topics, const char *topic, json_t *object,
                     struct retained_now now, int64_t for_ns, int64_t expiry_s)
 {
@@ -69,9 +70,9 @@ static void clear(struct retained_topics *topics, const char *topic)
 
 // --- Leaders -------------------------------------------------------------------------------------
 
-// Publishes the message with a lifetime of at most a cycle plus a gap. The broker rounds the expiry
-// to whole seconds; if the message would then expire before the turn ends, another renewal is
-// scheduled.
+// Publishes this node as the rotating leader, with a lifetime of at most one rotation period plus
+// the maximum latency. The broker rounds the expiry to whole seconds; if the message would then
+// expire while this node still leads, another renewal is scheduled.
 void retained_renew(struct retained_topics *topics, struct retained_now now)
 {
     int64_t ttl_ms = (topics->cycle_ns + topics->gap_ns) / NS_PER_MS;
@@ -100,9 +101,9 @@ static void on_turn(struct retained_topics *topics, const struct actor_event *ev
     retained_renew(topics, time_of(event));
 }
 
-// Publishes this node as the steady leader. This is repeated with every heartbeat, because the
-// message's `until` must stay in the future while the leader lives, but must not lie beyond the end
-// of the lease.
+// Publishes this node as the long-term leader. This is repeated with every heartbeat, because the
+// message's end time ("until") must stay in the future while the leader lives, but must not lie
+// beyond the end of the lease.
 static void publish_steady(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->steady_since_ms == 0) {
@@ -136,8 +137,9 @@ static json_t *roster_of(const struct actor_event *event, bool settled)
                      "members", members);
 }
 
-// Publishes the member list, which is normally republished once per turn. It expires after three
-// cycles plus `more_ns`, which tolerates one missed turn followed by a late turn.
+// Publishes the member list, which is normally republished once per leader rotation. It expires
+// after three rotation periods plus `more_ns`, which tolerates one missed rotation followed by a
+// late one.
 static void publish_roster(struct retained_topics *topics, const struct actor_event *event,
                            json_t *roster, int64_t more_ns)
 {
@@ -146,8 +148,8 @@ static void publish_roster(struct retained_topics *topics, const struct actor_ev
             seconds_within(event->time_ms, ttl_ns / NS_PER_MS));
 }
 
-// Republishes the member list. The node that held the turn last does this, because it has the most
-// recent list.
+// Republishes the member list. The latest rotating leader does this, because it has the most recent
+// list.
 static void renew_roster(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->roster != NULL) {
@@ -174,8 +176,8 @@ static void on_own_end(struct retained_topics *topics, const struct actor_event 
     }
 }
 
-// After a reconnect, the turn holder republishes its topics, because a restarted broker may have
-// lost the retained messages.
+// After a reconnect, the rotating leader republishes its topics, because a restarted broker may
+// have lost the retained messages.
 static void on_link_up(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->leads_since_ms != 0 && event->mono_ns < topics->leads_until_ns) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The retained MQTT topics of a group, which give new subscribers the current state: the turn
-// holder (rotating leader), the steady leader and the roster (member list). Each message includes
-// its expiry time, because the publisher may die.
+// The retained MQTT topics of a group, which give new subscribers the current state: the rotating
+// leader, the long-term leader and the member list. Each message includes its expiry time, because
+// the publisher may die.
 #ifndef DAEMON_OUTPUT_RETAINED_H
 #define DAEMON_OUTPUT_RETAINED_H
 
@@ -18,13 +18,13 @@ struct retained_now {
 
 struct retained_topics {
     struct actor_link *link;
-    int64_t cycle_ns, gap_ns; // the group's --cycle and --gap
-    int64_t drain_ns;         // extra lifetime of a member list that is not in force yet
-    int64_t leads_since_ms;   // when this node got the turn; 0: not the holder
+    int64_t cycle_ns, gap_ns; // leader rotation period, and maximum message latency
+    int64_t drain_ns;         // --drain: how long a new member list may wait to take effect
+    int64_t leads_since_ms;   // when this node became the rotating leader; 0: it is not
     int64_t leads_until_ns;
     int64_t renew_ns; // when retained_renew() is due; INT64_MAX: never
     uint64_t slot;
-    int64_t steady_since_ms; // when this node became the steady leader; 0: not the leader
+    int64_t steady_since_ms; // when this node became the long-term leader; 0: it is not
     struct json_t *roster;   // the member list in force; NULL while it is changing
     char leader_topic[TOPIC_MAX];
     char roster_topic[TOPIC_MAX];
@@ -39,15 +39,17 @@ void retained_forget_roster(struct retained_topics *topics);
 // Publishes the state that an event changes, and renews state that would expire.
 void retained_event(struct retained_topics *topics, const struct actor_event *event);
 
-// Republishes this node as the turn holder before the broker expires the message.
+// Republishes the message that names this node as the rotating leader, before the broker expires
+// it.
 void retained_renew(struct retained_topics *topics, struct retained_now now);
 
-// retained_clear_leader() clears the turn holder's topic. retained_clear() clears all three topics,
-// for an empty group.
+// retained_clear_leader() clears the topic that names the rotating leader. retained_clear() clears
+// both leader topics and the member list, for an empty group.
 void retained_clear_leader(struct retained_topics *topics);
 void retained_clear(struct retained_topics *topics);
 
-// Stops the renewals when this node leaves, and clears the steady topic if this node is the leader.
+// Call when this node leaves the group. Stops republishing, and clears the long-term leader's topic
+// if it names this node.
 void retained_leave(struct retained_topics *topics);
 
 #endif

@@ -32,7 +32,8 @@ static size_t print_head(const struct printer *printer, const struct line_stamp 
     return len > 0 ? len - 1 : 0;
 }
 
-// The `lost` event has the timestamps of the last dropped event.
+// Formats the `lost` event, which reports how many events were dropped. It carries the timestamps
+// of the last dropped event.
 static size_t format_lost(void *context, const struct lost_lines *lost, char *line)
 {
     size_t len = print_head(context, &lost->last, line);

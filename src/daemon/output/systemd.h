@@ -3,7 +3,7 @@
 #ifndef DAEMON_OUTPUT_SYSTEMD_H
 #define DAEMON_OUTPUT_SYSTEMD_H
 
-// Sends newline-separated variable assignments.
+// Sends a notification to systemd: newline-separated assignments such as "READY=1".
 __attribute__((format(printf, 1, 2))) void systemd_notify(const char *format, ...);
 
 #endif

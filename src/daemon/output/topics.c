@@ -18,21 +18,21 @@ enum { PENDING_MAX = 64 };
 
 struct publisher {
     struct actor_link *link;
-    enum topics topics; // also TOPICS_NONE if the transport has no topics
-    bool has_left;      // the retained state is no longer updated
+    enum topics topics; // which events to publish; TOPICS_NONE if the transport has no topics
+    bool has_left;      // this node has left the group, and no longer updates retained topics
     struct group_state *state;
     struct retained_topics retained;
     uv_timer_t timer;           // for the deadlines in `state` and `retained`
-    char *pending[PENDING_MAX]; // membership events that occurred while no node held the turn
+    char *pending[PENDING_MAX]; // membership events that occurred while no node was leading
     int pending_count;
-    int64_t steady_due_ns;       // a repeated `steady` is not published before then
-    uint64_t steady_epoch;       // epoch of the last `steady` event that was published
+    int64_t steady_due_ns;       // a repeated heartbeat event of the leader is skipped until then
+    uint64_t steady_epoch;       // fencing token in the last published heartbeat event
     char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
     char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
 };
 
 struct publishers {
-    struct events_link *events_link; // NULL: events use the agent's link
+    struct events_link *events_link; // NULL: events are published over the main connection
     struct publisher *per_group[GROUPS_MAX];
 };
 
@@ -62,9 +62,9 @@ static void set_timer(struct publisher *publisher)
     }
 }
 
-// Clears the retained topics when no node has held the turn for too long, since they then name
-// nodes that have left. If the timer is more than a gap late, this process was stalled and may have
-// unread messages, so the timeout restarts instead.
+// Clears the retained topics when the group has had no rotating leader for too long, since they
+// then name nodes that have left. If the timer is late by more than the maximum message latency,
+// this process was stalled and may have unread messages, so the timeout restarts instead.
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->state->gap_ns) {
@@ -98,8 +98,8 @@ static void forget_pending(struct publisher *publisher)
     }
 }
 
-// Stores a membership event that occurred while no node held the turn. The node that gets the next
-// turn publishes its stored events.
+// Stores a membership event that occurred while the group had no rotating leader to publish it. The
+// node that becomes the next leader publishes its stored events.
 static void add_pending(struct publisher *publisher, const char *json)
 {
     char *copy = publisher->pending_count < PENDING_MAX ? strdup(json) : NULL;
@@ -128,9 +128,9 @@ static void publish_membership(struct publisher *publisher, const struct actor_e
 
 // --- Events --------------------------------------------------------------------------------------
 
-// The library repeats the `steady` event with every heartbeat of the leader. To limit traffic, a
-// repeat is published only once a cycle, or if the epoch has changed. In a strict group heartbeats
-// cause no `steady` events, so nothing is skipped there.
+// Returns whether to skip a repeated `steady` event, which the library emits with every heartbeat
+// of the long-term leader. To limit traffic, a repeat is published only once per --cycle, or if the
+// epoch (fencing token) has changed. Raft groups emit no such repeats, so nothing is skipped there.
 static bool skips_repeat(struct publisher *publisher, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_UNSTEADY) {
@@ -148,13 +148,14 @@ static bool skips_repeat(struct publisher *publisher, const struct actor_event *
     return false;
 }
 
-// Only the turn holder publishes the group's events, so that a subscriber sees each event once.
+// Publishes an event to the group's topic or to this node's topic. Only the current rotating leader
+// publishes group-wide events, so that a subscriber sees each event once.
 static void publish_event(struct publisher *publisher, const struct actor_event *event,
                           const char *json)
 {
     if (event->type == ACTOR_EVENT_RAW || event->type == ACTOR_EVENT_PEER ||
         event_is_renewal(event)) {
-        return; // subscribers can read raw messages and announcements directly
+        return; // not republished: subscribers can read the underlying protocol messages
     }
     bool is_mine = event->leader != NULL && strcmp(event->leader, event->node) == 0;
     if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE ||
@@ -181,7 +182,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_TAG) {
         publish_pending(publisher);
     } else if (event->type == ACTOR_EVENT_PING) {
-        forget_pending(publisher); // another node has the turn, and publishes its own copies
+        forget_pending(publisher); // another node now leads, and publishes its own copies
     }
     set_timer(publisher);
 }
@@ -219,7 +220,8 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     publisher->timer.data = publisher;
 }
 
-// Clears the retained state that names this node or a departed node.
+// When this node leaves the group, clears the retained MQTT messages that name it or a node that
+// has already left.
 static void leave(void *self, struct agent_group *group)
 {
     const struct publishers *publishers = self;

@@ -321,7 +321,7 @@ static void on_connected(uv_connect_t *connect, int status)
     }
     if (status < 0 && redis->next < redis->address_count) {
         disconnect(redis);
-        reconnect(redis); // to the next address
+        reconnect(redis); // try the host's next address
         return;
     }
     if (status < 0 || uv_read_start(&channel->stream, on_alloc, on_read) != 0) {
