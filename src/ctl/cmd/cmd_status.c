@@ -155,7 +155,7 @@ int cmd_status(const struct agent *agent, const struct args *args)
     json_t *state = fetch_groups(agent, args, &status); // fails for an unknown group
     if (state != NULL && args->group != NULL) {
         json_decref(state);
-        // Only the list of all groups includes the state of the link.
+        // Fetch all groups, because only that response says whether the agent is connected.
         state = rest_call(agent, "GET", "/v1/groups", NULL, &status);
     }
     if (state == NULL) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Turns a result such as `none` into a message that names the object, the cause and the remedy.
+// Turns the result code of a failed request, such as "none", into an error message that names the
+// object, the cause and the remedy.
 #include "results.h"
 
 #include "format/exact_json.h"
@@ -17,7 +18,9 @@ enum detail { NOTHING, ARGUMENT, ANSWER };
 static const struct wording {
     const char *result, *kind, *operation;
     const char *before;
-    enum detail detail; // the row is skipped if the request or response lacks this value
+    // The value to print between `before` and `after`. If the request or response lacks that value,
+    // this message is not used.
+    enum detail detail;
     const char *after;
 } wordings[] = {
     {"none", "", "backup", "this member has no store, or a backup is in progress", NOTHING, ""},

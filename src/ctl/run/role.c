@@ -95,8 +95,8 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
     role->until_ns = until_ns != 0 ? until_ns : role->until_ns;
 }
 
-// Shortens the command's deadline when the agent loses its network link, as if the agent had died.
-// The other nodes may be told that this node is gone, and one of them then takes over early.
+// Handles the agent's loss of its network connection by shortening the command's deadline, as if
+// the agent had died. The other nodes may learn that this node is gone, and take over early.
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
@@ -173,8 +173,8 @@ void role_disconnect(struct role *role, int64_t now_ns)
 
 int64_t role_gap_ns(const struct role *role)
 {
-    // Limit the result to 3/5 of the lease time. The shortest ordinary lease lasts twice `gap_ns`,
-    // so this limit affects only unusually short leases.
+    // Return the maximum message latency (`gap_ns`), but at most 3/5 of the lease time. An ordinary
+    // lease lasts at least twice `gap_ns`, so the limit affects only unusually short leases.
     return role->span_ns > 0 ? MIN(role->gap_ns, role->span_ns / 5 * 3) : role->gap_ns;
 }
 
@@ -192,8 +192,8 @@ static struct deadline deadline_of(const struct role_control *control, const str
                                 .gap_ns = role_gap_ns(role),
                                 .grace_ns =
                                     control->grace_ns >= 0 ? control->grace_ns : role->gap_ns};
-    // Send SIGTERM one grace period before the planned end of this node's turn. If the turn is too
-    // short for that, send it halfway through.
+    // A rotating leader leads for a fixed time. Send SIGTERM one grace period before the planned
+    // end of that time, or halfway through if the grace period does not fit.
     if (role->kind == ROLE_TURN && !role->is_strict) {
         bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
         int64_t notice_ns = fits ? deadline.grace_ns : role->turn_ns / 2;

@@ -21,14 +21,14 @@ struct role {
     bool is_strict;   // the group uses Raft
     bool is_held;     // this node currently has the leadership or lock
     int64_t until_ns; // the command must be dead by this time; kept after the role has ended
-    int64_t gap_ns;   // the group's `gap` setting: the time allowed for message delivery
+    int64_t gap_ns;   // the group's maximum message latency (--gap)
     int64_t span_ns;  // longest remaining lease time seen in any event; 0: no event yet
-    int64_t ends_ns;  // the planned end of this node's turn; may be later than `until_ns`
-    int64_t turn_ns;  // longest remaining turn time seen in any event
-    int64_t slot;     // the number of the last confirmed turn; 0: none
+    int64_t ends_ns;  // planned end of the rotating leadership; may be later than `until_ns`
+    int64_t turn_ns;  // longest time until `ends_ns` seen in any event
+    int64_t slot;     // sequence number of the latest leader rotation; 0: none
     int64_t view;     // identifies the member list; 0 while membership is changing
     int64_t fence;    // fencing token: the Raft term or the lock's token; 0: none
-    int64_t epoch;    // fencing token of the steady leader; 0: none
+    int64_t epoch;    // fencing token of the long-term leader; 0: none
 };
 
 // Updates the role from one of the agent's events (doc/api.md), received at `now_ns`. A malformed
@@ -36,13 +36,13 @@ struct role {
 void role_event(struct role *role, const struct json_t *event, int64_t now_ns);
 
 // Handles the loss of the connection to the agent. If the agent has died, another node may take
-// over after one `gap_ns` (PROTOCOL.md L6), so the command's deadline is cut to half that time from
-// now. A lock is lost immediately.
+// over after the maximum message latency (`gap_ns`; PROTOCOL.md L6), so the command's deadline is
+// cut to half that time from now. A lock is lost immediately.
 void role_disconnect(struct role *role, int64_t now_ns);
 
-// Returns the time unit from which the safety margins before `until_ns` are computed. This is the
-// group's `gap` setting, reduced if the agent grants only short leases, as in a strict group or
-// with a short keepalive.
+// Returns the duration that scales the safety margins before the lease's end. This is the group's
+// maximum message latency (--gap), reduced if the agent grants only short leases, as with Raft or a
+// short keepalive.
 int64_t role_gap_ns(const struct role *role);
 
 // Returns whether the agent and this process use the same clock: the agent's timestamp `mono` in
@@ -51,11 +51,11 @@ int64_t role_gap_ns(const struct role *role);
 bool role_shares_clock(const struct json_t *response, int64_t requested_ns, int64_t now_ns);
 
 struct role_control {
-    int64_t grace_ns;         // time from SIGTERM to SIGKILL; negative: the group's `gap`
+    int64_t grace_ns;         // time from SIGTERM to SIGKILL; negative: use the group's --gap
     bool is_leaving;          // actorctl is exiting, so the command must stop
     bool is_running;          // the command or one of its descendants is alive
     bool is_ending;           // the command was ordered to stop
-    struct deadline deadline; // the deadline last sent to the supervisor
+    struct deadline deadline; // the command's deadline, as last sent to the supervisor process
     int64_t epoch;            // the fencing token with which the command was started
 };
 

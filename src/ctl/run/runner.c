@@ -47,8 +47,8 @@ struct runner {
     struct runner_registration registration;
     const char *outcome; // "left", "finished" or "failed"; sent to the agent on exit
     int signals, timer_fd;
-    // A time no later than the request for the current event stream. Used to check that the agent
-    // has the same clock.
+    // The time just before the current event stream was requested. An earlier timestamp in the
+    // response shows that the agent uses a different clock.
     int64_t requested_ns;
     int64_t idle_ns;                      // when the wait for leadership or the lock began
     enum subscription_state logged_state; // the last logged error state of the stream
@@ -86,17 +86,17 @@ static void stop_and_exit(struct runner *runner, int status, const char *error_t
 
 // --- Orders --------------------------------------------------------------------------------------
 
-// Sends all pending orders to the supervisor. Sending fails only if the supervisor has stopped
-// reading; unless the order was just a renewal, the supervisor is then killed, and the command with
-// it.
+// Tells the supervisor process to start the command, stop it or move its deadline, as needed. If a
+// start or stop cannot be sent, the supervisor has stopped reading, so it is killed, and the
+// command with it.
 static void send_orders(struct runner *runner)
 {
     struct order order;
     while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {
-        // Pass the agent connection to the supervisor, which keeps it open while the command runs.
-        // When that connection closes, the agent releases the lock or, for a registered runner,
-        // assumes that the command has stopped.
+        // Give the supervisor process a copy of the agent connection, which it keeps open while
+        // the command runs. When that connection closes, the agent releases the lock or, if this
+        // process has registered with it, assumes that the command has stopped.
         bool holds =
             order.kind == ORDER_START && (order.is_lock || runner->registration.group[0] != '\0');
         bool is_sent =
@@ -204,8 +204,8 @@ static void handle_unlock(struct runner *runner, const json_t *event)
     stop_and_exit(runner, RUN_NO_LOCK, text);
 }
 
-// Applies an event from the agent. A command is stopped immediately, but is started only after all
-// pending events are read, because a later event may revoke the role.
+// Handles an event from the agent. A command is stopped immediately, but is started only after all
+// pending events are read, because a later event may revoke the leadership or lock.
 static void on_event(void *context, const json_t *event)
 {
     struct runner *runner = context;
@@ -228,8 +228,9 @@ static void on_event(void *context, const json_t *event)
     }
 }
 
-// Handles the end of the event stream. A running command is not stopped at once, unless it holds a
-// lock: the agent may still be alive, and then confirms the role on the next stream.
+// Handles the end of the event stream. A command that runs under a lock is stopped at once. Any
+// other command keeps running briefly, because the agent may still be alive and confirm the
+// leadership after a reconnect.
 static void handle_disconnect(struct runner *runner)
 {
     if (runner->role.kind == ROLE_LOCK && runner->role.is_held) {

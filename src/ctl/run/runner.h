@@ -15,10 +15,10 @@ struct run_settings {
     enum role_type kind;
     const char *group;  // NULL: the agent's first group
     const char *lock;   // ROLE_LOCK only: URL path of the lock's event stream
-    int64_t gap_ns;     // ROLE_LOCK only: the group's `gap` setting, which lock events omit
-    int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the group's `gap`
+    int64_t gap_ns;     // ROLE_LOCK only: maximum message latency, which lock events omit
+    int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the maximum message latency
     int64_t timeout_ns; // how long to wait for leadership or the lock; 0: indefinitely
-    bool never_waits;   // run the task once if the node has the role now, else exit
+    bool never_waits;   // run the task once if the node leads or has the lock now, else exit
     struct task task;
 };
 
@@ -32,9 +32,9 @@ enum {
 // The error message for when the agent's clock differs from this process's clock.
 extern const char run_clock_error[];
 
-// Runs the task whenever this node has the role. Returns actorctl's exit status, which is the
-// task's own if the task exited by itself. If `agent` has no endpoint yet, searches until a socket
-// appears.
+// Runs the task whenever this node has the requested leadership or lock. Returns actorctl's exit
+// status, which is the task's own if the task exited by itself. If `agent` has no endpoint yet,
+// searches until a socket appears.
 int run_task(const struct agent *agent, const struct run_settings *settings);
 
 #endif

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-// The runner's ID consists of the pid and the current time, because processes in different
+// Builds this process's ID from the pid and the current time, because processes in different
 // containers may have the same pid.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
                               bool is_once)
@@ -32,8 +32,9 @@ static bool has_text(const json_t *object, const char *key, const char *wanted)
     return text != NULL && strcmp(text, wanted) == 0;
 }
 
-// Updates the registration from one of the agent's events. An agent of release 0.2.0 does not
-// support registration: its "state" event has no "registered" field, so `group` stays empty.
+// Updates this process's registration with the agent from one of the agent's events. An agent of
+// release 0.2.0 does not support registration: its "state" event has no "registered" field, so
+// `group` stays empty.
 void runner_registration_event(struct runner_registration *registration, const json_t *event)
 {
     if (has_text(event, "event", "state")) {

@@ -12,17 +12,19 @@
 
 struct json_t;
 
-// The state of the registration. If left zeroed, the runner does not register.
+// The state of this process's registration with the agent. If left zeroed, the process does not
+// register.
 struct runner_registration {
     char id[32];
     char query[96];   // query parameters for the event stream
     char group[65];   // group for which the agent confirmed the registration, or ""
     bool has_started; // the agent has been told that the command started
-    bool owes_stop;   // the agent may be waiting for the command to stop
+    bool owes_stop;   // the agent may be waiting for a report that the command has stopped
 };
 
-// Prepares the registration. A negative `grace_ns` selects the group's `gap` setting. With
-// `is_once`, this runner never causes the leadership to move to another node.
+// Prepares this process's registration with the agent. `grace_ns` is the time that the command gets
+// to stop; if negative, the group's maximum message latency (--gap) is used. With `is_once`, this
+// process never causes the leadership to move to another node.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
                               bool is_once);
 
@@ -34,8 +36,8 @@ void runner_registration_disconnect(struct runner_registration *registration);
 // second for the response.
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
                                 bool has_role, bool is_running);
-// Tells the agent why the runner exits: "left", "finished" or "failed". Call only after the command
-// has ended. Waits up to a second for the response.
+// Tells the agent why this process exits: "left", "finished" or "failed". Call only after the
+// command has ended. Waits up to a second for the response.
 void runner_registration_end(const struct runner_registration *registration,
                              const struct agent *agent, const char *outcome);
 

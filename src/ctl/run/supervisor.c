@@ -24,9 +24,10 @@ enum { SURVIVAL_NS = 500 * NS_PER_MS }; // warn if a process survives SIGKILL th
 struct watch {
     const struct task *task;
     const struct cgroup *cgroup;
-    sigset_t signals;               // the signal mask that the command inherits
-    int runner, children, timer_fd; // descriptors for orders, SIGCHLD and the timer
-    int held;                       // agent connection, kept open while the command runs; or -1
+    sigset_t signals; // the signal mask that the command inherits
+    // The socket to the parent process, a signalfd for SIGCHLD, and a timerfd for the deadline.
+    int runner, children, timer_fd;
+    int held; // agent connection, kept open while the command runs; or -1
     bool has_runner;
     bool is_busy;       // true from ORDER_START until REPORT_ENDED is sent
     struct order start; // last start order; `kind` is ORDER_NONE once run or cancelled
@@ -72,8 +73,8 @@ static void set_environment(const struct watch *watch)
     }
 }
 
-// Runs the task in the forked child. The child itself sends its pid to the runner, so that the
-// runner can kill it even if the supervisor freezes right after fork().
+// Runs the task in the forked child. The child itself sends its pid to the main actorctl process,
+// which can then kill it even if the supervisor freezes right after fork().
 static _Noreturn void become_command(const struct watch *watch, pid_t supervisor)
 {
     setsid();
@@ -131,9 +132,9 @@ static void kill_all(struct watch *watch, int64_t now_ns)
     }
 }
 
-// Closes the supervisor's copy of the connection to the agent. After a missed deadline the runner
-// may be frozen with its own copy open, so shutdown() is used to show the agent that the command
-// has stopped. A runner that is still working just reconnects.
+// Closes this process's copy of the connection to the agent, which signals to the agent that the
+// command has stopped. After a missed deadline the parent process may be frozen with its own copy
+// open, so the socket is also shut down. A parent that still works just reconnects.
 static void release_connection(struct watch *watch)
 {
     if (watch->held < 0) {
@@ -219,8 +220,9 @@ static void read_orders(struct watch *watch)
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
-        // The runner has died, so nothing would notice if the agent died too and another node took
-        // over. Therefore stop the command within half of `gap_ns`, as role_disconnect() does.
+        // The parent process has died, so nothing would notice if the agent died too and another
+        // node took over. Therefore stop the command within half the maximum message latency
+        // (`gap_ns`), as role_disconnect() does.
         int64_t latest_ns = clock_boottime_ns() + watch->deadline.gap_ns / 2;
         if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
             watch->deadline.until_ns = latest_ns;
@@ -247,7 +249,7 @@ static void enforce_deadline(struct watch *watch)
     timer_set_at(watch->timer_fd, next_ns);
 }
 
-// Runs until both the runner and the command have exited.
+// Runs until both the parent process and the supervised command have exited.
 static void run_loop(struct watch *watch)
 {
     while (watch->has_runner || watch->is_busy) {

@@ -24,12 +24,12 @@ enum order_type {
 struct order {
     enum order_type kind;
     struct deadline deadline;
-    bool is_lock; // the command runs under a lock, held while the agent connection is open
-    int64_t slot, view, fence, epoch; // for the command's environment
+    bool is_lock; // the command runs under a lock, which lasts while the agent is connected
+    int64_t slot, view, fence, epoch; // passed to the command in ACTOR_* environment variables
 };
 
 enum report_type {
-    REPORT_STARTED, // not sent if the role ended before the command could start
+    REPORT_STARTED, // the command runs; not sent if the leadership or lock ended before the start
     REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
     REPORT_ENDED    // all the command's processes have ended; follows every ORDER_START
 };
@@ -43,7 +43,7 @@ struct report {
 
 struct supervisor {
     pid_t pid;
-    int fd; // a socket for orders and reports; end of file means that the supervisor has ended
+    int fd; // socket to the supervisor process; end of file means that the process has ended
 };
 
 // Forks the supervisor, which inherits all descriptors: call this before opening others. Returns

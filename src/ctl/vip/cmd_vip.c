@@ -90,7 +90,7 @@ static bool await_device(const struct vip *vip, const sigset_t *exits)
 }
 
 // Runs the task that holds the address, but only while the device is up. While the device is down,
-// no runner is registered with the agent, so the group prefers other nodes as leader.
+// this process is not registered with the agent, so the group prefers other nodes as leader.
 static int follow_while_up(const struct agent *agent, const struct run_settings *settings,
                            const struct vip *vip)
 {
@@ -109,7 +109,7 @@ static int follow_while_up(const struct agent *agent, const struct run_settings 
         if (sigtimedwait(&exits, NULL, &retry_delay) > 0) {
             break;
         }
-        while (waitpid(-1, NULL, WNOHANG) > 0) { // reap the finished run's supervisor process
+        while (waitpid(-1, NULL, WNOHANG) > 0) { // reap the child process that run_task() forked
         }
     }
     return STATUS_OK;
