@@ -33,8 +33,6 @@ def end_group(node: Program) -> None:
 
 def scheduled_job(world: World, *options: str) -> None:
     example = ROOT / "examples/gunicorn"
-    check("".join((example / "app.py").read_text().splitlines(True)[7:]).split("\n\n\ndef application")[0]
-          in (ROOT / "doc/library.md").read_text(), "doc/library.md does not show the example")
     server = Program(
         world, "gunicorn",
         "env", f"ACTOR_URL={world.url}", f"HOME={world.dir}", f"XDG_RUNTIME_DIR={world.dir}", "setsid", PYTHON, "-B",

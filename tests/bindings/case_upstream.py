@@ -20,7 +20,9 @@ from world import World
 INTERNAL = """syncThreeObjectsLeaderFail encryptionCorrectPassword randomTest1 logCompactionRegressionTest1
     doChangeClusterUT1 journalTest2 readOnlyNodes unpickle batteriesCommon leaderFallback zeroDeployVersions
     dnsResolverBug filterParners""".split()
-# doc/migrating.md explains why these fail.
+# These tests fail. manyActionsLogCompaction expects logCompactionMinEntries to shorten the log, and a node without
+# ticks to stand still. applyJournalAfterRestart expects one node of a pair to apply its log alone. The helpers of the
+# other two read private attributes of SyncObj.
 DIFFERENT = "manyActionsLogCompaction applyJournalAfterRestart doChangeClusterUT2 readOnlyDrop".split()
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Documents that promise something: what their commands print is compared, their C is a piece of a program
-in examples/, and migrating.tsv names a test for each row of their tables.
+"""Documents that promise something: what their commands print is compared, the programs of examples/strict
+run beside them, and migrating.tsv names a test for each row of their tables.
 
 In a block `console` a line "HOST$ COMMAND" is run on that host, and the lines behind it are what it prints;
 "..." stands for anything. A command with & goes on: its lines are there by the end of the block."""
@@ -12,8 +12,8 @@ import pathlib
 import re
 import subprocess
 import sys
-from typing import Iterator
 
+import manual
 from cases import case
 from clock import check, deadline
 from ctl import ACTORCTL, await_socket, require_ctl
@@ -21,8 +21,47 @@ from processes import ACTORD, ROOT, Process, copy_program
 from world import World
 
 PROMPT = re.compile(r"(\w+)\$ (.*)")
-BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 UNSUPPORTED = "not supported"
+
+# The examples of PySyncObj's README, continuing the page's block, and that of consensual in C.
+PYSYNCOBJ_EXAMPLES = """\
+serverA$ actorctl call counter/counter1 set 42
+42
+serverA$ actorctl call counter/counter1 add 10
+52
+serverA$ actorctl call counter/counter2 add 1
+1
+serverB$ actorctl call dict/dict1 set testKey1 testValue1
+serverB$ actorctl call dict/dict1 set testKey2 testValue2
+serverC$ actorctl read counter/counter1 get
+52
+serverC$ actorctl read dict/dict1 all
+{"testKey1": "testValue1", "testKey2": "testValue2"}
+serverA$ ./batteries program
+52 2 "testValue1" "testValue2"
+serverA$ actorctl lock testLockName --ttl 75 -- echo some actions
+some actions
+serverA$ actorctl lock testLockName -- ./lock program
+testLockName is not mine: held
+serverB$ ./lock program
+testLockName is mine
+serverA$ ./my_counter serverA &
+3 members have counted
+serverB$ ./my_counter serverB &
+3 members have counted
+serverC$ ./my_counter serverC &
+3 members have counted
+"""
+CONSENSUAL_EXAMPLE = """\
+one$ ./two_nodes
+solo: done
+enqueue: done
+attach other: done
+enqueue: done
+detach node: done
+enqueue: done
+processed by node: 2, by other: 3
+"""
 
 
 @dataclasses.dataclass
@@ -42,12 +81,6 @@ def section(title: str) -> str:
     """The section of doc/migrating.md about one package."""
     text = (ROOT / "doc/migrating.md").read_text()
     return text.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
-
-
-def blocks(title: str, kind: str) -> Iterator[str]:
-    found = [body for name, body in BLOCK.findall(section(title)) if name == kind]
-    check(found, f"{title} has no block of {kind}")
-    return iter(found)
 
 
 def steps(block: str) -> list[Step]:
@@ -126,9 +159,9 @@ def examples() -> list[pathlib.Path]:
     return [ACTORD.parent / name for name in names]
 
 
-def play(world: World, title: str) -> None:
+def play(world: World, *blocks: str) -> None:
     hosts = Hosts(world)
-    for block in blocks(title, "console"):
+    for block in blocks:
         going = []
         for step in steps(block):
             if step.command.endswith("&"):
@@ -145,13 +178,13 @@ def play(world: World, title: str) -> None:
 @case(seconds=15)
 def from_pysyncobj(world: World) -> None:
     """The README's examples of PySyncObj, as doc/migrating.md has them."""
-    play(world, "PySyncObj")
+    play(world, manual.block("migrating-pysyncobj"), PYSYNCOBJ_EXAMPLES)
 
 
 @case(seconds=15)
 def from_consensual(world: World) -> None:
     """The README's example of consensual, as doc/migrating.md has it."""
-    play(world, "consensual")
+    play(world, manual.block("migrating-consensual"), CONSENSUAL_EXAMPLE)
 
 
 @case(seconds=8)
@@ -180,11 +213,9 @@ def tests() -> set[str]:
 
 @case(seconds=1)
 def pages_are_true(world: World) -> None:
-    """Each row of their tables has a test that shows it, or says that it is not supported; C is that of the
-    examples."""
+    """Each row of their tables has a test that shows it, or says that it is not supported."""
     del world
     known = tests()
-    sources = [path.read_text() for path in (ROOT / "examples/strict").iterdir()]
     shown_by = dict(line.split("\t") for line in (ROOT / "tests/system/migrating.tsv").read_text().splitlines()
                     if not line.startswith("#"))
     for title in ("PySyncObj", "consensual"):
@@ -195,6 +226,4 @@ def pages_are_true(world: World) -> None:
             named = shown_by.pop(row.split("|")[1].strip(), "").split()
             check(named or UNSUPPORTED in row, f"no test shows this: {row}")
             check(known.issuperset(named), f"there is no such test: {named} for {row}")
-        for block in blocks(title, "c"):
-            check(any(block in source for source in sources), f"{title}: not in examples/strict: {block}")
     check(not shown_by, f"migrating.tsv has rows that the page lacks: {list(shown_by)}")

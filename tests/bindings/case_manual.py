@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: MIT
+"""The Python programs of the manual, run as they are printed."""
+import pathlib
+import secrets
+
+import manual
+from case_recipes import end_group
+from cases import case
+from clock import check
+from processes import free_port
+from programs import VENV, Program
+from world import World, side_by_side
+
+BROKER = "mqtt://broker.example"
+
+
+def shell(world: World, directory: pathlib.Path, commands: str) -> Program:
+    """Runs the commands in a process group of their own, with the package's Python as python3."""
+    program = Program(world, directory.name, "env", "-C", directory, f"PATH={VENV / 'bin'}:/usr/bin:/bin",
+                      "setsid", "sh", "-c", commands + "wait")
+    world.stack.callback(end_group, program)
+    return program
+
+
+def start(world: World, host: str, source: str, key: str = "") -> Program:
+    check(BROKER in source, f"the program does not name {BROKER}")
+    directory = world.dir / host
+    directory.mkdir()
+    (directory / "program.py").write_text(source.replace(BROKER, world.url))
+    (directory / "shop.key").touch(0o600)
+    (directory / "shop.key").write_text(key)
+    return shell(world, directory, "exec python3 program.py\n")
+
+
+@case(seconds=14)
+def manual_leader(world: World) -> None:
+    """Of two copies one leads, and the other takes over with a higher epoch."""
+    sources = manual.blocks("python-leader")
+
+    def fail_over(inner: World) -> None:
+        source = sources.pop()
+        copies = [start(inner, host, source) for host in "ab"]
+        leader = inner.wait("leader", 40, lambda: next((copy for copy in copies if len(copy.lines) >= 2), None))
+        copies.remove(leader)
+        check(not copies[0].lines, "both copies lead")
+        end_group(leader)
+        first = inner.wait("successor", 20, lambda: copies[0].lines)[0]
+        check(int(first.split()[-1]) > int(leader.lines[-1].split()[-1]), f"{first} follows {leader.lines}")
+    side_by_side(world, len(sources), fail_over)
+
+
+@case(seconds=5)
+def manual_strict(world: World) -> None:
+    """Three members count sales under a lock, whose token grows with the count."""
+    key = secrets.token_hex(32)
+    members = [start(world, host, manual.block("python-strict"), key) for host in "abc"]
+    world.wait("two sales of each member", 30, lambda: all(len(member.lines) >= 2 for member in members))
+    sales = sorted(tuple(map(int, line.split()[1::2])) for member in members for line in list(member.lines))
+    for column in zip(*sales, strict=True):
+        check(list(column) == sorted(set(column)), f"counts and tokens do not both grow: {sales}")
+
+
+def count(world: World, commands: str) -> list[int]:
+    """Runs the nodes until they have printed nine counts, and kills them."""
+    nodes = shell(world, world.dir, commands)
+    world.wait("nine counts", 30, lambda: len(nodes.lines) >= 9)
+    end_group(nodes)
+    nodes.process.wait()
+    return [int(line) for line in list(nodes.lines)]
+
+
+@case(seconds=8)
+def manual_counter(world: World) -> None:
+    """Three nodes share the counter of doc/migrating.md, and continue after all of them were killed."""
+    (world.dir / "counter.py").write_text(manual.block("pysyncobj-counter"))
+    commands = manual.block("pysyncobj-counter-run")
+    for example in ("4321", "4322", "4323"):
+        commands = commands.replace(f":{example} ", f":{free_port()} ")
+    counts: list[int] = []
+    for _ in range(2):
+        counts += count(world, commands)
+    check(1 in counts and len(set(counts)) == len(counts), f"the nodes do not share one count: {counts}")
