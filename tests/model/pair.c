@@ -2,7 +2,23 @@
 //
 // Checks that two nodes that hear each other are never both tagged, in all states that the two, A
 // and B, can reach in a world that does whatever the options allow. The world is all other nodes,
-// the transport and chance. README.md says what is modelled, and how to read a schedule.
+// the transport and chance. A third node can only make one of the two yield or send it
+// information, and the world may do both at any time, so the pair stands for a group of any size.
+//
+// Assumptions:
+// - Time advances in steps, at one rate for both nodes. Events of a step occur in any order.
+// - The slack is zero, as if clock drift and late timers had consumed it.
+// - A node may send a beacon whenever W1 allows, so the result does not depend on the schedule D1.
+// - Only beacons and `follows` are in transit. A `hist` or a false report may come at any time.
+// - A sleeping node does not count as a turn holder until it has woken and read its messages. Sleep
+//   may go unnoticed, except for the "awake" condition of Y1 (b).
+// - J4 and the waits for third nodes (W1) are omitted, since both only restrict a node.
+//
+// Left out: liveness, agreement on the head, the waits for beacons without a value, message loss,
+// duplicate names, differing parameters, and successors (H2), which need three nodes.
+//
+// The search is breadth-first and prints the shortest counterexample. Each line gives the time, the
+// event and the resulting states.
 
 #include <assert.h>
 #include <stdbool.h>
@@ -15,7 +31,7 @@
 // --- What a run chooses ----------------------------------------------------------------------
 
 // Parts of rules that can be left out, to see that the check misses them. Each stands in the
-// function of its rule; README.md says what is left out.
+// function of its rule. `run` lists the settings in which each omission matters.
 enum part {
     NO_PART,
     W_CYCLE,

@@ -1,7 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 /* The slot protocol (PROTOCOL.md) of three nodes in discrete time, for spin: at most one node is
    tagged (I1), and tag and untag alternate (I5), whatever the latencies within their bound, and
-   whenever nodes start or are killed. README.md says what is left out; `run` checks it. */
+   whenever nodes start or are killed. `run` checks it. The model has W1 (the waits for the head's
+   turn and for listening), D1, D2, E1, Y1, F1 to F5 and J1.
+
+   Assumptions:
+   - Time advances in ticks, at one rate for all nodes, and delays are rounded to ticks. Events of
+     a tick occur in any order, but the end of a hold and a successful renewal come first, which
+     models the slack.
+   - Each message takes 0 to LATENCY ticks to each receiver. Messages may be reordered, but are
+     never lost or duplicated. A starting node may miss those in transit.
+   - All nodes are ready and have equal values, so their numbers decide P1 and E1.
+   - D1: a node outside the schedule sends at cycle + 2.5 gap, and the head one tick later.
+   - D2: a node is alone if it has received nothing since its last beacon or its start.
+   - E1: a miss is timed from the head's last message, even a beacon that follows its `hist`.
+   - The rate limit on `hist` messages applies to the current head only.
+
+   Left out: Python nodes, `vers`, presence and early failover (see pair.c), J2 to J6, forgetting
+   nodes, parameter changes, clock drift, partitions and the time bounds I2 to I4.
+
+   In a counterexample, `--` is a tick, and a history is three node numbers (3: none). Each received
+   message has two verdicts: its effect on the head (F) and on the receiver's own turn (Y). */
 
 #define N 3 /* of two nodes the one with the lower number has the better name */
 

@@ -1,8 +1,29 @@
 /* SPDX-License-Identifier: MIT */
 /* A strict group (doc/strict.md) of three members in discrete time, for spin. A term has one leader
    (RA1). A leader has all that was committed in earlier terms (RA3). No two are tagged at one time
-   (RA8). That holds whatever is lost or late, and whenever members are killed. README.md says what
-   is left out; `run strict` checks it. */
+   (RA8). That holds whatever is lost or late, and whenever members are killed. `run strict`
+   checks it.
+
+   Assumptions:
+   - Time advances in ticks, at one rate for all members. The lease and leader stickiness (Q3) both
+     last T, the election timeout. A lease expires first in its tick, which models the margin of
+     T/10 for clock drift. A crashed member's lease counts until it expires.
+   - Messages are not stored. A leader's message may arrive at any later time, repeatedly or never;
+     so may a vote request while its sender campaigns. A member may enter any term that has begun.
+   - A heartbeat arrives at once, since a delay would only shorten the lease. Its response has any
+     delay.
+   - A step and its transaction are atomic, since a crash between them equals a lost message. With
+     SLOW, entries become durable later, because a leader replicates them before it stores them.
+   - The first vote from another member elects a candidate at once. A delayed vote equals a leader
+     that stays silent for a while.
+   - Each leader writes one entry, and an entry implies all earlier ones (RA2 is assumed).
+
+   Left out: pre-vote (Q2), which only restricts a member, and what the simulator covers: reads,
+   calls, membership changes, snapshots (Q6, Q7, part of Q8, Q10), differing timeouts, lost data,
+   stalled disks (Q11 to Q15) and liveness (RA12).
+
+   Each line of a counterexample gives an event, the member, the other member or the term, and the
+   last entry received. */
 
 #define N 3 /* members, all of which vote: a majority is any two */
 
