@@ -1,12 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Types the commands of README.md. The first line that fails ends the step."""
+"""Types the commands of README.md, and "From source" of doc/install.md. The first line that fails ends the step."""
 
-import re
-import textwrap
-
-from clock import check
+import manual
 from guest import Guest, wait
-from processes import ROOT
 
 BUILD_SECONDS = 3600
 
@@ -15,18 +11,16 @@ BROKER = "listener 1883\nallow_anonymous true"
 GATEWAY = "#!/bin/sh\nexec sleep 3600"
 
 
-def command_blocks() -> list[str]:
-    found = re.findall(r"^\n((?:    .*\n)+)", (ROOT / "README.md").read_text(), re.MULTILINE)
-    check(len(found) == 2, f"README.md has {len(found)} blocks of commands, and this test types two")
-    return [textwrap.dedent(block) for block in found]
+def type_in_clone(guest: Guest, block: str) -> None:
+    for line in block.splitlines():  # one by one, since `set -e` ignores a failure before &&
+        guest.run(f"cd actord\n{line}", BUILD_SECONDS)
 
 
 def build_and_install(guests: list[Guest]) -> None:
     """One guest builds. The others get a copy of its /usr/local, and the packages that ./bootstrap installs."""
     builder, *others = guests
     builder.run("cp -a /shared/actord .")
-    for line in command_blocks()[0].splitlines():  # one by one, since `set -e` ignores a failure before &&
-        builder.run(f"cd actord\n{line}", BUILD_SECONDS)
+    type_in_clone(builder, manual.block("readme-install"))
     builder.run("tar -c -f /shared/installed.tar -C /usr/local .")
     for guest in others:
         guest.run("cp -a /shared/actord .; actord/bootstrap --no-build", BUILD_SECONDS)
@@ -39,7 +33,7 @@ def run_service(guests: list[Guest]) -> None:
     broker.run("systemctl restart mosquitto")
     for guest in guests:
         guest.write("/usr/local/bin/gateway", GATEWAY)
-        guest.write("/root/typed", command_blocks()[1])
+        guest.write("/root/typed", manual.block("readme-run"))
         guest.run(f"chmod +x /usr/local/bin/gateway; echo 192.0.2.{broker.host.number} broker.example >>/etc/hosts")
         # The last command does not return, so a transient unit stands in for the terminal.
         guest.run("mkdir -p $XDG_RUNTIME_DIR; systemd-run --unit=terminal --setenv=XDG_RUNTIME_DIR bash -e /root/typed")
@@ -54,3 +48,10 @@ def run_service(guests: list[Guest]) -> None:
         wait("the leader in the status", 30, lambda guest=guest: first.name in guest.run("actorctl status"))
     first.run("systemctl stop terminal")
     wait("the service on another host", 60, lambda: only_host() not in (None, first))
+
+
+def install_from_source(builder: Guest) -> None:
+    """Reuses the build of build_and_install()."""
+    builder.run("rm /usr/local/bin/actord /usr/local/bin/actorctl")
+    type_in_clone(builder, manual.block("install-source"))
+    builder.run("actord --version; actorctl --version")

@@ -6,17 +6,16 @@ import contextlib
 import functools
 import os
 import pathlib
-import re
 import shutil
 import tempfile
 import textwrap
 
 import image
+import manual
 import readme
 from clock import Failure, Skip, check, now
 from guest import Guest, wait
 from lan import Lan
-from processes import ROOT
 
 ADDRESS = "192.0.2.9"
 UNITS = "actord actord-role@web actord-vip@web"
@@ -30,13 +29,9 @@ while [ "${left:-1}" != 0 ]; do
     read -r -t 0.02 <>/shared/idle
 done
 echo "$EPOCHREALTIME $HOSTNAME stopped" >>/shared/job.log"""
-JOB_UNIT = """[Unit]
-PartOf=actord-role@web.target
-[Service]
+JOB_SERVICE = """[Service]
 ExecStart=/bin/bash /shared/job
-Restart=always
-[Install]
-WantedBy=actord-role@web.target"""
+Restart=always"""
 JOB_NAME = r"slow\x2djob.service"  # systemctl prints such a name in quotes
 JOB_WATCHED_LINES = 125  # 2.5 s of the successor's job, which outlasts the stop of an old job
 
@@ -108,18 +103,12 @@ class Site:
         self.everywhere(f"systemctl start {UNITS}")
 
 
-def blocks(page: str, kind: str) -> list[str]:
-    found = re.findall(rf"^```{kind}\n(.*?)^```", (ROOT / page).read_text(), re.MULTILINE | re.DOTALL)
-    check(found, f"{page} has no block of {kind}")
-    return found
-
-
 def tutorial(site: Site) -> None:
     """doc/tutorial.md, typed literally"""
     answers = []
     for guest in site.guests:
         guest.run(f"cp /shared/new/{site.packages['new'].name} .")
-    for block in blocks("doc/tutorial.md", "sh"):
+    for block in manual.blocks("tutorial"):
         if block.startswith("# on every host"):
             site.everywhere(block)
             continue
@@ -146,7 +135,7 @@ def orderly_ends(site: Site) -> None:
     (site.shared / "job").write_text(JOB)
     os.mkfifo(site.shared / "idle")
     for guest in site.guests:
-        guest.write(f"/etc/systemd/system/{JOB_NAME}", JOB_UNIT)
+        guest.write(f"/etc/systemd/system/{JOB_NAME}", manual.block("service-unit") + JOB_SERVICE)
     site.everywhere(f"systemctl enable '{JOB_NAME}'")
     site.leader().run(f"systemctl start '{JOB_NAME}'")
     for unit in ("actord", "actord-role@web", UNITS):
@@ -216,13 +205,39 @@ def reload_and_watchdog(site: Site) -> None:
     guest.run("rm -r /run/systemd/system/actord.service.d; systemctl daemon-reload; systemctl restart actord")
 
 
+def key_rotation(site: Site) -> None:
+    """doc/security.md, typed literally: a first key, and its rotation without a failover"""
+    first, *others = site.guests
+
+    def distribute(name: str) -> None:
+        first.run(f"install -m 600 /etc/actord/{name} /shared/copied.key")
+        for guest in others:
+            guest.run(f"install -m 600 /shared/copied.key /etc/actord/{name}")
+
+    first.run(manual.block("key-create"))
+    distribute("group.key")
+    site.everywhere(manual.block("key-install"))
+    site.everywhere(f"systemctl stop {UNITS}")
+    site.everywhere(f"systemctl start {UNITS}")
+    leader = site.leader()
+    show = "systemctl show --value --property=InvocationID nginx"
+    before = leader.run(show)
+    first.run(manual.block("key-new"))
+    distribute("new.key")
+    for block in manual.blocks("key-rotate"):
+        site.everywhere(block)
+    site.everywhere("cmp /shared/copied.key /etc/actord/group.key")
+    check(site.leader() is leader and leader.run(show) == before, "the rotation has stopped the service")
+    site.configure("group web { }")
+    site.everywhere("rm /etc/actord/group.key")
+
+
 def profiles(site: Site) -> None:
     """the role and address units with the profiles lan and metered, and in a strict group with a credential"""
     site.guests[0].run("actorctl keygen /shared/group.key")
     site.everywhere("install -m 600 /shared/group.key /etc/actord/group.key")
-    credential = next(block for block in blocks("doc/install.md", "ini") if "LoadCredential" in block)
     for guest in site.guests:
-        guest.write("/etc/systemd/system/actord.service.d/key.conf", credential)
+        guest.write("/etc/systemd/system/actord.service.d/key.conf", manual.block("install-credential"))
     site.everywhere("systemctl daemon-reload")
     strict = 'strict = "/var/lib/actord/web.db" strict-expect = 3 strict-key = "${CREDENTIALS_DIRECTORY}/group.key"'
     for settings in ("profile = lan\ngroup web { }", "profile = metered\ngroup web { }", f"group web {{ {strict} }}"):
@@ -248,7 +263,7 @@ def backup_and_restore(site: Site) -> None:
         check(found == "root 600", f"the owner and mode of {path} are {found}")
     guest.write("/etc/actord/actord.conf", store % 0)
     guest.run("systemctl stop actord; rm /var/lib/actord/kept.db*; systemctl start actord")
-    guest.run(next(block for block in blocks("doc/strict.md", "sh") if "strict restore" in block))
+    guest.run(manual.block("strict-restore"))
     wait("the restored value", 30, lambda: guest.attempt("actorctl read dict/d get k").stdout == "7\n")
 
 
@@ -304,9 +319,8 @@ def hooks_at_stop(site: Site) -> None:
 def everyday_hooks(site: Site) -> None:
     """pidof, ip and nice work in hooks; ping and systemctl do with the drop-in and the rule of doc/install.md"""
     guest = site.guests[0]
-    drop_in = next(block for block in blocks("doc/install.md", "ini") if "CAP_NET_RAW" in block)
-    guest.write("/etc/systemd/system/actord@ping.service.d/ping.conf", drop_in)
-    guest.write("/etc/polkit-1/rules.d/actord.rules", blocks("doc/install.md", "js")[0])
+    guest.write("/etc/systemd/system/actord@ping.service.d/ping.conf", manual.block("install-ping"))
+    guest.write("/etc/polkit-1/rules.d/actord.rules", manual.block("install-polkit"))
     guest.write("/etc/systemd/system/backup.service", "[Service]\nExecStart=/bin/sleep 600")
     guest.run("systemctl daemon-reload")
     is_nicer = "test $(nice -n 5 nice) -gt $(nice)"  # the guests inherit the niceness of this test
@@ -368,6 +382,11 @@ def first_service(site: Site) -> None:
     readme.run_service(site.guests)
 
 
+def from_source(site: Site) -> None:
+    """doc/install.md, typed literally: the installation from source"""
+    readme.install_from_source(site.guests[0])
+
+
 PACKAGE_STEPS = (
     tutorial,
     power_cut,
@@ -376,6 +395,7 @@ PACKAGE_STEPS = (
     failed_unit,
     notifications,
     reload_and_watchdog,
+    key_rotation,
     profiles,
     backup_and_restore,
     shared_bus,
@@ -385,7 +405,7 @@ PACKAGE_STEPS = (
     remove_and_purge,
     upgrade,
 )
-PARTS = {"package": PACKAGE_STEPS, "readme": (quick_start, first_service)}
+PARTS = {"package": PACKAGE_STEPS, "readme": (quick_start, first_service, from_source)}
 
 
 def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Site:
