@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: MIT
-// The suite that all transports pass. A fixture says how the ends of a transport are made, and what
-// the transport promises. The suite checks that, and what transport.h asks of everyone:
+// The conformance suite for transports. A fixture creates a transport's endpoints and states its
+// guarantees. The suite checks those guarantees and the contract in transport.h, and skips the
+// tests that need a member that is NULL. conform_peers.c is a small fixture, and conform_mqtt.c one
+// with a server.
 //
 //     int main(void)
 //     {
 //         return conformance_run(&fixture);
 //     }
 //
-// Each test is a case of its own: CK_RUN_CASE=delivers_to_all_others runs that one.
+// Add the program to `transport_tests` in Makemodule.am, link it with $(transport_libs), and run
+// `make -C build check TESTS=tests/transport/conform_NAME`. In the environment,
+// CK_RUN_CASE=delivers_to_all_others selects one test, CK_TIMEOUT_MULTIPLIER=20 suits valgrind, and
+// CONFORMANCE_SEED=N selects other malformed input.
 #ifndef TESTS_CONFORMANCE_H
 #define TESTS_CONFORMANCE_H
 
@@ -15,95 +20,95 @@
 
 enum { CONFORMANCE_ENDS_MAX = 5 };
 
-// The fate of messages that come faster than they are taken.
+// What happens to messages that arrive faster than they are read.
 enum conformance_loss {
-    LOSES_NOTHING, // all come, however late they are taken
-    LOSES_COUNTED, // what is missing is what overrun() and the log (`lost_in_line`) say, exactly
-    LOSES_TOLD,    // one of these tells that some are missing, not how many
-    LOSES_UNTOLD,  // nobody can know
+    LOSES_NOTHING, // all arrive, however late they are read
+    LOSES_COUNTED, // overrun() and the log (`lost_in_line`) report the exact number of losses
+    LOSES_TOLD,    // overrun() or the log reports a loss, but not the number
+    LOSES_UNTOLD,  // losses cannot be detected
 };
 
 struct conformance {
     const char *name; // of the suite
     const struct actor_transport_ops *ops;
 
-    // --- How its ends are made; an end is a host, numbered from 0 to CONFORMANCE_ENDS_MAX - 1 ---
+    // --- Endpoints; each is a host with its own loop, from 0 to CONFORMANCE_ENDS_MAX - 1 ---
 
-    // Before each test, and after it, when all ends are closed. Nothing runs between the two but
-    // what a test starts. NULL: nothing to do.
+    // Called before each test, and after it when all endpoints are closed. Only what the test
+    // starts runs in between. May be NULL.
     void (*set_up)(void);
     void (*tear_down)(void);
-    // Writes the parts of an end's URL: scheme, address, port, options, user, password. They live
-    // until tear_down(). Called after start() of this end.
+    // Writes the parts of an endpoint's URL: scheme, address, port, options, user, password. They
+    // must stay valid until tear_down(). Called after start() of this endpoint.
     void (*address)(int end, struct actor_transport_config *config);
 
-    // --- Servers; all NULL where there are none ---
+    // --- Servers; all NULL if the transport has none ---
 
-    // The server of an end runs when this returns, and those of the other ends that run are with
-    // it. It may run already, where ends share one. Called again after kill().
+    // Returns when the endpoint's server runs and is connected to the other running servers. A
+    // shared server may be running already. Called again after kill().
     void (*start)(int end);
-    // Ends it by SIGKILL.
+    // Ends the server with SIGKILL.
     void (*kill)(int end);
-    // Stops and continues it by a signal. tear_down() ends a server that is stopped, too.
+    // Stops and continues the server by a signal. tear_down() must also end a stopped server.
     void (*freeze)(int end);
     void (*thaw)(int end);
-    bool own_servers; // one for each end; else one for all
-    // The server takes what this end says, and brings it nothing of its groups, soon after this
-    // returns; and all again. The end may be open or not. NULL: a server never does that.
+    bool own_servers; // each endpoint has its own server; otherwise all share one
+    // Soon after deafen() returns, the server accepts this endpoint's packets but delivers none of
+    // its groups' packets, until undeafen(). The endpoint need not be open. NULL: cannot happen.
     void (*deafen)(int end);
     void (*undeafen)(int end);
 
-    // --- Hostile bytes, from whoever stands where the server does, or the network ---
+    // --- Malformed input, from a fake server or from the network ---
 
-    // Makes one who brings them, on the end's loop if he needs one (he may run in another process
-    // as well), and writes the end's URL parts so that it meets him. A connection is accepted,
-    // again and again, and served until the end would be up. Neither start() nor address() were
-    // called for this end, which is number 0 and the only one. NULL: there is no such test.
+    // Creates the sender, on the endpoint's loop or in another process, and writes the URL parts
+    // that lead the endpoint to it. The sender accepts every connection, and serves it until the
+    // endpoint would be up. This endpoint is number 0 and the only one; start() and address() are
+    // not called for it. NULL: these tests are skipped.
     void (*hostile_begin)(struct host *host);
-    // Brings these bytes: as one packet, or as the next of a stream; drops them when there is no
-    // connection just now.
+    // Sends the bytes as one packet, or as the next part of a stream. Drops them while there is no
+    // connection.
     void (*hostile_send)(const void *bytes, size_t len);
-    // Writes a good message as it travels (what hostile_send() would bring to message()), and
+    // Writes a valid message in wire format, which hostile_send() would deliver to message(), and
     // returns its length. `payload` is at most 64 bytes, `size` at least 1024.
     size_t (*hostile_message)(const char *group, const char *payload, void *out, size_t size);
-    // After the end is closed; its loop still is there, and runs once more.
+    // Called after the endpoint is closed. Its loop still exists, and runs once more.
     void (*hostile_end)(void);
 
-    // --- What it promises ---
+    // --- Guarantees ---
 
-    bool reorders;     // messages of one sender may come in another order
-    bool repeats;      // a message may come twice
-    bool merges_equal; // of equal payloads, sent at about the same time, one may be missing
-    int misses;        // so many of one sender, one after the other, may miss one of all the ends
+    bool reorders;     // messages of one sender may arrive out of order
+    bool repeats;      // a message may arrive twice
+    bool merges_equal; // one of two equal payloads that are sent at about the same time may be lost
+    int misses;        // this many consecutive messages of one sender may each miss an endpoint
 
-    // How many messages may be under way at once so that none is lost.
+    // The number of messages that can be in flight without loss.
     int window;
-    // How many are sent so in one test, and as fast as send() takes them in another; 0: 10,000.
+    // The number of messages in the windowed test and in the burst test; 0: 10,000.
     int burst_count;
-    // The fate of messages that are sent as fast as send() takes them.
+    // What happens to messages that are sent as fast as send() accepts them.
     enum conformance_loss burst_loss;
-    // An end whose loop is not run keeps at least so many, of 64 bytes each, for when it is run
-    // again. The test sends so many more (0: 1,000), and they get lost like this.
+    // An endpoint whose loop is paused buffers at least `reader_keeps` messages of 64 bytes. The
+    // test sends `reader_beyond` more (0: 1,000), to which `reader_loss` applies.
     int reader_keeps;
     int reader_beyond;
     enum conformance_loss reader_loss;
-    // How many lost messages a line of the log tells of; 0: none, it is about something else.
+    // Returns the number of lost messages that a log line reports; 0 for any other line.
     uint64_t (*lost_in_line)(const char *line);
 
-    // Bounds, in ms. They are for a machine that has other work to do as well.
-    int delivery_ms; // from send() to message() at the last end
-    int up_ms;       // from open(), with its server there, to up()
+    // Time bounds in milliseconds. They must hold on a busy machine.
+    int delivery_ms; // from send() to message() at the last endpoint
+    int up_ms;       // from open(), with the server running, to up()
     int down_ms;     // from kill() to down()
     int frozen_ms;   // from freeze() to down(), with a keepalive of 1 s
     int return_ms;   // from start() after a kill(), or thaw() after a down(), to up()
-    int deaf_ms;     // from when nothing comes back to down(), and from undeafen() to up()
-    int told_ms;     // from announce() or close() to peer() at the last end; 0: nobody is told
-    int gone_ms;     // from kill() of an end's own server to peer() at the others
+    int deaf_ms;     // from the first missing echo to down(), and from undeafen() to up()
+    int told_ms;     // from announce() or close() to peer() at the last endpoint; 0: no presence
+    int gone_ms;     // from kill() of an endpoint's own server to peer() at the others
 };
 
-// The suite for a fixture, which must live as long; for one at a time.
+// Returns the suite for a fixture, which must outlive it. Only one suite can exist at a time.
 Suite *conformance_suite(const struct conformance *fixture);
-// Runs it. Returns what main() is to return.
+// Runs the suite, and returns the exit status for main().
 int conformance_run(const struct conformance *fixture);
 
 #endif
