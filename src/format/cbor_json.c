@@ -6,14 +6,26 @@
 
 #include <cbor.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum {
     HEAD_MAX = 9, // the maximum size of a CBOR item's header
-    PACKET_DEPTH_MAX = 8
+    PACKET_DEPTH_MAX = 8,
+    DEPTH_MAX = 2049 // libcbor's limit of 2,048 nested containers, plus the innermost item
+};
+
+// The first bytes of CBOR items that cbor_read_token() reports as unsupported (RFC 8949).
+enum {
+    CHUNKED_BYTES = 0x5f,
+    CHUNKED_TEXT = 0x7f,
+    INDEFINITE_ARRAY = 0x9f,
+    INDEFINITE_MAP = 0xbf,
+    TAG_FIRST = 0xc0,
+    TAG_LAST = 0xdb,
+    UNDEFINED = 0xf7,
+    BREAK = 0xff
 };
 
 struct out {
@@ -92,257 +104,187 @@ int cbor_json_encode(json_t *json, int max_depth, bool allow_maps, uint8_t *cbor
     return out.has_failed ? -1 : (int)out.used;
 }
 
-// --- CBOR to JSON: values and packets ------------------------------------------------------------
+// --- CBOR to JSON --------------------------------------------------------------------------------
 
-// Input from the network is read token by token, because cbor_load() allocates whatever element
-// count a header declares.
-struct input {
+// The input is read token by token, because cbor_load() allocates whatever element count a header
+// declares. The text is written directly, because a Jansson tree cannot hold all CBOR integers.
+struct converter {
     const uint8_t *at;
     size_t len;
-    bool is_packet; // true: the style is CBOR_JSON_PACKET; false: CBOR_JSON_VALUE
+    enum cbor_json_style style;
+    bool is_skipping; // inside a tagged item, which is read but not written
+    struct out out;
 };
 
-static json_t *build(struct input *in, int depth);
+static void put_item(struct converter *c, int depth);
 
-static json_t *build_integer(const struct input *in, uint64_t number, bool is_negative)
+static void put_text(struct converter *c, const char *text)
 {
-    if (number > INT64_MAX && !in->is_packet) {
-        return json_real(is_negative ? -1 - (double)number : (double)number);
-    }
-    return json_integer(is_negative ? -1 - (json_int_t)number : (json_int_t)number);
-}
-
-// Converts a byte string to hexadecimal text: 0a1b, or h'0a1b' in CBOR's diagnostic notation.
-static json_t *build_bytes(const uint8_t *bytes, size_t len, bool is_diagnostic)
-{
-    static const char digits[] = "0123456789abcdef";
-    char *text = malloc(2 * len + 3);
-    if (text == NULL) {
-        return NULL;
-    }
-    text[0] = 'h';
-    text[1] = text[2 * len + 2] = '\'';
-    for (size_t i = 0; i < len; i++) {
-        text[2 * i + 2] = digits[bytes[i] >> 4];
-        text[2 * i + 3] = digits[bytes[i] & 15];
-    }
-    json_t *json =
-        is_diagnostic ? json_stringn(text, 2 * len + 3) : json_stringn(text + 2, 2 * len);
-    free(text);
-    return json;
-}
-
-static json_t *build_array(struct input *in, uint64_t count, int depth)
-{
-    json_t *array = json_array();
-    for (uint64_t i = 0; i < count; i++) {
-        if (json_array_append_new(array, build(in, depth)) != 0) {
-            json_decref(array);
-            return NULL;
-        }
-    }
-    return array;
-}
-
-static json_t *build_map(struct input *in, uint64_t count, int depth)
-{
-    json_t *map = json_object();
-    for (uint64_t i = 0; i < count; i++) {
-        json_t *key = build(in, depth);
-        int error = json_is_string(key)
-                        ? json_object_set_new(map, json_string_value(key), build(in, depth))
-                        : -1;
-        json_decref(key);
-        if (error != 0) {
-            json_decref(map);
-            return NULL;
-        }
-    }
-    return map;
-}
-
-// Returns NULL on failure. Jansson rejects NaN, infinity and invalid UTF-8.
-static json_t *build(struct input *in, int depth)
-{
-    struct cbor_token token;
-    size_t used;
-    if (depth == 0 || !cbor_read_token(in->at, in->len, &token, &used)) {
-        return NULL;
-    }
-    in->at += used;
-    in->len -= used;
-    switch (token.kind) {
-    case TOKEN_UINT:
-    case TOKEN_NINT:
-        return build_integer(in, token.number, token.kind == TOKEN_NINT);
-    case TOKEN_FLOAT:
-        return json_real(token.real);
-    case TOKEN_BYTES:
-        return build_bytes(token.bytes, token.len, !in->is_packet);
-    case TOKEN_TEXT:
-        return json_stringn((const char *)token.bytes, token.len);
-    case TOKEN_ARRAY:
-        return build_array(in, token.number, depth - 1);
-    case TOKEN_MAP:
-        return in->is_packet ? build_map(in, token.number, depth - 1) : NULL;
-    case TOKEN_BOOL:
-        return json_boolean(token.truth);
-    case TOKEN_NULL:
-        return json_null();
-    case TOKEN_UNSUPPORTED:
-        break;
-    }
-    return NULL;
-}
-
-// --- CBOR to JSON: shared objects ----------------------------------------------------------------
-
-// The text is written directly, because a Jansson tree cannot hold all integers or duplicate keys.
-static void put_json(struct out *out, const cbor_item_t *item);
-
-static void put_text(struct out *out, const char *text)
-{
-    put(out, text, strlen(text));
+    put(&c->out, text, c->is_skipping ? 0 : strlen(text));
 }
 
 // Writes `scalar` and releases the reference. NULL, which Jansson returns for NaN, infinity and
 // invalid UTF-8, makes the conversion fail.
-static void put_scalar(struct out *out, json_t *scalar)
+static void put_scalar(struct converter *c, json_t *scalar)
 {
     char *text = exact_json_dumps(scalar, 0);
-    if (text != NULL) {
-        put_text(out, text);
-    } else {
-        out->has_failed = true;
-    }
+    c->out.has_failed |= text == NULL;
+    put_text(c, text != NULL ? text : "");
     free(text);
     json_decref(scalar);
 }
 
-// Formats an integer without Jansson, which cannot hold CBOR's range of -2^64 to 2^64 - 1.
-static void put_integer(struct out *out, const cbor_item_t *item)
+// Writes `number`, or -1 - `number` if `is_negative`. CBOR's range is -2^64 to 2^64 - 1.
+static void put_integer(struct converter *c, uint64_t number, bool is_negative)
 {
     char text[24] = "-18446744073709551616";
-    uint64_t number = cbor_get_int(item);
-    if (cbor_isa_uint(item)) {
+    if (c->style == CBOR_JSON_VALUE && number > INT64_MAX) {
+        put_scalar(c, json_real(is_negative ? -1 - (double)number : (double)number));
+        return;
+    }
+    if (c->style == CBOR_JSON_PACKET) {
+        snprintf(text, sizeof text, "%" PRId64, (int64_t)(is_negative ? ~number : number));
+    } else if (!is_negative) {
         snprintf(text, sizeof text, "%" PRIu64, number);
     } else if (number < UINT64_MAX) {
         snprintf(text, sizeof text, "-%" PRIu64, number + 1);
     }
-    put_text(out, text);
+    put_text(c, text);
 }
 
-// Writes a map key. JSON keys must be strings, so any other key is quoted: 1 becomes "1".
-static void put_key(struct out *out, const cbor_item_t *key)
+// Writes a byte string as hexadecimal text: "0a1b", or "h'0a1b'" in CBOR's diagnostic notation.
+static void put_bytes(struct converter *c, const uint8_t *bytes, size_t len)
 {
-    size_t start = out->used;
-    put_json(out, key);
-    if (!out->has_failed && out->bytes[start] != '"') {
-        json_t *quoted = json_stringn((const char *)out->bytes + start, out->used - start);
-        out->used = start;
-        put_scalar(out, quoted);
+    static const char digits[] = "0123456789abcdef";
+    put_text(c, c->style == CBOR_JSON_PACKET ? "\"" : "\"h'");
+    for (size_t i = 0; i < len; i++) {
+        put_text(c, (char[]){digits[bytes[i] >> 4], digits[bytes[i] & 15], '\0'});
+    }
+    put_text(c, c->style == CBOR_JSON_PACKET ? "\"" : "'\"");
+}
+
+// Writes a map key, which JSON requires to be a string. In a shared object, any other key is
+// quoted: 1 becomes "1". A packet's key ends at a NUL, which many JSON parsers refuse in keys.
+static void put_key(struct converter *c, int depth)
+{
+    size_t start = c->out.used;
+    put_item(c, depth);
+    if (c->out.has_failed || c->is_skipping) {
+        return;
+    }
+    const char *text = (const char *)c->out.bytes + start;
+    size_t len = c->out.used - start;
+    if (c->style == CBOR_JSON_PACKET) {
+        json_t *key = json_loadb(text, len, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+        c->out.used = start;
+        put_scalar(c, json_string(json_string_value(key)));
+        json_decref(key);
+    } else if (text[0] != '"') {
+        c->out.used = start;
+        put_scalar(c, json_stringn(text, len));
     }
 }
 
-static void put_map(struct out *out, const cbor_item_t *item)
+// Consumes the byte that ends a container of indefinite length, if that byte comes next.
+static bool read_break(struct converter *c)
 {
-    const struct cbor_pair *pairs = cbor_map_handle(item);
-    put_text(out, "{");
-    for (size_t i = 0; i < cbor_map_size(item); i++) {
-        put_text(out, i > 0 ? ", " : "");
-        put_key(out, pairs[i].key);
-        put_text(out, ": ");
-        put_json(out, pairs[i].value);
-    }
-    put_text(out, "}");
+    bool is_break = c->len > 0 && c->at[0] == BREAK;
+    c->at += is_break;
+    c->len -= is_break;
+    return is_break;
 }
 
-static void put_array(struct out *out, const cbor_item_t *item)
+// Writes an array or a map with `*count` elements, or up to a break if `count` is NULL.
+static void put_container(struct converter *c, bool is_map, const uint64_t *count, int depth)
 {
-    put_text(out, "[");
-    for (size_t i = 0; i < cbor_array_size(item); i++) {
-        put_text(out, i > 0 ? ", " : "");
-        put_json(out, cbor_array_handle(item)[i]);
+    const char *comma = c->style == CBOR_JSON_VALUE ? "," : ", ";
+    c->out.has_failed |= is_map && c->style == CBOR_JSON_VALUE;
+    put_text(c, is_map ? "{" : "[");
+    for (uint64_t i = 0; !c->out.has_failed && (count != NULL ? i < *count : !read_break(c)); i++) {
+        put_text(c, i > 0 ? comma : "");
+        if (is_map) {
+            put_key(c, depth);
+            put_text(c, ": ");
+        }
+        put_item(c, depth);
     }
-    put_text(out, "]");
+    put_text(c, is_map ? "}" : "]");
 }
 
-static void put_simple(struct out *out, const cbor_item_t *item)
+// Writes one of the items that only CBOR_JSON_OBJECT accepts. `first` is the item's first byte.
+static void put_rare_item(struct converter *c, uint8_t first, int depth)
 {
-    if (!cbor_float_ctrl_is_ctrl(item)) {
-        put_scalar(out, json_real(cbor_float_get_float(item)));
-    } else if (cbor_is_bool(item)) {
-        put_text(out, cbor_get_bool(item) ? "true" : "false");
+    bool was_skipping = c->is_skipping;
+    if (first == INDEFINITE_ARRAY || first == INDEFINITE_MAP ||
+        (was_skipping && (first == CHUNKED_BYTES || first == CHUNKED_TEXT))) {
+        put_container(c, first == INDEFINITE_MAP, NULL, depth);
+    } else if (first >= TAG_FIRST && first <= TAG_LAST) {
+        c->is_skipping = true;
+        put_item(c, depth);
+        c->is_skipping = was_skipping;
+        put_text(c, "null");
     } else {
-        put_text(out, "null");
+        c->out.has_failed |= first != UNDEFINED;
+        put_text(c, "null");
     }
 }
 
-static bool is_chunked(const cbor_item_t *item)
+// Converts the next item, which may have `depth` levels, counting the item itself.
+static void put_item(struct converter *c, int depth)
 {
-    return (cbor_isa_string(item) && cbor_string_is_indefinite(item)) ||
-           (cbor_isa_bytestring(item) && cbor_bytestring_is_indefinite(item));
-}
-
-static void put_json(struct out *out, const cbor_item_t *item)
-{
-    out->has_failed = out->has_failed || is_chunked(item);
-    if (out->has_failed) {
+    struct cbor_token token;
+    size_t used;
+    if (c->out.has_failed || depth == 0 || !cbor_read_token(c->at, c->len, &token, &used)) {
+        c->out.has_failed = true;
         return;
     }
-    switch (cbor_typeof(item)) {
-    case CBOR_TYPE_UINT:
-    case CBOR_TYPE_NEGINT:
-        put_integer(out, item);
-        return;
-    case CBOR_TYPE_BYTESTRING:
-        put_scalar(out,
-                   build_bytes(cbor_bytestring_handle(item), cbor_bytestring_length(item), true));
-        return;
-    case CBOR_TYPE_STRING:
-        put_scalar(out,
-                   json_stringn((const char *)cbor_string_handle(item), cbor_string_length(item)));
-        return;
-    case CBOR_TYPE_ARRAY:
-        put_array(out, item);
-        return;
-    case CBOR_TYPE_MAP:
-        put_map(out, item);
-        return;
-    case CBOR_TYPE_TAG:
-        put_text(out, "null");
-        return;
-    case CBOR_TYPE_FLOAT_CTRL:
-        put_simple(out, item);
-        return;
+    uint8_t first = c->at[0];
+    c->at += used;
+    c->len -= used;
+    switch (token.kind) {
+    case TOKEN_UINT:
+    case TOKEN_NINT:
+        put_integer(c, token.number, token.kind == TOKEN_NINT);
+        break;
+    case TOKEN_FLOAT:
+        put_scalar(c, json_real(c->is_skipping ? 0 : token.real)); // a skipped item may hold NaN
+        break;
+    case TOKEN_BYTES:
+        put_bytes(c, token.bytes, token.len);
+        break;
+    case TOKEN_TEXT:
+        put_scalar(c, json_stringn((const char *)token.bytes, token.len));
+        break;
+    case TOKEN_ARRAY:
+    case TOKEN_MAP:
+        put_container(c, token.kind == TOKEN_MAP, &token.number, depth - 1);
+        break;
+    case TOKEN_BOOL:
+        put_text(c, token.truth ? "true" : "false");
+        break;
+    case TOKEN_NULL:
+        put_text(c, "null");
+        break;
+    case TOKEN_UNSUPPORTED:
+        c->out.has_failed |= c->style != CBOR_JSON_OBJECT;
+        put_rare_item(c, first, depth - 1);
+        break;
     }
-}
-
-static int decode_object(const uint8_t *cbor, size_t len, char *json, size_t size)
-{
-    struct out out = {.bytes = (uint8_t *)json, .size = size};
-    struct cbor_load_result result;
-    cbor_item_t *item = len > 0 ? cbor_load(cbor, len, &result) : NULL;
-    if (item != NULL) {
-        put_json(&out, item);
-        cbor_decref(&item);
-    } else {
-        out.has_failed = len > 0;
-        put_text(&out, "null");
-    }
-    put(&out, "", 1);
-    return out.has_failed ? -1 : (int)out.used - 1;
 }
 
 int cbor_json_decode(const uint8_t *cbor, size_t len, enum cbor_json_style style, char *json,
                      size_t size)
 {
-    if (style == CBOR_JSON_OBJECT) {
-        return decode_object(cbor, len, json, size);
+    struct converter c = {
+        .at = cbor, .len = len, .style = style, .out = {.bytes = (uint8_t *)json, .size = size}};
+    if (len == 0 && style == CBOR_JSON_OBJECT) {
+        put_text(&c, "null");
+    } else {
+        put_item(&c, style == CBOR_JSON_PACKET ? PACKET_DEPTH_MAX : DEPTH_MAX);
     }
-    struct input in = {.at = cbor, .len = len, .is_packet = style == CBOR_JSON_PACKET};
-    json_t *tree = build(&in, in.is_packet ? PACKET_DEPTH_MAX : INT_MAX);
-    int used = exact_json_write(tree, in.is_packet ? 0 : JSON_COMPACT, json, size);
-    json_decref(tree);
-    return used;
+    put(&c.out, "", 1);
+    if (c.out.has_failed && size > 0) {
+        json[0] = '\0';
+    }
+    return c.out.has_failed ? -1 : (int)c.out.used - 1;
 }

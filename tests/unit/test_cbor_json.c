@@ -44,6 +44,8 @@ static const struct pair one_way[] = {
     {BYTES("\x3b\xff\xff\xff\xff\xff\xff\xff\xfe"), "-18446744073709551615"},
     {BYTES("\x3b\xff\xff\xff\xff\xff\xff\xff\xff"), "-18446744073709551616"},
     {BYTES("\xf9\x00\x01"), "5.9604644775390625e-8"},
+    {BYTES("\x9f\x01\xbf\x60\xf7\xff\xff"), "[1, {\"\": null}]"},
+    {BYTES("\x82\xc1\x82\xf9\x7e\x00\x7f\x61x\xff\x02"), "[null, 2]"},
     {BYTES("\x42\x0a\x1b"), "\"h'0a1b'\""},
     {BYTES("\xa2\x62k\x00\x01\x81\x61x\x02"), "{\"k\\u0000\": 1, \"[\\\"x\\\"]\": 2}"},
 };
@@ -59,6 +61,9 @@ END_TEST
 static const struct pair refused[] = {
     {BYTES("\x82\x01"), "a truncated array"},
     {BYTES("\x81\xf9\x7e\x00"), "NaN"},
+    {BYTES("\x9b\x7f\xff\xff\xff\xff\xff\xff\xff"), "a huge declared size"},
+    {BYTES("\x9f\x01"), "an array without its break"},
+    {BYTES("\x81\xff"), "a stray break"},
     {BYTES("\x61\xff"), "invalid UTF-8"},
     {BYTES("\x7f\x61x\xff"), "a chunked string"},
 };
