@@ -106,6 +106,26 @@ START_TEST(the_last_one_knows_that_it_is)
 }
 END_TEST
 
+START_TEST(only_the_current_turn_holder_leaves_a_vacancy)
+{
+    tell(ACTOR_EVENT_PING, 1000, "b");
+    tell(ACTOR_EVENT_LEAVE, 1100, "c");
+    ck_assert(!state.has_holder_left);
+    tell(ACTOR_EVENT_LEAVE, 1200, "b");
+    ck_assert(state.has_holder_left);
+    tell(ACTOR_EVENT_PING, 1500, "d");
+    ck_assert(!state.has_holder_left);
+    tell(ACTOR_EVENT_TAG, 3000, NULL);
+    tell(ACTOR_EVENT_UNTAG, 4000, NULL);
+    tell(ACTOR_EVENT_LEAVE, 4100, "d");
+    ck_assert(!state.has_holder_left);
+    tell(ACTOR_EVENT_PING, 5000, "e");
+    tell(ACTOR_EVENT_LINK_DOWN, 5100, NULL);
+    tell(ACTOR_EVENT_LEAVE, 5100, "e");
+    ck_assert(!state.has_holder_left);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("watch");
@@ -116,6 +136,7 @@ int main(void)
     tcase_add_test(tests, a_leader_that_ends_is_named_no_longer);
     tcase_add_test(tests, whoever_saw_the_leader_go_takes_its_name_back);
     tcase_add_test(tests, the_last_one_knows_that_it_is);
+    tcase_add_test(tests, only_the_current_turn_holder_leaves_a_vacancy);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -28,6 +28,7 @@ void group_state_mark_vacant(struct group_state *state)
 
 static void on_link(struct group_state *state, const struct actor_event *event)
 {
+    state->is_disconnected = event->type == ACTOR_EVENT_LINK_DOWN;
     state->knows_members = false;
     state->vacant_ns = GROUP_STATE_NEVER;
     if (event->type == ACTOR_EVENT_LINK_UP && !state->has_turn) {
@@ -63,6 +64,8 @@ static void on_leave(struct group_state *state, const struct actor_event *event)
 {
     state->others -= state->others > 0;
     if (strcmp(state->leader, event->member) == 0) {
+        state->has_holder_left =
+            state->leader_until_ns != 0 && !state->has_turn && !state->is_disconnected;
         state->leader_until_ns = 0;
         state->has_lost_leader = !state->has_turn;
     }
@@ -125,6 +128,7 @@ static bool track_steady(struct steady_leader *steady, const struct actor_event 
 void group_state_event(struct group_state *state, const struct actor_event *event)
 {
     state->steady.has_changed = track_steady(&state->steady, event);
+    state->has_holder_left = false;
     if (event->type == ACTOR_EVENT_SETUP) {
         state->cycle_ns = event->cycle_ns;
         state->gap_ns = event->gap_ns;

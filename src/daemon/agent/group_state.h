@@ -25,6 +25,8 @@ struct group_state {
     char leader[65];         // the last other node that held the turn
     int64_t leader_until_ns; // the end of that node's turn; 0: ended or unknown
     bool has_lost_leader;    // that node has left, and no turn has begun since
+    bool has_holder_left;    // the last event was the `leave` of another node during its turn
+    bool is_disconnected;    // from `link-down` until `link-up`
     int others;              // the number of other members
     bool knows_members;      // connected for long enough to know the members
     int64_t vacant_ns;       // when the group counts as leaderless, unless a new turn begins

@@ -301,12 +301,10 @@ static void get_leader(void *context, const struct request *request, struct resp
 
 static void get_steady(void *context, const struct request *request, struct response *response)
 {
-    const struct api *api = context;
     const struct agent_group *group =
         find_group(context, request_query(request, "group"), response);
     if (group != NULL) {
-        send_leader(response, agent_group_is_steady(group),
-                    api_state_steady(&api->states[group->number]));
+        send_leader(response, agent_group_is_steady(group), api_state_steady(group));
     }
 }
 
@@ -462,12 +460,11 @@ static void update_link_error(struct api *api, const struct actor_event *event)
 
 // Whether the event only renews this node's leadership. Such events are not stored in the event
 // history, because they are frequent and would push all others out.
-static bool renews_lease(const struct api_state *state, const struct actor_event *event)
+static bool renews_lease(const struct api_state *state, const struct agent_group *group,
+                         const struct actor_event *event)
 {
-    const char *steady = api_state_steady(state);
     if (event->type == ACTOR_EVENT_STEADY) {
-        return steady != NULL && strcmp(steady, event->node) == 0 &&
-               event->epoch == state->own_epoch;
+        return !group->state.steady.has_changed && event->epoch == state->own_epoch;
     }
     return event->type == ACTOR_EVENT_RENEW && event->term != 0;
 }
@@ -479,9 +476,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_LINK_DOWN) {
         update_link_error(api, event);
     }
-    bool is_renewal = renews_lease(&api->states[group->number], event);
+    bool is_renewal = renews_lease(&api->states[group->number], group, event);
     api_state_event(&api->states[group->number], event, json);
-    metrics_event(&api->metrics[group->number], event);
+    metrics_event(&api->metrics[group->number], &group->state, event);
     if (is_renewal) {
         event_stream_publish_transient(api->events, event->group, json);
     } else {

@@ -6,7 +6,6 @@
 #include "os/clock.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,11 +39,6 @@ static void store_json(char **text, const char *json)
     *text = json != NULL ? strdup(json) : NULL;
 }
 
-static void set_steady(struct api_state *state, const char *name)
-{
-    snprintf(state->steady, sizeof state->steady, "%s", name);
-}
-
 void api_state_event(struct api_state *state, const struct actor_event *event, const char *json)
 {
     enum actor_event_type type = event->type;
@@ -55,19 +49,11 @@ void api_state_event(struct api_state *state, const struct actor_event *event, c
     } else if (type == ACTOR_EVENT_SETTLED || type == ACTOR_EVENT_SETTLING) {
         store_json(&state->settled, type == ACTOR_EVENT_SETTLED ? json : NULL);
     } else if (type == ACTOR_EVENT_STEADY) {
-        set_steady(state, event->node);
         state->own_epoch = event->epoch;
-    } else if (type == ACTOR_EVENT_STEADY_PING) {
-        set_steady(state, event->leader);
-    } else if (type == ACTOR_EVENT_UNSTEADY || type == ACTOR_EVENT_LINK_DOWN) {
-        set_steady(state, "");
     } else if (type == ACTOR_EVENT_JOIN) {
         json_object_set_new(state->members, event->member, json_seconds(event->mono_ns));
     } else if (type == ACTOR_EVENT_LEAVE) {
         json_object_del(state->members, event->member);
-        if (strcmp(state->steady, event->member) == 0) {
-            set_steady(state, "");
-        }
     } else if (type == ACTOR_EVENT_NAME_TAKEN) {
         state->is_silent = true;
     }
@@ -81,9 +67,9 @@ const char *api_state_leader(const struct agent_group *group)
                                        : group_state_leader(&group->state, clock_boottime_ns());
 }
 
-const char *api_state_steady(const struct api_state *state)
+const char *api_state_steady(const struct agent_group *group)
 {
-    return state->steady[0] != '\0' ? state->steady : NULL;
+    return group->state.steady.name[0] != '\0' ? group->state.steady.name : NULL;
 }
 
 // Copies `keys` from an event to `to`. A missing key or a NULL event yields null.
@@ -209,7 +195,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
                   json_seconds(clock_boottime_ns()), "role", role_of(state, group), "leader",
                   api_state_leader(group), "until",
                   json_seconds(actor != NULL ? actor_tagged_until(actor) : 0), "steady",
-                  api_state_steady(state), "steady_until",
+                  api_state_steady(group), "steady_until",
                   json_seconds(actor != NULL ? actor_steady_until(actor) : 0), "enabled",
                   agent_group_is_enabled(group), "value", value_of(actor), "members",
                   list_members(state, group), "parameters", parameters, "drops", list_drops(actor));

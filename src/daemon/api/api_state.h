@@ -8,9 +8,6 @@
 struct json_t;
 
 struct api_state {
-    // The steady leader's name. Unlike the name in struct group_state, this name is kept after a
-    // `strict-lost` event, and is cleared by every `unsteady` event. "": none.
-    char steady[65];
     uint64_t own_epoch;     // epoch of this node's last steady event
     char *slot;             // the last slot event as JSON, or NULL
     char *setup;            // the last setup event as JSON, or NULL
@@ -27,7 +24,9 @@ void api_state_event(struct api_state *state, const struct actor_event *event, c
 
 // Returns the node that is known to have the turn, or NULL.
 const char *api_state_leader(const struct agent_group *group);
-const char *api_state_steady(const struct api_state *state);
+
+// Returns the name of the steady leader, or NULL if none is known.
+const char *api_state_steady(const struct agent_group *group);
 
 // Returns the group object of doc/api.md as a new reference.
 struct json_t *api_state_json(const struct api_state *state, const struct agent_group *group);

@@ -32,25 +32,16 @@ static void end_vacancy(struct metrics *metrics, int64_t now)
     metrics->lost_ns = 0;
 }
 
-static void set_leader(struct metrics *metrics, const char *leader, int64_t now)
-{
-    end_vacancy(metrics, now);
-    snprintf(metrics->leader, sizeof metrics->leader, "%s", leader);
-}
-
-void metrics_event(struct metrics *metrics, const struct actor_event *event)
+void metrics_event(struct metrics *metrics, const struct group_state *state,
+                   const struct actor_event *event)
 {
     metrics->events[event->type]++;
-    if (event->type == ACTOR_EVENT_TAG) {
-        set_leader(metrics, "", event->mono_ns);
-    } else if (event->type == ACTOR_EVENT_PING) {
-        set_leader(metrics, event->leader, event->mono_ns);
-    } else if (event->type == ACTOR_EVENT_LEAVE && strcmp(metrics->leader, event->member) == 0) {
+    if (event->type == ACTOR_EVENT_TAG || event->type == ACTOR_EVENT_PING) {
+        end_vacancy(metrics, event->mono_ns);
+    } else if (state->has_holder_left) {
         metrics->lost_ns = event->mono_ns;
-        metrics->leader[0] = '\0';
     } else if (event->type == ACTOR_EVENT_LINK_DOWN) {
         metrics->lost_ns = 0; // the leaderless time cannot be measured while disconnected
-        metrics->leader[0] = '\0';
     } else if (event->type == ACTOR_EVENT_SETTLED || event->type == ACTOR_EVENT_SETTLING) {
         metrics->index = event->index;
         metrics->total = event->total;

@@ -3,6 +3,7 @@
 #ifndef DAEMON_METRICS_H
 #define DAEMON_METRICS_H
 
+#include "daemon/agent/group_state.h"
 #include "daemon/agent/module.h"
 
 #include <stdint.h>
@@ -13,13 +14,14 @@ enum { METRIC_EVENTS = ACTOR_EVENT_TRANSPORT_DOWN + 1, TAKEOVER_BUCKETS = 7 };
 struct metrics {
     uint64_t events[METRIC_EVENTS];
     uint32_t index, total;
-    char leader[65];                          // the node that has the turn; "": none, or this node
     int64_t lost_ns;                          // when the leader left; 0: a leader exists
     uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // times without a leader; last bucket: +Inf
     double takeover_sum_s;
 };
 
-void metrics_event(struct metrics *metrics, const struct actor_event *event);
+// Counts an event that `state` has already recorded.
+void metrics_event(struct metrics *metrics, const struct group_state *state,
+                   const struct actor_event *event);
 
 // Renders all metrics. `metrics` is indexed by group number. The caller frees the text. Returns
 // NULL if out of memory.
