@@ -54,16 +54,16 @@ static void move_to_front(struct engine *e, node_id id)
     ring_move_to_front(&e->turn.ring, id, ring_size(e));
 }
 
-// Restores the previous turn order, because the current leader has lost against a node that
-// announced its turn at the same time (rule F2).
+// Restores the previous list of recent leaders, because the current leader has lost against a node
+// that claimed leadership at the same time (rule F2).
 static void undo_turn(struct engine *e)
 {
     e->turn.ring = e->turn.before;
     order_restore_entry(e);
 }
 
-// Starts a new turn. `is_new` is false if the leader only replaces one that announced the same turn
-// simultaneously and lost; the turn counter then does not advance.
+// Starts a leader's turn. `is_new` is false if two nodes claimed the same turn and the winner now
+// replaces the loser; the turn counter then does not advance.
 static void start_turn(struct engine *e, bool is_new, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
@@ -93,8 +93,8 @@ static void record_head(struct engine *e, const struct message *m)
     e->turn.pending_end_ns = e->now_ns + e->params.gap_ns;
 }
 
-// Rebuilds the turn order from the received list of recent leaders, followed by the nodes of the
-// previous order.
+// Replaces the local list of recent leaders with the received one, followed by the local entries
+// that the received list lacks.
 static void adopt_history(struct engine *e, const struct received_turn *h)
 {
     struct ring rest = e->turn.ring;
@@ -107,10 +107,9 @@ static void adopt_history(struct engine *e, const struct received_turn *h)
            e->turn.before.count * sizeof *e->turn.before.ids);
 }
 
-// Updates the local turn order from the received list of recent leaders (rule F3). If the list
-// contains the leader that this node knows, each newer entry is applied as one turn, oldest first.
-// A list that contains only its sender is applied as one turn. Any other list replaces the local
-// order.
+// Updates the local list of recent leaders from a received one (rule F3). If the received list
+// contains the leader known here, the leaders after it are added, oldest first. If it names only
+// its sender, the sender is added. Any other list replaces the local one.
 static void follow_history(struct engine *e, struct received_turn *h, bool is_new,
                            struct effects *fx)
 {
@@ -130,7 +129,7 @@ static void follow_history(struct engine *e, struct received_turn *h, bool is_ne
     start_turn(e, is_new, fx);
 }
 
-// Discards the local turn order and adopts the sender's.
+// Discards the local list of recent leaders and adopts the sender's.
 static void replace_ring(struct engine *e, struct received_turn *h, struct effects *fx)
 {
     intern_history(e, h);
@@ -158,8 +157,8 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
     struct received_turn h;
     conflict_read_history(e, m, &h);
     if (!h.by_beacon) {
-        // This node has only just joined, so its peers will not consider it for the leader rotation
-        // before the next turn.
+        // Another node, not the leader, has answered this node's join message. The peers will not
+        // let this node join the rotating leaders before the next turn.
         order_self_joined(e, e->turn.slot + 1);
     }
     replace_ring(e, &h, fx);
@@ -197,8 +196,7 @@ static const enum note notes[] = {
 
 static void handle_duplicate(struct engine *e, const struct received_turn *h, struct effects *fx)
 {
-    // True if this is the first announcement from the leader itself; so far only another node had
-    // reported the turn.
+    // True if, until now, this node knew of the current leader only from a third node's report.
     bool is_first = !e->turn.head.by_beacon;
     e->turn.head.heard_ns = e->now_ns;
     e->turn.head.by_beacon = true;
@@ -257,9 +255,9 @@ static void yield_turn(struct engine *e, const struct received_turn *h,
     }
 }
 
-// Emits the event that a network partition has healed (rule F3). If the other side's leader has
-// replaced this side's, also schedules a message that tells the other side the old turn order.
-// Nodes on both sides may emit the event.
+// Tells the application that a network partition has healed (rule F3). Nodes on both sides may do
+// so. If the other side's leader has won, also schedules a message that tells the other side who
+// led on this side.
 static void report_merge(struct engine *e, const struct received_turn *h, const struct ring *local,
                          const struct stored_value *value, struct effects *fx)
 {
@@ -368,9 +366,9 @@ void beacon_recv_note_init(struct engine *e, node_id id, struct effects *fx)
     nodes_get(&e->nodes, id)->is_early = false;
 }
 
-// Stops treating a node as unable to receive once it has stopped announcing turns. Only an
-// announcement could prove that it receives again, and a node that sends none cannot become a
-// second leader.
+// Clears a peer's "cannot receive" mark once the peer has stopped announcing itself as leader.
+// Without such announcements it could never prove that it has recovered, and it cannot become a
+// second leader either.
 void beacon_recv_note_vers(struct engine *e, node_id id, struct effects *fx)
 {
     if (e->now_ns - nodes_get(&e->nodes, id)->send_only_ns > cycle_max_ns(e)) {

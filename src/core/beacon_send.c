@@ -14,9 +14,9 @@
 #include "params_sync.h"
 #include "roster.h"
 
-// A turn announcement (beacon) lists at least this many recent leaders, even if the `splits`
-// setting is lower. With fewer, a node that missed an announcement could not reconstruct the turn
-// order (rule F3).
+// A leadership announcement lists at least this many recent leaders, even if the `splits` setting
+// is lower. With fewer, a node that missed an announcement could not work out who leads next
+// (rule F3).
 enum { BEACON_NAMES_MIN = 4 };
 
 void beacon_send_init(struct engine *e)
@@ -52,8 +52,8 @@ void beacon_send_schedule(struct engine *e)
     }
     due_ns = later(due_ns, e->suspend.quiet_until_ns);
     if (e->turn_lease.pending_end_ns != NEVER) {
-        // Do not announce a new turn while the previous announcement could still lose to a
-        // competing one. A shortened cycle could otherwise cause that.
+        // Do not announce leadership again while the previous announcement could still lose to a
+        // competing one. That could otherwise happen after the turn length was reduced.
         due_ns = later(due_ns, e->turn_lease.pending_end_ns);
     }
     e->beacons.due_ns = later(due_ns, e->now_ns);
@@ -107,7 +107,8 @@ static void take_turn(struct engine *e, struct effects *fx)
     if (is_early(e)) {
         vers_send_follows(e, fx);
     } else if (e->vers.introduce) {
-        // Send this node's status first, so that receivers know the node when its beacon arrives.
+        // Send a status message first, so that peers know this node before it announces itself as
+        // leader.
         vers_send(e, fx);
     }
     bool may_inherit = handover_may_inherit(e), is_successor = e->handover.successor == SELF;

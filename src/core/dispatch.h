@@ -9,8 +9,8 @@
 // Handles a message from another node. The transport must be connected.
 void dispatch_message(struct engine *e, const struct message *m, struct effects *fx);
 
-// Adapts the turn order, the running turn, the steady role and the shard index to changed
-// parameters (rule V1).
+// Applies changed group parameters: trims the list of recent leaders, shortens this node's
+// leadership and lease if necessary, and gives up its shard index (rule V1).
 void dispatch_new_params(struct engine *e, struct effects *fx);
 
 #endif

@@ -88,9 +88,8 @@ static bool is_new(const struct engine *e, struct name name)
     return !name_is_none(name) && nodes_find(&e->nodes, name) == NODE_UNKNOWN;
 }
 
-// Counts the node names in a message that are not yet in the node table. As a shortcut, returns 0
-// if the table has room even if all names are new. The 3 stands for the fields `node`, `successor`
-// and `follows`.
+// Counts the names in a message that are not yet in the node table. Skips the count and returns 0
+// if the table has room for all of them. Besides its two lists, a message has up to 3 single names.
 static size_t count_new(const struct engine *e, const struct message *m)
 {
     size_t most = 3 + m->history.count + m->members.count, count = 0;
@@ -117,8 +116,8 @@ uint32_t engine_entries_needed(const struct engine *e, const struct input *input
     return count < e->nodes.capacity ? (uint32_t)count : e->nodes.capacity;
 }
 
-// Returns 1 if storing this name takes up one more table entry that cannot be evicted: the node is
-// unknown, or nothing refers to it yet. Otherwise returns 0.
+// Returns 1 if referring to this node would pin one more entry in the node table, or 0 if its entry
+// is already pinned. Pinned entries cannot be evicted.
 static int entries_for(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? SELF : nodes_find(&e->nodes, name);

@@ -26,8 +26,9 @@ static void adopt(struct engine *e, const struct params *params, struct name by,
     params_sync_report(e, by, fx);
 }
 
-// Adopts parameters from the application, and marks them as used by the whole group. If two nodes
-// are given different parameters at the same time, all nodes then choose the same winner.
+// Adopts parameters that the application has set. They are marked as used by the whole group, so
+// that if two nodes are given different parameters at once, only their contents decide and all
+// nodes choose the same set.
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx)
 {
     e->params_sync.is_running = e->params_sync.is_shared = true;
@@ -86,8 +87,8 @@ static void note_shared(struct engine *e, const struct message *m, bool shares)
     e->params_sync.is_running |= shares && sender_usage(m) != USE_NONE;
 }
 
-// Schedules the response to a peer with outdated parameters (rule V1). The turn holder responds at
-// once; other nodes wait staggered delays and cancel if someone else responds first.
+// Schedules the response to a peer with outdated parameters (rule V1). The leader responds at once;
+// other nodes wait staggered delays and cancel if someone else responds first.
 static void schedule_response(struct engine *e)
 {
     int position = ring_find(&e->turn.ring, SELF);
@@ -127,9 +128,9 @@ static void refuse(struct engine *e, const struct message *m, struct effects *fx
     emit_drop(fx, DROP_LOCKED);
 }
 
-// Adopts the sender's parameters. If they have the same version number as the old ones, this node
-// also rebroadcasts them. That tells the sender that another node now uses them, and makes older
-// releases with different parameters respond.
+// Adopts the sender's parameters. If their version number equals that of the old ones, this node
+// also rebroadcasts them. The sender thereby learns that it is not their only user, and peers of
+// older releases respond if they disagree.
 static void handle_newer(struct engine *e, const struct message *m, struct effects *fx)
 {
     bool same_version = e->params.version == m->params.version;

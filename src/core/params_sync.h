@@ -11,14 +11,16 @@ void params_sync_report(struct engine *e, struct name by, struct effects *fx);
 // Adopts the application's parameters. The caller must then call dispatch_new_params().
 void params_sync_set(struct engine *e, const struct params *params, struct effects *fx);
 
-// Sends this node's parameters again if, after joining, it has found a leader but has received
-// nobody's parameters. Its first status message may have been lost.
+// Broadcasts this node's parameters again if it has joined and found a leader, but no peer has sent
+// its parameters. The first broadcast may have been lost.
 void params_sync_joined(struct engine *e);
 
-// Marks the parameters as in use, because this node starts a turn as leader with them.
+// Records that a leader has used the current parameters. Call when this node announces itself as
+// leader.
 void params_sync_beacon_sent(struct engine *e);
 
-// Marks the parameters as in use if the leader named in the message has the same ones.
+// Records that a leader has used the current parameters, if the leader named in the message is
+// known to have the same ones.
 void params_sync_turn_received(struct engine *e, const struct message *m);
 
 // Handles a `vers` status message. Returns true if its parameters were adopted.

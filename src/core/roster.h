@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Builds, sends and receives the numbered member lists (`view` messages) that the turn holder
+// Builds, sends and receives the numbered member lists (`view` messages) that the rotating leader
 // publishes (rule S1).
 #ifndef CORE_ROSTER_H
 #define CORE_ROSTER_H
@@ -11,18 +11,18 @@ void roster_view_received(struct engine *e, const struct message *m, struct effe
 // Handles an `init` join message or a `vers` status message.
 void roster_init_or_vers_received(struct engine *e, const struct message *m);
 
-// Call when a member confirms that its old work has stopped, which may let the member list become
-// stable sooner (rule S4).
+// Call when a member confirms that it stopped working on its old shard. The shards may then be
+// reassigned sooner (rule S4).
 void roster_drained(struct engine *e);
 
-// Publishes the member list early if the nominated leader has changed. Call after this node has
-// announced its turn.
+// Publishes the member list early if it must name a new long-term leader for older releases. Call
+// after this node has announced itself as rotating leader.
 void roster_beacon_sent(struct engine *e, struct effects *fx);
 
 // Publishes the member list if that is due.
 void roster_due(struct engine *e, struct effects *fx);
 
-// Sends the scheduled answer to an outdated member list if it is due.
+// Sends the current member list in reply to an outdated one, if that reply is due.
 void roster_response_due(struct engine *e, struct effects *fx);
 
 #endif

@@ -74,18 +74,20 @@ struct join {
 // A copy of a beacon (the message that starts a turn as leader) that this node has sent.
 struct sent_beacon {
     int64_t at_ns;
-    bool lone; // the beacon's list of recent leaders contained only this node
+    bool lone; // this node named no earlier leaders in the message
     struct stored_value value;
 };
 
-// The send schedule and recent history of this node's beacons, the messages that start its turns.
+// The messages ("beacons") with which this node announces that it becomes leader: the next one's
+// send time, and copies of the last two.
 struct own_beacons {
-    int64_t due_ns; // when the next beacon is due
+    int64_t due_ns; // when this node will next announce itself as leader
     struct sent_beacon last, previous;
-    // Hash of the last beacon sent, used to recognize it if the transport echoes it back (rule J5).
+    // Hash of this node's last leadership announcement, used to recognize that message if the
+    // transport echoes it back (rule J5).
     uint64_t contents;
-    uint64_t slot; // number of the turn that the last beacon started
-    // No other node was known to be able to lead when the last beacon was sent (rule D2).
+    uint64_t slot; // number of the turn as leader that this node announced last
+    // This node knew of no other possible leader when it last announced itself as leader (rule D2).
     bool alone;
 };
 
@@ -103,7 +105,7 @@ struct params_sync {
 struct vers_schedule {
     int64_t vers_ns;      // when to send this node's parameters (rule V1)
     int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
-    // Send a status message before this node next announces a turn or the turn order (rule M1).
+    // Send a status message just before this node's next message about who leads (rule M1).
     bool introduce;
     bool resigns; // the next status message reports that this node resigned as leader (rule O2)
     int64_t last_vers_ns;
@@ -121,23 +123,25 @@ struct reported_events {
 
 // --- Turns ---------------------------------------------------------------------------------------
 
-// What this node knows about the current turn. The turn holder's id is the first entry of the turn
-// order.
+// What this node knows about the current rotating leader, whose id is the first entry in the list
+// of recent leaders.
 struct head {
     int64_t heard_ns;
-    bool by_beacon;    // the leader announced this turn itself; false if another node reported it
-    bool lone;         // the turn's announcement listed no earlier leaders (rule P1)
-    bool in_time;      // the announcement was read promptly, not queued during a suspend
-    bool again;        // the same node also held the previous turn
-    node_id follower;  // the node that has announced an early takeover from this leader (rule W2)
+    bool by_beacon; // the leader announced this turn itself; false if another node reported it
+    bool lone;      // the turn's announcement listed no earlier leaders (rule P1)
+    bool in_time;   // the announcement was read promptly, not queued during a suspend
+    bool again;     // the same node also held the previous turn
+    // The node that has announced that it replaces this leader before the leader's time is up
+    // (rule W2).
+    node_id follower;
     uint64_t contents; // hash of the turn's announcement, to recognize a duplicate (rule F4)
     struct stored_value value;
 };
 
 struct turn {
     struct ring ring;
-    // Backup of the turn order, restored if the current leader loses against a node that announced
-    // its turn at the same time (rule F2).
+    // The list of recent leaders as it was before the current leader was added. It is restored if
+    // that leader loses against a node that claimed leadership at the same time (rule F2).
     struct ring before;
     struct head head;
     uint64_t slot; // number of turns that this node has seen begin
@@ -156,14 +160,15 @@ struct ring_entry {
 
 // State for choosing the next node that joins the leader rotation (rules E1, X1).
 struct election_order {
-    // The last node that joined the rotation. `entry_before` is a backup, restored if the current
-    // turn is undone (rule F2).
+    // The node that most recently joined the set of nodes that take turns as leader. `entry_before`
+    // is the previous value, restored if the current leader loses a conflict (rule F2).
     struct ring_entry entry, entry_before;
     node_id expected; // the node that joins the leader rotation next, or NODE_ABSENT
     bool is_certain;  // `expected` is based on observation, not on a guess
     int64_t expected_by_ns;
-    // This node has lost the random draw for joining the leader rotation in this turn. Only groups
-    // with Python peers use such a draw (rule X1).
+    // This node was due to join the rotating leaders, but has randomly decided to wait. It does
+    // that only in groups with peers that run the Python implementation, which join at random
+    // (rule X1).
     bool lost_random_entry;
 };
 
@@ -179,7 +184,8 @@ struct turn_lease {
     // The timer at `awake_ns` fired on time, so the process was not suspended and may finish its
     // turn as leader (rule Y1).
     bool is_awake;
-    // This node may take over the rest of the previous turn without waiting (rule H2).
+    // If the previous leader names this node as its successor, this node may lead at once, without
+    // the usual wait for competing claims (rule H2).
     bool may_inherit;
     bool is_successor; // the previous leader has named this node as successor (rule H2)
 };
@@ -194,21 +200,21 @@ struct holdoff {
     } last, before;
 };
 
-// State for taking over early from a turn holder that has stopped or is gone (rule H2).
+// State for replacing a rotating leader early, because it has stopped or is gone (rule H2).
 struct handover {
     int64_t since_ns;  // when the hand-over may start; NEVER: no hand-over
-    node_id successor; // the successor named by the current turn holder, or NODE_ABSENT
+    node_id successor; // the successor that the current leader has chosen, or NODE_ABSENT
 };
 
-// A scheduled history message, which tells other nodes the turn order (rules J1, F3).
+// A scheduled message that tells other nodes the list of recent leaders (rules J1, F3).
 struct hist_schedule {
     int64_t at_ns;
-    // If set, the message carries `ring`, the turn order saved before a network partition healed,
-    // instead of the current turn order (rule F3).
+    // Set after a network partition has healed. The message then carries `ring`, this side's list
+    // of recent leaders from before the merge, instead of the current list (rule F3).
     bool old;
     struct ring ring;
     struct stored_value value;
-    int64_t sent_ns; // when this node, as leader, last sent the turn order
+    int64_t sent_ns; // when this node, as leader, last sent the list of recent leaders
 };
 
 // --- Member lists ---------
@@ -238,8 +244,10 @@ struct ranks {
 // This node's shard index: its position in the member list, by which applications divide work (rule
 // S2).
 struct index {
-    int64_t end_ns;         // when the shard index expires; NEVER if this node has none
-    int64_t usable_ns;      // when all shard indexes of the previous member list have expired
+    int64_t end_ns; // when the shard index expires; NEVER if this node has none
+    // No new shard index is taken before this time, because other nodes may still use the indexes
+    // from the previous member list.
+    int64_t usable_ns;
     int64_t changed_ns;     // last change of the member list or the observed membership
     int64_t gave_up_ns;     // when this node gave up its last shard index
     int64_t heard_ns;       // when the last message from any node arrived
@@ -256,17 +264,18 @@ struct view_timer {
     int64_t response_ns; // when to answer an outdated member list with the current one
 };
 
-// Draining: members confirm that their old work has stopped before shard indexes are reassigned
-// (rule S4).
+// State for the safe reassignment of work: when the member list changes, each member confirms that
+// it has stopped working on its old shard before shards are assigned again (rule S4).
 struct drain {
     bool was_settled;     // the current member list has been declared stable
     int64_t settled_view; // number of the last member list that was declared stable
-    // A node outside the member list has yet to confirm that its work has stopped.
+    // A node that is not in the current member list may still be working on its old shard.
     bool awaits_unlisted;
-    bool undrained;      // the application has not yet stopped the work for its last shard index
-    bool has_stale_work; // the unfinished work was assigned under an earlier member list
-    int64_t due_ns;      // when to confirm that the old work has stopped, or NEVER
-    int64_t sent_ns;     // when this node last confirmed that its old work has stopped
+    bool undrained; // the application has not yet reported that it stopped working on its shard
+    bool has_stale_work; // the application's shard was assigned by an earlier member list
+    // When to tell the group that this node has stopped working on its old shard, or NEVER.
+    int64_t due_ns;
+    int64_t sent_ns; // when this node last told the group that it had stopped that work
 };
 
 // State for members that have announced a planned absence (rule S5).
@@ -290,8 +299,8 @@ struct renewal {
     int64_t end_ns;  // the new end of the lease, if this renewal takes effect
     int64_t seq, epoch;
     node_id deputy;
-    // The heartbeat was sent so late that it extends the lease only if the backup leader confirms
-    // it.
+    // This heartbeat was sent so close to the lease's expiry that the backup leader may already be
+    // taking over. It extends the lease only if the backup leader confirms receipt.
     bool is_late;
 };
 
@@ -306,13 +315,13 @@ struct lease {
     bool is_forced, is_successor;
     int64_t sent_ns, send_ns; // when the last lease message was sent, and when the next is due
     struct renewal counted;   // the renewal that determines the current end of the lease
-    // The oldest and the newest lease renewal that the transport has not yet acknowledged. `newest`
-    // keeps its value after the acknowledgement.
+    // The oldest and the newest lease renewal that are still waiting for the transport's
+    // acknowledgement. `newest` is not cleared when its acknowledgement arrives.
     struct renewal oldest, newest;
     node_id confirmed_by;  // the backup leader that last confirmed a heartbeat
     int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
     int64_t reported_ns, reported_epoch;
-    // The node that gets the role in a planned hand-over, or NODE_ABSENT (rule L5).
+    // The node to which this leader is handing over leadership, or NODE_ABSENT (rule L5).
     node_id successor;
     int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
@@ -322,7 +331,9 @@ struct lease {
 // (rule L1).
 struct lease_wait {
     node_id who;
-    uint64_t nonce; // identifies the process; 0 matches any process of a named successor (rule L5)
+    // Random id of the process that holds the lease. 0 if the entry is for the leader's chosen
+    // successor, whose process id is unknown (rule L5).
+    uint64_t nonce;
     int64_t seq, epoch; // sequence number and epoch of the last message about this lease
     int64_t end_ns;
     int64_t gone_ns; // when the process was reported as gone, or NEVER (rule L6)
@@ -337,14 +348,14 @@ struct lease_waits {
     struct lease_wait items[LEASE_WAITS_MAX];
     int64_t overflow_ns; // latest expiry among the entries that were evicted from the full array
     int64_t resumed_ns;  // when the transport last connected or the receive queue overflowed
-    // Assumed duration of a lease that another node may have taken while this node was not
-    // receiving messages.
+    // How long to wait after a reconnect, in case another node obtained a lease while this node
+    // could not receive messages.
     int64_t missed_length_ns;
     int64_t length_ns; // length of the last lease that this node saw or held
     node_id leader;    // sender of the last heartbeat; NODE_ABSENT: none, or this node
     uint64_t leader_nonce;
     int64_t leader_epoch;
-    node_id deputy; // the node that the leader has named to take over first
+    node_id deputy; // the backup leader: the node that takes over first if the leader fails
     // The node that led before the connection was lost. It may reclaim leadership first after
     // reconnecting (rule L9).
     node_id resumer;
@@ -354,10 +365,11 @@ struct standby {
     int64_t blocked_ns; // the last time at which this node was not allowed to claim leadership
     // Random part of the delay before claiming leadership; NEVER until it is chosen (rule M5).
     int64_t spread_ns;
-    // When a timer last fired. Timers fire only while the receive queue is empty, so no unread
-    // message is older.
+    // When a timer last fired. Timers fire only while the receive queue is empty, so every unread
+    // message arrived after this time.
     int64_t timer_ns;
-    // Until when this node may take over at once as the named successor (rule L5).
+    // The old leader has chosen this node as its successor. Until this time, this node may start to
+    // lead without the usual wait (rule L5).
     int64_t inherit_by_ns;
     int64_t wake_ns, offer_ns, relay_ns;
     int64_t response_seq, response_epoch; // sequence number and epoch of the message being answered
@@ -376,17 +388,18 @@ struct epoch {
 // nominates the long-term ("steady") leader in the member lists that it publishes (rules O1 to O3).
 struct legacy_steady {
     bool all_use_lease; // all members run a release that supports leases
-    int64_t vers_ns;    // when a node of an older release last sent its status
-    node_id named;      // the leader that the turn holder last nominated, or NODE_ABSENT
-    // This node is the nominated leader, and enough time has passed to rule out that a newer
-    // nomination was overtaken in transit.
+    int64_t vers_ns;    // when a status message last arrived from a node that runs an older release
+    node_id named;      // the node that the latest member list names as leader, or NODE_ABSENT
+    // The member list names this node as leader, and enough time has passed to rule out that a
+    // newer list, naming another node, was received out of order.
     bool is_sure;
-    int64_t since_ns;      // when the current nomination was first received
-    int64_t last_named_ns; // when the current nomination was last received
-    int64_t other_ns;      // when a nomination of a different node was last received
-    int64_t report_ns;     // when to emit the event that a node of an older release is the leader
-    int64_t limit_ns;      // this node's lease must not extend beyond this time (rule O2)
-    int64_t waits_end_ns;  // no node of an older release leads after this time (rule O3)
+    int64_t since_ns;      // when the current leader was first named in a member list
+    int64_t last_named_ns; // when the current leader was last named in a member list
+    int64_t other_ns;      // when a member list last named a different leader
+    // When to tell the application that the leader is a node that runs an older release.
+    int64_t report_ns;
+    int64_t limit_ns;     // this node's lease must not extend beyond this time (rule O2)
+    int64_t waits_end_ns; // no node of an older release leads after this time (rule O3)
 };
 
 // --- The engine ----------------------------------------------------------------------------------

@@ -50,7 +50,7 @@ int64_t steady_until_ns(const struct engine *e)
 }
 
 // Returns this node's lease duration. It is capped if the group includes older releases, because
-// those replace a silent leader after 2 * (cycle + maximum latency) (rule O2).
+// those replace a silent leader after 2 * (turn length + maximum latency) (rule O2).
 int64_t lease_length_ns(const struct engine *e)
 {
     int64_t length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);

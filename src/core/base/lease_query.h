@@ -9,8 +9,8 @@
 // waiting for its service to stop (rule L7).
 bool holds_lease(const struct engine *e);
 
-// Whether this node must keep reporting itself as ready although it has stepped down. Otherwise a
-// peer of an older release would take over while the service here is still stopping (rule L7).
+// Whether this node must hide from its peers that it can no longer lead. It does so while its
+// service is still stopping, because a peer of an older release would take over at once (rule L7).
 bool lease_hides_unready(const struct engine *e);
 
 // The highest epoch (fencing token) that any leader is known to have used; 0 if none.
@@ -23,7 +23,7 @@ bool lease_refers_to(const struct engine *e, node_id id);
 // times out first (rule J3).
 int64_t lease_until_ns(const struct engine *e);
 
-// Like lease_until_ns(), but 0 unless this node is the steady leader.
+// Returns when this node's lease as long-term leader ends, or 0 if this node is not that leader.
 int64_t steady_until_ns(const struct engine *e);
 
 // The length of this node's lease under the parameters in force.

@@ -30,7 +30,7 @@ enum message_type {
     // The following types are sent on a separate channel, because peers that run the Python
     // implementation exit on an unknown message type.
     MESSAGE_VIEW,    // the member list (rule S1)
-    MESSAGE_DRAINED, // confirms that the sender's old work has stopped (rule S4)
+    MESSAGE_DRAINED, // the sender has stopped working on its old shard (rule S4)
     MESSAGE_TELL,    // application data, not handled by the engine (rule S6)
     MESSAGE_CLAIM,   // the sender wants to lead (rule L2)
     MESSAGE_BEAT,    // the leader's heartbeat (rule L3)
@@ -53,8 +53,8 @@ static inline bool message_is_lease_type(enum message_type type)
 // The highest epoch and sequence number: a double holds all integers up to it.
 #define EPOCH_MAX (INT64_C(1) << 53)
 
-// The longest lease duration in a message: twice the largest cycle plus three times the largest
-// latency bound, rounded up.
+// The longest lease duration that a message may contain: twice the longest allowed turn of a
+// rotating leader plus three times the longest allowed latency, rounded up.
 enum { LEASE_MAX_MS = 200000000 };
 
 // Fields that only the lease messages have (`claim`, `beat`, `release` and `wait`).
@@ -75,8 +75,8 @@ struct history {
     struct name names[HISTORY_MAX]; // newest first
 };
 
-// A node's priority for becoming the steady leader and for being first in the member list
-// (rule S3). `never` overrides the other fields.
+// A node's configured priority for becoming the long-term (non-rotating) leader and for being first
+// in the member list (rule S3). `never` overrides the other fields.
 struct preference {
     uint8_t prefer; // 0 to PREFER_MAX
     bool never;
@@ -90,13 +90,13 @@ struct members {
     size_t count;
     const struct name *names;
     const uint32_t *preferences; // each member's leadership preference, as a number (rule S3)
-    // Per member: 1 if the member has yet to confirm that its previous shard has stopped (rule S4).
-    // An extra first element covers all nodes outside the member list.
+    // One flag per member: 1 if the member has not yet confirmed that it stopped working on its old
+    // shard (rule S4). Element 0 is an extra flag for all nodes that are not in the member list.
     const uint32_t *waits;
     const uint32_t *away_s; // each member's remaining planned absence, in seconds (rule S5)
 };
 
-enum { AWAY_MAX_S = 604800 }; // a week
+enum { AWAY_MAX_S = 604800 }; // longest absence that a node may announce: a week
 
 // Protocol versions. Version 3 added the rules that provably keep two leaders' turns from
 // overlapping, and version 4 added leases. A node that sends no version is treated as the oldest.
@@ -135,9 +135,9 @@ struct message {
     // reply (rule J1).
     bool asks;
     bool left;    // the sender leaves the group
-    bool resigns; // the sender has ended its role as steady leader (rule O2)
-    // The node that the sender hands over to: the turn in a status message (rule H2), or the lease
-    // in a `release` message (rule L5).
+    bool resigns; // the sender has stepped down as the long-term leader (rule O2)
+    // The sender's chosen successor, if any: as rotating leader in a status message (rule H2), or
+    // as lease holder in a `release` message (rule L5).
     struct name successor;
     struct name follows; // the leader that the sender is about to replace early, if any (rule W2)
     struct preference preference; // the sender's leadership preference
@@ -145,17 +145,20 @@ struct message {
     // The sender's protocol version, or 0. In a member list: the version that all possible leaders
     // support (rule O1).
     uint32_t rules;
-    struct value value;     // in a beacon or history message: the turn holder's tie-breaking value
-    struct history history; // in a beacon or history message: the recent leaders, at least one
-    // The member list's number, 1 to VIEW_MAX. In a `drained` message: the newest list for which
-    // the sender has stopped its work.
+    // In a message that says who leads: the value with which that leader breaks ties in elections.
+    struct value value;
+    // In a message that says who leads: the most recent leaders, newest first. Never empty.
+    struct history history;
+    // The member list's sequence number, 1 to VIEW_MAX. In a `drained` message: the sender has
+    // stopped all work that was assigned by the lists up to this number.
     int64_t view;
-    bool settled; // the member list is stable, so members may take their shard indexes
-    // The member list is not stable now but was earlier, so members may still be doing work that it
-    // assigned (rule S4).
+    bool settled; // membership is stable, so each member may start working on its shard
+    // An earlier message declared this member list stable, although this message does not. Members
+    // may therefore still be working on the shards that the list assigned (rule S4).
     bool shared;
-    uint32_t turn;          // the sender's position in the member list if it holds the turn, else 0
-    uint32_t steady;        // the steady leader's position in the member list, or 0 (rule O1)
+    // Position in the member list of the sender, if it is currently the rotating leader; else 0.
+    uint32_t turn;
+    uint32_t steady;        // the long-term leader's position in the member list, or 0 (rule O1)
     struct members members; // the member list's nodes, at least one
     const uint8_t *data;    // payload of an application (`tell`) message
     size_t data_len;

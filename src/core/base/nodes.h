@@ -65,10 +65,10 @@ struct node {
     };
     PART(beacon_recv) struct {
         int64_t joined_ns; // time of the node's last `init` join message
-        // These fields help to detect a node that can send but not receive (rule F6). `beacon_ns`:
-        // when the node last announced a turn as leader, or 0. `vers_sent_ns`: when the local node
-        // last announced itself as able to lead before that. `is_early`: the node announced its
-        // turn ahead of schedule, as if it were alone.
+        // Evidence for detecting a peer that can send but not receive (rule F6). `beacon_ns`: when
+        // the peer last announced itself as leader, or 0. `vers_sent_ns`: when, before that, the
+        // local node last broadcast that it can lead. `is_early`: the peer's announcement came
+        // early, which shows that the peer believes it is alone.
         int64_t beacon_ns, vers_sent_ns;
         bool is_early;
         // When the node last showed that it receives no messages, or 0 (rule F6).
@@ -76,8 +76,8 @@ struct node {
     };
     PART(params_sync) struct {
         uint32_t
-            // The value of `params_sync.number` when this peer was last seen to use the same
-            // parameters as the local node (rule V1).
+            // Equals `params_sync.number` if this peer is known to use the local node's current
+            // parameters. That counter grows whenever the local parameters change (rule V1).
             params_number;
     };
     // The node is in a planned absence (rule S5). The field is placed here to fill padding.
@@ -89,7 +89,7 @@ struct node {
     PART(ranks) struct {
         uint16_t rank; // position in the current member list, from 1; 0 if not listed (rule S1)
         bool seen;     // counts as present when a member list is built or checked
-        // A received member list omitted this node, and the node has sent nothing since.
+        // The node was missing from a received member list, and has sent no message since.
         bool excluded;
     };
     PART(index) struct {
@@ -98,7 +98,8 @@ struct node {
         uint8_t viewless;
     };
     PART(preference) struct {
-        struct preference preference; // last received preference (rule S3)
+        // The node's priority for becoming leader, as last reported (rule S3).
+        struct preference preference;
     };
     PART(absence) struct {
         int64_t back_by_ns; // the announced end of the node's planned absence, or 0 (rule S5)
@@ -106,17 +107,19 @@ struct node {
 #if CORE_HAS_LEASE
     PART(legacy_steady) struct {
         enum lease_support lease_support;
-        int64_t silent_ns; // when the node was passed over as leader because it had gone silent
-        // Until when the node may lead after being nominated in a member list; 0 if its role has
-        // ended (rule O3).
+        // When the node was replaced as leader for not sending any messages, or 0.
+        int64_t silent_ns;
+        // Until when the node may be acting as leader because a member list named it, as older
+        // releases do; 0 if it is known to have stepped down (rule O3).
         int64_t named_end_ns;
     };
 #endif
     PART(drain) struct {
-        // Number of the last member list for which the node has stopped its work (rule S4).
+        // The node has confirmed that it stopped all work assigned by the member lists up to this
+        // sequence number (rule S4).
         int64_t drained_view;
-        // Number of the last member list under which the node may have been assigned work, or 0
-        // (rule S4).
+        // Sequence number of the last member list that may have assigned a shard of work to the
+        // node, or 0 (rule S4).
         int64_t owned_view;
     };
 };

@@ -92,8 +92,8 @@ int params_compare(const struct params *a, const struct params *b)
 
 int params_ring_size(const struct params *p)
 {
-    // The turn order needs at least two entries, because each new leader also announces who led
-    // before it.
+    // Keep at least two recent leaders, because each new leader's announcement also names its
+    // predecessor.
     return p->nodes < 0 ? RING_MAX : p->nodes < 2 ? 2 : p->nodes;
 }
 
@@ -123,15 +123,16 @@ int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns)
     return params->cycle_ns + params->gap_ns / 10 * 37 + latency_ns + 2 * params_slack_ns(params);
 }
 
-// The bound allows two latencies until the successor announces its turn, and one more until it
-// leads.
+// Returns the longest failover time of the rotating leader if its death is reported at once: two
+// network latencies until the successor announces itself, and one more until it leads.
 int64_t failover_bound_notified_turn_ns(const struct params *params)
 {
     return 3 * params->gap_ns + params_slack_ns(params);
 }
 
-// The bound assumes that the best candidate claims leadership as soon as it is notified. It allows
-// one more round trip in case another node claims leadership at the same time.
+// Returns the longest failover time of the long-term leader if its death is reported at once. The
+// best candidate then claims leadership immediately. One more round trip is allowed in case another
+// node claims it at the same time.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns)
 {
     int64_t claim_ns = latency_ns + params->gap_ns / 4;
@@ -139,8 +140,8 @@ int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// The bound covers the worst case, in which no backup leader was named and all candidates wait
-// until the silent leader's lease has expired.
+// Returns the longest failover time if the long-term leader falls silent. In the worst case it has
+// named no backup leader, and all candidates wait until its lease has expired.
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {
     return lease_ns + failover_bound_killed_ns(params, latency_ns);

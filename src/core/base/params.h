@@ -42,8 +42,8 @@ int params_ring_size(const struct params *params); // returns 2 to RING_MAX
 // nominal end of its turn.
 int64_t params_slack_ns(const struct params *params);
 
-// Clamps a requested lease to the range from 2 * gap to 2 * (cycle + gap), where gap is the maximum
-// latency (rule L1). 0 selects the longest lease.
+// Clamps a requested lease duration: at least 2 * maximum latency, at most 2 * (turn length +
+// maximum latency) (rule L1). 0 selects the longest lease.
 int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
 
 // The heartbeat interval of a leader with this lease (rule L3).
@@ -60,9 +60,9 @@ int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns);
 // nodes are notified of the death at once (invariant I15).
 int64_t failover_bound_notified_turn_ns(const struct params *params);
 
-// The longest time from the end of a steady leader to the start of its successor (invariant I19).
-// failover_bound_killed_ns() applies if the others are notified at once or the leader releases the
-// role; failover_bound_silent_ns() applies if the leader only falls silent.
+// These functions return the longest failover time of the long-term leader (invariant I19).
+// failover_bound_killed_ns() applies if the leader steps down or its death is reported at once,
+// failover_bound_silent_ns() if the leader only stops sending.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns);
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns);
 

@@ -40,31 +40,31 @@ bool link_is_slow(const struct engine *e);
 // Whether the keepalive has timed out: the transport has acknowledged no recent packet (rule J3).
 bool ack_is_stale(const struct engine *e);
 
-// The turn holder's tie-breaking value, or null if that node cannot lead (rule P1). The turn order
-// must not be empty.
+// Returns the value with which the current rotating leader breaks ties in elections; null if that
+// node is unable to lead (rule P1). The list of recent leaders must not be empty.
 struct value head_value(const struct engine *e);
 
-// The longest normal interval between two turn announcements (beacons): one cycle plus 2.5 times
-// the maximum latency. By then every scheduled candidate should have sent its own.
+// Returns the longest normal interval between two leadership announcements: one turn length plus
+// 2.5 times the maximum latency. By then every regular candidate should have announced itself.
 int64_t cycle_max_ns(const struct engine *e);
 
-// Two turn announcements (beacons) count as simultaneous if they are less than this time apart:
-// 2.125 times the maximum latency (rules F2, Y1). Twice the latency would suffice; the rest allows
-// for clock error.
+// Two leadership announcements count as simultaneous if they are less than this time apart: 2.125
+// times the maximum latency (rules F2, Y1). Twice the latency would suffice; the rest allows for
+// clock error.
 int64_t collision_window_ns(const struct engine *e);
 
-// How long a node must wait after another node's turn announcement (beacon) before it sends its
-// own: 2.25 times the maximum latency (rule W1). This exceeds collision_window_ns() even with clock
-// error.
+// Returns how long a node must wait, after another node has announced itself as leader, before it
+// may announce itself: 2.25 times the maximum latency (rule W1). Even with clock error, the two
+// announcements then do not count as simultaneous.
 int64_t collision_holdoff_ns(const struct engine *e);
 
-// How long after the start of a turn the next leader may announce itself without being early
-// (rule Y1). Half of the safety margin is subtracted to allow for clock error.
+// Returns the regular time from one leader's announcement to the next leader's, reduced a little
+// for clock error. An announcement that comes sooner counts as early (rule Y1).
 int64_t on_schedule_ns(const struct engine *e);
 
-// Returns this node's delay before answering a broadcast, so that nodes do not all answer at once.
-// The delay grows from 0 towards the maximum latency with the node's position in the turn order:
-// gap * (1 - 1/2^position) (rules J1, F3, V1).
+// Returns this node's delay before answering a broadcast, so that nodes do not all answer at once
+// (rules J1, F3, V1). It is maximum latency * (1 - 1/2^position), for the node's position in the
+// list of recent leaders.
 int64_t stagger_ns(const struct engine *e, int position);
 
 // A random time from 0 to `most_ns`.
@@ -73,14 +73,15 @@ int64_t random_up_to_ns(const struct engine *e, int64_t most_ns);
 // Whether the group is large, with 32 or more other nodes (rule M5).
 bool group_is_large(const struct engine *e);
 
-// A random delay of up to one gap (the maximum latency), or longer in a large group (rule M5).
+// Returns a random delay of up to the maximum latency, or longer in a large group (rule M5).
 int64_t random_delay_ns(const struct engine *e);
 
 // Nodes that are missing from the member list announce themselves at random times within this
 // period. It grows with their number, to avoid a burst of messages (rule M5).
 int64_t left_out_span_ns(const struct engine *e);
 
-// Hash of a message's value and history, for detecting duplicates (rules F4, J5).
+// Hashes a message's tie-breaking value and list of recent leaders, to detect duplicate messages
+// (rules F4, J5).
 uint64_t message_content_hash(const struct message *m);
 
 inline int64_t earlier(int64_t a_ns, int64_t b_ns)

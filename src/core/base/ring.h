@@ -18,9 +18,9 @@ node_id ring_at(const struct ring *ring, uint32_t position);
 // Returns the position of a node, or -1.
 int ring_find(const struct ring *ring, node_id id);
 
-// Moves a node that has taken a turn to the front of the list, which holds at most `size` nodes. If
-// the node was already listed but not last, the last node is dropped, so that dead nodes age out
-// (rule F1).
+// Moves a new leader to the front of the list of recent leaders, which holds at most `size` nodes.
+// If the leader was listed ahead of the last entry, that entry has missed its turn and is dropped,
+// so that dead nodes age out (rule F1).
 void ring_move_to_front(struct ring *ring, node_id id, uint32_t size);
 
 // Appends the nodes of `from` that are not yet in `ring`, in order, up to `size` nodes.

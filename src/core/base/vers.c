@@ -25,7 +25,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->unready = !is_ready(e) && !lease_hides_unready(e);
 #if CORE_HAS_LEASE
     m->epoch = highest_epoch(e);
-    // Compute how much longer this node's planned absence may last (rule S5).
+    // Tell the peers how much of this node's announced downtime is left (rule S5).
     int64_t away_ns = later(nodes_get(&e->nodes, SELF)->back_by_ns, e->now_ns) - e->now_ns;
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
@@ -114,9 +114,9 @@ void vers_introduce_soon(struct engine *e)
     }
 }
 
-// Makes sure that a node that has just joined learns of this node (rule M1). To avoid a burst of
-// messages, the announcement is normally postponed until this node's next turn as leader. It is
-// sent sooner only if this node cannot lead or has just joined too.
+// Schedules a status message so that a newly joined node learns of this node (rule M1). To avoid a
+// burst of replies, the message normally waits until this node next becomes leader. It is sent
+// sooner only if this node cannot lead or has just joined too.
 void vers_introduce_to_newcomer(struct engine *e)
 {
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;

@@ -22,7 +22,7 @@ void vers_send_successor(struct engine *e, struct name successor, struct effects
 // (rule W2).
 void vers_send_follows(struct engine *e, struct effects *fx);
 
-// Announces as soon as possible that this node is no longer the steady leader (rule O2).
+// Broadcasts as soon as possible that this node is no longer the long-term leader (rule O2).
 void vers_schedule_resignation(struct engine *e);
 
 // Discovers Python peers: sends a status message with an outdated parameter version, which they
@@ -34,13 +34,12 @@ void vers_send_probe(struct engine *e, struct effects *fx);
 void vers_schedule_params(struct engine *e, int64_t at_ns);
 
 // Cancels the scheduled broadcast of this node's parameters, for example because another node has
-// answered.
+// just broadcast the same ones.
 void vers_cancel_params(struct engine *e);
 
-// Schedules a status message so that a node that has just joined learns of this one (rule M1). The
-// message normally goes out just before this node next announces a turn or the turn order. It goes
-// out after a short random delay if this node has just joined too, or is in the turn order but
-// cannot lead.
+// Schedules a status message so that a newly joined node learns of this one (rule M1). The message
+// is normally sent together with this node's next message about who leads. It is sent after a short
+// random delay if this node has just joined too, or is a recent leader that can no longer lead.
 void vers_introduce_to_newcomer(struct engine *e);
 
 // Schedules a status message that announces this node, after a random delay (rule M5).

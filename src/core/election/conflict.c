@@ -28,7 +28,7 @@ static int64_t since_head_ns(const struct engine *e)
 
 struct beacon {
     struct value value;
-    bool lone; // the beacon lists no earlier leaders
+    bool lone; // the announcement names no earlier leaders
     struct name sender;
 };
 
@@ -52,10 +52,10 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
     return order != 0 ? order : name_compare(b->sender, a->sender);
 }
 
-// Whether two turn announcements (beacons) conflict, because the second may have been sent before
-// the first was received. They do not conflict if the second names the first sender as its
-// predecessor, and either is on schedule or follows a takeover message (rule W2). Older releases
-// send no takeover message, so the predecessor's name is enough for them.
+// Whether two leadership announcements conflict. They do if they are so close in time that the
+// second sender may not have seen the first. The exception is a second announcement that names the
+// first sender as its predecessor, and either comes at the regular time or was preceded by a
+// takeover notice (rule W2). Older releases send no such notice, so none is required of them.
 static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
                      bool names_sender, int64_t next_ns)
 {
@@ -65,18 +65,18 @@ static bool collides(const struct engine *e, const struct received_turn *h, int6
     return since_ns < collision_window_ns(e) && !has_followed;
 }
 
-// Whether the sender is a Python peer that has rejected the current leader: it led the previous
-// turn, has had time to learn of the new leader, and still announces a turn of its own. Such a peer
-// never steps down (rule X1).
+// Whether the sender is the previous leader, runs the Python implementation, and still claims
+// leadership although it has had time to learn of the new leader. Such a peer never steps down
+// (rule X1).
 static bool has_refused_head(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->sender == ring_at(&e->turn.ring, 1) &&
            h->history.count > 1 && since_head_ns(e) >= e->params.gap_ns;
 }
 
-// Whether the announcement is from a newly started Python peer, which lists no earlier leaders
-// (rule X1). Python peers resolve a conflict with it by value and name alone. This node must do the
-// same, or there would be two leaders.
+// Whether the sender runs the Python implementation and has just started, so that it names no
+// earlier leaders (rule X1). Python peers resolve a leadership conflict with such a node only by
+// tie-breaking value and name. This node must do the same, or there would be two leaders.
 static bool is_lone_python(const struct engine *e, const struct received_turn *h)
 {
     return !nodes_get(&e->nodes, h->sender)->is_actord && h->history.count == 1;
@@ -102,9 +102,10 @@ static bool beats_other(const struct engine *e, const struct sent_beacon *sent,
     return is_judged && !has_refused_head(e, h) && is_better(e, local, h);
 }
 
-// Decides whether this node steps down because another node has announced a turn. If this node
-// leads and has already announced its next turn, the two turns are checked separately, and losing
-// the next turn ends both. A turn that was taken over in a hand-over always ends (rule H2).
+// Decides whether this node steps down because another node has announced itself as leader. A
+// leader may already have announced its next turn; the two turns are then checked separately, and
+// losing the next one ends both. Leadership that began early, through a hand-over, always ends
+// (rule H2).
 static void decide_yield(const struct engine *e, const struct received_turn *h,
                          struct conflict_result *result)
 {
@@ -133,8 +134,8 @@ static bool is_ring_prefix(const struct engine *e, const struct received_turn *h
                0;
 }
 
-// Whether the beacon repeats the announcement of the current turn (rule F4). Once the leader has
-// named a successor, even an identical beacon starts a new turn.
+// Whether the received message is a duplicate of the current leader's announcement (rule F4). Once
+// the leader has named a successor, even an identical message counts as a new announcement.
 static bool is_duplicate(const struct engine *e, const struct received_turn *h)
 {
     bool is_same = e->turn.head.by_beacon ? message_content_hash(h->m) == e->turn.head.contents
@@ -143,7 +144,7 @@ static bool is_duplicate(const struct engine *e, const struct received_turn *h)
 }
 
 // Whether the message comes from another network partition: its list of earlier leaders contains
-// neither of the last two turn holders known here (rule F3).
+// neither of the last two leaders known here (rule F3).
 static bool is_merge(const struct engine *e, const struct received_turn *h)
 {
     node_id head = e->turn.ring.ids[0], second = ring_at(&e->turn.ring, 1);
@@ -155,9 +156,9 @@ static bool is_merge(const struct engine *e, const struct received_turn *h)
     return h->sender != second;
 }
 
-// Whether the received turn announcement conflicts with the current leader's. To a node other than
-// the leader, network delays can make a regular next turn appear early, so that node accepts it
-// from twice the maximum latency before the end of the cycle.
+// Whether the received leadership announcement conflicts with the current leader's. Network delays
+// can make the regular next announcement seem early to other nodes. They therefore accept it up to
+// twice the maximum latency before the current leader's time is up.
 static bool collides_with_head(const struct engine *e, const struct received_turn *h)
 {
     int64_t next_ns = head_is_me(e) ? on_schedule_ns(e) : e->params.cycle_ns - 2 * e->params.gap_ns;
@@ -171,9 +172,8 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
 {
     node_id id = e->turn.ring.ids[0];
     struct beacon head = {head_value(e), e->turn.head.lone, nodes_name(&e->nodes, id)};
-    // Normally an announcement that lists earlier leaders beats one that does not. Skip that
-    // comparison if either turn was only reported by a third node, because the original list is
-    // then unknown.
+    // Normally a leader that names earlier leaders beats one that does not. Skip that criterion if
+    // either leader is known only from a third node's report, because its own list is then unknown.
     bool is_indirect = !h->by_beacon || !e->turn.head.by_beacon;
     bool is_lone = head.lone && !nodes_get(&e->nodes, id)->is_actord && h->before != id;
     if (is_indirect || is_lone) {
@@ -182,16 +182,16 @@ static bool head_is_better(const struct engine *e, const struct received_turn *h
     return is_better(e, head, h);
 }
 
-// Whether the sender is a newly started Python peer whose announcement loses against the current
-// leader's. The leader then tells that peer the turn order.
+// Whether the sender is a newly started peer, running the Python implementation, whose claim to
+// leadership loses against the current leader. The leader then tells that peer who leads.
 static bool is_worse_python(const struct engine *e, const struct received_turn *h)
 {
     return is_lone_python(e, h) && since_head_ns(e) <= cycle_max_ns(e) && head_is_better(e, h);
 }
 
-// Whether to ignore a turn announcement because its sender cannot lead (rule F1). It is accepted
-// only if nobody leads, or if it names the current leader as predecessor and this node has not just
-// announced a turn itself.
+// Whether to ignore a leadership announcement from a node that is unable to lead (rule F1). Such an
+// announcement is accepted in two cases: nobody leads; or it names the current leader as its
+// predecessor, and this node has no announcement of its own pending.
 static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
     bool follows = h->before == e->turn.ring.ids[0] && !turn_is_pending(e);
@@ -199,8 +199,8 @@ static bool is_ignored(const struct engine *e, const struct received_turn *h)
            since_head_ns(e) <= cycle_max_ns(e);
 }
 
-// Whether the sender repeats its turn ahead of the regular schedule, as a node does that believes
-// it is alone (rule D2).
+// Whether the sender has announced itself as leader again sooner than usual. A node does that if it
+// believes that it is alone in the group (rule D2).
 static bool is_early(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -208,10 +208,10 @@ static bool is_early(const struct engine *e, const struct received_turn *h)
            e->now_ns - node->beacon_ns < e->params.cycle_ns - e->params.gap_ns / 2;
 }
 
-// Whether the sender can send but not receive (rule F6): it keeps renewing its turn as if it were
-// alone (rule D2), although this node has announced itself. This node's announcements from before
-// its last reconnect do not count, because the sender may have restarted since. A beacon that may
-// be a network duplicate does not count either.
+// Whether the sender can send but not receive (rule F6). The evidence is that it keeps renewing its
+// leadership as if it were alone (rule D2), although this node has broadcast its own status. A
+// broadcast from before this node's last reconnect is no evidence, because the sender may have
+// restarted since. Neither is a received message that may be a network duplicate.
 static bool is_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -224,10 +224,10 @@ static bool is_send_only(const struct engine *e, const struct received_turn *h)
     return is_ready(e) && h->history.count == 1 && node->is_early && is_indirect && !is_repeated;
 }
 
-// Whether a node that was found unable to receive still behaves as if it were alone: it lists no
-// other leaders and renews its turn early (rule F6). A leader that knows of peers would wait one
-// cycle plus 2.7 times the maximum latency. The threshold here is lower, to tolerate timing errors
-// on a busy host.
+// Whether a peer that was found unable to receive still behaves as if it were alone: it names no
+// other leaders and renews its leadership early (rule F6). A leader that knows of peers renews
+// after one turn length plus 2.7 maximum latencies; the threshold here is lower, to tolerate a busy
+// host.
 static bool is_still_send_only(const struct engine *e, const struct received_turn *h)
 {
     const struct node *node = nodes_get(&e->nodes, h->sender);
@@ -282,8 +282,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     }
     if (!is_head) {
         result.type = classify_new_sender(e, h, &result);
-        // If another node got the turn, cancel the turn that this node has announced. This applies
-        // even if neither node is able to lead.
+        // If another node has won the election, withdraw this node's own pending announcement. This
+        // applies even if neither node is able to lead.
         bool is_moved = result.type == CONFLICT_NEXT_TURN || result.type == CONFLICT_MERGE ||
                         result.type == CONFLICT_COLLISION_LOST;
         result.yields |= is_moved && turn_is_pending(e);
@@ -293,8 +293,8 @@ struct conflict_result conflict_classify_beacon(const struct engine *e,
     return result;
 }
 
-// Whether a peer's report of who leads shows that this node's announced turn has lost to a
-// competing announcement that this node never received (rule F5).
+// Whether a peer's report of who leads shows that this node has lost the election to a competitor
+// whose announcement never arrived here (rule F5).
 static bool reveals_lost_collision(const struct engine *e, const struct received_turn *h)
 {
     bool follows_the_same =

@@ -6,8 +6,8 @@
 
 #include "core/base/engine_state.h"
 
-// A received message that says who leads (beacon or history), with the names of the recent leaders
-// converted to node ids. Unknown names become NODE_UNKNOWN, which matches no known node.
+// A received message that says who leads, either from the leader itself or from a third node. The
+// names of the recent leaders are converted to node ids; unknown names become NODE_UNKNOWN.
 struct received_turn {
     const struct message *m;
     bool by_beacon;
@@ -19,31 +19,34 @@ struct received_turn {
 // What a received message means for the current turn. All types except CONFLICT_HIST are logged.
 enum conflict_type {
     CONFLICT_DUPLICATE,   // a duplicate of the current leader's announcement (rule F4)
-    CONFLICT_REPEAT_TURN, // the current turn holder takes another turn (rule F4)
+    CONFLICT_REPEAT_TURN, // the current leader leads for another turn (rule F4)
     CONFLICT_NEXT_TURN, // the next turn, possibly after turns that this node missed (rules F1, F3)
     CONFLICT_MERGE,     // a turn from another partition (rules F1, F3)
     // Two nodes announced a turn at the same time, and the current leader wins (rule F2).
     CONFLICT_COLLISION_WON,
     // Two nodes announced a turn at the same time, and the sender of this message wins (rule F2).
     CONFLICT_COLLISION_LOST,
-    CONFLICT_NO_VALUE,  // ignored: the sender cannot lead, and it is not its turn (rule F1)
+    // Ignored: the sender is unable to lead, and is not next in line (rule F1).
+    CONFLICT_NO_VALUE,
     CONFLICT_SEND_ONLY, // ignored: the sender cannot receive (rule F6)
-    CONFLICT_HIST,      // a redundant or outdated history message (rule F5)
-    // Accept a peer's report of who leads, because this node has seen no turn begin for a long
-    // time, or has missed an announcement that beat its own (rule F5).
+    CONFLICT_HIST,      // a third node's report of who leads is redundant or outdated (rule F5)
+    // A peer reports a different leader, and this node accepts the report: either it has seen no
+    // new leader for a long time, or the reported leader beats this node (rule F5).
     CONFLICT_HIST_ADOPTED,
 };
 
 struct conflict_result {
     enum conflict_type type;
     bool yields; // this node gives up its turn (rule Y1)
-    // End this node's current turn as leader, but keep the next turn that it has already announced
-    // (rule Y1).
+    // This node must stop leading now, but may lead again in the next turn, which it has already
+    // announced (rule Y1).
     bool ends_tag;
-    // The next leader announced itself on schedule, so this node may finish its own turn (rule Y1).
+    // The next leader announced itself at the regular time, so this node need not step down early
+    // (rule Y1).
     bool is_on_schedule;
-    bool is_merge; // a partition has healed; neither side knew the other's turn holder (rule F3)
-    bool becomes_send_only; // this beacon shows that its sender cannot receive messages (rule F6)
+    // A network partition has healed: neither side knew the other's leader (rule F3).
+    bool is_merge;
+    bool becomes_send_only; // the message shows that its sender cannot receive (rule F6)
     // The sender announced its next turn early, which shows that it believes it is alone.
     bool is_early;
 };
@@ -52,8 +55,9 @@ struct conflict_result {
 void conflict_read_history(const struct engine *e, const struct message *m,
                            struct received_turn *h);
 
-// These functions decide what a received leader announcement (beacon) or report (history) means for
-// the current turn. The local turn order must not be empty.
+// These functions decide how a received message about who leads affects the current leader. The
+// first handles a leader's own announcement, the second a third node's report. The local list of
+// recent leaders must not be empty.
 struct conflict_result conflict_classify_beacon(const struct engine *e,
                                                 const struct received_turn *h);
 struct conflict_result conflict_classify_hist(const struct engine *e,

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "delay.h"
 
-// When each candidate announces its turn, in thousandths of the maximum latency after the end of
-// the cycle (rule D1). Nodes start their timers when they receive the previous announcement, up to
-// one latency apart. The second candidate therefore waits at least two latencies longer than the
-// first, so that they never both send.
+// When the 1st, 2nd, ... candidate announces itself as the next leader: the time after the end of
+// the current turn, in thousandths of the maximum latency (rule D1). The candidates' timers can
+// differ by one latency and a message takes another, so the second waits at least two latencies
+// longer than the first.
 static const int offsets[] = {0, 1500, 2000, 2250, 2350};
-// The same offsets for groups with Python peers. They avoid the range from 875 to 1000, in which
-// Python peers send.
+// Replaces `offsets` in groups with peers that run the Python implementation. These values avoid
+// the range from 875 to 1000, in which those peers send.
 static const int mixed_offsets[] = {0, 2000, 2200, 2300, 2350};
 
 enum {
@@ -16,11 +16,12 @@ enum {
     FALLBACK = 2400,
     FALLBACK_SPREAD = 200,
     REPEAT_TURN = 2700,
-    // Offsets after which the first candidate counts as having missed its turn: later than its
-    // announcement should arrive, but before the second candidate's can.
+    // When the first candidate for leader counts as having failed to announce itself: after its
+    // message should have arrived, but before the second candidate's can. Same unit as `offsets`.
     MISSED_TURN = 250,
     MISSED_TURN_PYTHON = 1000,
-    // Extra delay of a node that cannot lead, so that it sends two latencies after all other nodes.
+    // Extra delay before a node that is unable to lead announces a turn, in thousandths of the
+    // maximum latency. It then sends two latencies after all other nodes.
     NOT_READY = 4600,
 };
 

@@ -18,16 +18,16 @@ struct delay_position {
 // Delay of a node that is a scheduled candidate for the next turn.
 int64_t delay_in_order(const struct params *params, const struct delay_position *order);
 
-// Delay of a node that is not scheduled for the next turn, and leads only if all scheduled nodes
-// fail. `spread` is a uniformly distributed number that supplies jitter. `ring_is_alive` means that
-// at least two nodes in the leader rotation seem alive, and adds one cycle.
+// Returns how long a node waits before it announces itself as leader if it is not among the regular
+// candidates, and so leads only if they all fail. `spread` is a random number for jitter. If
+// `ring_is_alive` (at least two recent leaders seem alive), the wait is one turn longer.
 int64_t delay_fallback(const struct params *params, uint64_t spread, bool ring_is_alive);
 
 // Delay after which the current leader announces another turn, if no other node has taken over.
 int64_t delay_repeat_turn(const struct params *params);
 
-// Delay before a node that is alone sends its next beacon: short enough that the new turn takes
-// effect before the old one ends (rule D2).
+// Returns the interval at which a node that is alone in the group renews its leadership: short
+// enough that each renewal takes effect before the previous one ends (rule D2).
 int64_t delay_renewal(const struct params *params);
 
 // Extends `delay_ns` for a node that cannot lead, so that all nodes that can lead get their chance

@@ -19,9 +19,9 @@ static int64_t position_delay_ns(const struct engine *e, int positions)
     return positions * e->params.gap_ns;
 }
 
-// Starts an early change of leader (rule H2). A leader that announced its end has already stopped.
-// One that is only reported as gone may lead until its keepalive expires, so a setting can delay
-// the takeover.
+// Schedules the replacement of the leader before its time is up (rule H2). If `is_announced`, the
+// leader has said that it stopped. Otherwise it is only reported as gone and may lead until its
+// keepalive expires, so the `takeover` setting can add a delay.
 void handover_start(struct engine *e, bool is_announced)
 {
     int64_t wait_ns = 0;
@@ -34,7 +34,8 @@ void handover_start(struct engine *e, bool is_announced)
     case TAKEOVER_SLOT:
         return;
     }
-    // A node that has just joined does not take over, because its turn order may be stale.
+    // A node that has just joined does not take over, because its list of recent leaders may be
+    // outdated.
     bool follows = e->join.phase == PHASE_RUNNING && !head_is_me(e);
     if (follows && e->now_ns + wait_ns < e->handover.since_ns) {
         e->handover.since_ns = e->now_ns + wait_ns;
@@ -78,7 +79,8 @@ bool handover_may_go_to(const struct engine *e, struct name successor)
            order_can_lead(e, id);
 }
 
-// Only an actord node is named as successor, because Python nodes ignore the `successor` field.
+// Returns the node that should lead after this one, or NAME_NONE. Peers that run the Python
+// implementation are never chosen, because they ignore hand-over messages.
 struct name handover_successor(const struct engine *e)
 {
     node_id id = holds_tag(e) ? order_first(e) : NODE_ABSENT;
@@ -86,25 +88,27 @@ struct name handover_successor(const struct engine *e)
     return is_actord ? nodes_name(&e->nodes, id) : NAME_NONE;
 }
 
-// Skipping the wait is safe if this node received the leader's own announcement promptly, and no
-// competing announcement from any other node.
+// Whether this node could lead at once if the leader handed over to it. That is safe if the
+// leader's own announcement arrived without delay and no other node competed with it.
 bool handover_may_inherit(const struct engine *e)
 {
     return e->turn.ring.count > 0 && !head_is_me(e) && e->turn.head.by_beacon &&
            e->turn.head.in_time && holdoff_only_head_sent(e);
 }
 
-// When the first candidate may announce its takeover: at least one maximum latency after the old
-// leader's announcement, so that all nodes have received that announcement first.
+// Returns the earliest time at which any node may announce that it replaces the leader. That is at
+// least one maximum latency after the old leader's announcement, so that no node receives the two
+// in the wrong order.
 static int64_t first_due_ns(const struct engine *e)
 {
     int64_t delivered_ns = e->turn.head.heard_ns + e->params.gap_ns;
     return e->handover.since_ns > delivered_ns ? e->handover.since_ns : delivered_ns;
 }
 
-// Whether it is too late in the turn to take over early from a Python peer or an older release.
-// Those ignore takeover messages, so they could mistake this node's announcement for the regular
-// next turn and keep leading. This node then waits for its regular turn instead.
+// Whether the leader's time is so nearly up that this node should wait instead of taking over
+// early. This applies only if the leader runs the Python implementation or an older release. Those
+// ignore takeover notices, could mistake the takeover for the regular change of leader, and keep
+// leading.
 static bool is_too_late(const struct engine *e)
 {
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
@@ -114,8 +118,9 @@ static bool is_too_late(const struct engine *e)
     return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
 
-// The candidate at position k takes over after k times the maximum latency (rule H2). All other
-// nodes follow the last candidate, at times spread over one more latency.
+// Returns when this node replaces a leader that has stopped or is gone, or NEVER (rule H2). The
+// k-th candidate waits k times the maximum latency. All other nodes come after the last candidate,
+// at random times within one more latency.
 int64_t handover_due_ns(const struct engine *e, uint64_t spread)
 {
     if (e->handover.since_ns == NEVER || !is_ready(e) || head_is_me(e) || is_too_late(e)) {

@@ -8,19 +8,19 @@
 
 void handover_init(struct engine *e);
 
-// Starts a hand-over. `is_announced` means that the current turn holder announced the end itself,
-// rather than being reported as gone.
+// Schedules the early replacement of the leader. `is_announced` means that the leader itself said
+// that it has stopped, rather than being reported as gone.
 void handover_start(struct engine *e, bool is_announced);
 
 void handover_stop(struct engine *e);
 
 void handover_new_turn(struct engine *e);
 
-// Handles a message that names a successor (`successor`; rule H2). Returns whether the successor is
-// this node.
+// Handles a message in which the leader names its successor (rule H2). Returns whether the
+// successor is this node.
 bool handover_received(struct engine *e, const struct message *m);
 
-// The successor that this node names when it stops as turn holder, or NAME_NONE.
+// Returns the node that this node names as the next leader when it steps down, or NAME_NONE.
 struct name handover_successor(const struct engine *e);
 
 // Whether this node could safely start leading at once after a hand-over, without waiting for

@@ -34,9 +34,9 @@ void history_schedule_for_newcomer(struct engine *e, int position)
     if (e->hist.at_ns != NEVER) {
         return;
     }
-    // Send at most one reply per maximum latency. A reply that comes too soon is delayed, not
-    // dropped, because the joining node may have missed the earlier one. The leader is not held
-    // back by other nodes' replies, so it always answers.
+    // Tell joining nodes who leads at most once per maximum latency. A reply that would come too
+    // soon is delayed, not dropped, because the joining node may have missed the earlier one. The
+    // leader counts only its own replies, so it always answers.
     int64_t at_ns = e->now_ns + stagger_ns(e, position);
     int64_t hist_ns =
         head_is_me(e) ? e->hist.sent_ns : nodes_get(&e->nodes, e->turn.ring.ids[0])->hist_ns;
@@ -94,8 +94,8 @@ void history_received(struct engine *e, const struct message *m)
     }
     nodes_get(&e->nodes, head)->hist_ns = e->now_ns;
     const struct ring *ring = e->hist.old ? &e->hist.ring : &e->turn.ring;
-    // Cancel the scheduled message, because another node has just sent the same information. The
-    // leader still sends its reply to a joining node, which may have missed the other message.
+    // Cancel this node's scheduled report of who leads, because another node has just sent the same
+    // report. The leader still answers a joining node, which may have missed the other report.
     bool keeps = !e->hist.old && head_is_me(e);
     if (e->hist.at_ns != NEVER && ring_at(ring, 0) == head && !keeps) {
         history_cancel(e);

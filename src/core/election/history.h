@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Sends history (`hist`) messages, which tell other nodes the turn order. They are sent when a node
-// joins (rule J1), when a network partition heals (rule F3), and when this node wins against a
-// simultaneous turn announcement (rule F2). The group sends at most one about the same leader in
-// twice the maximum latency, except that replies to joining nodes may be one latency apart.
+// Sends `hist` messages, which list the recent leaders. One is sent when a node joins (rule J1),
+// when a network partition heals (rule F3), and when this node wins a leadership conflict
+// (rule F2). The whole group sends at most one per leader in twice the maximum latency; replies to
+// joining nodes may be one latency apart.
 #ifndef CORE_ELECTION_HISTORY_H
 #define CORE_ELECTION_HISTORY_H
 
@@ -10,20 +10,21 @@
 
 void history_init(struct engine *e);
 
-// Schedules a history message that tells a newcomer the turn order (rule J1). `position`, this
-// node's place in that order, sets the delay.
+// Schedules a message that tells a joining node the list of recent leaders (rule J1). `position`,
+// this node's place in that list, sets the delay.
 void history_schedule_for_newcomer(struct engine *e, int position);
 
 void history_schedule_after_merge(struct engine *e, const struct ring *ring,
                                   const struct stored_value *value);
 void history_send_now(struct engine *e, struct effects *fx);
 
-// Notes another node's history message, which may make this node's scheduled one unnecessary.
+// Notes that another node has broadcast the list of recent leaders, which may make this node's
+// scheduled broadcast of it unnecessary.
 void history_received(struct engine *e, const struct message *m);
 
 void history_cancel(struct engine *e);
 
-// Sends the scheduled history message if it is due.
+// Broadcasts the list of recent leaders if that is scheduled and due.
 void history_send_due(struct engine *e, struct effects *fx);
 
 #endif

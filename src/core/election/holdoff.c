@@ -15,8 +15,8 @@ void holdoff_start(struct engine *e)
     e->holdoff.joined_ns = e->now_ns;
 }
 
-// Records another node's turn announcement (beacon), which delays this node's own. An announcement
-// with a null value is ignored, because its sender cannot become leader.
+// Records that another node has announced itself as leader, which delays this node's own
+// announcement. A sender without a tie-breaking value is ignored, because it cannot lead.
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h)
 {
     bool counts = h->by_beacon && h->sender != SELF && h->sender != NODE_UNKNOWN;
@@ -30,23 +30,23 @@ void holdoff_note_beacon(struct engine *e, const struct received_turn *h)
     e->holdoff.last.heard_ns = e->now_ns;
 }
 
-// When the last beacon from a node other than `except` arrived.
+// Returns when the last leadership announcement from a node other than `except` arrived.
 static int64_t other_beacon_ns(const struct engine *e, node_id except)
 {
     return e->holdoff.last.who == except ? e->holdoff.before.heard_ns : e->holdoff.last.heard_ns;
 }
 
-// Other nodes' announcements are ignored if they precede the leader's by more than twice the
-// maximum latency, because their senders have stepped down by now.
+// Whether the current leader is the only node that has recently claimed leadership. Claims made
+// more than twice the maximum latency before the leader's do not count, because their senders have
+// stepped down by now.
 bool holdoff_only_head_sent(const struct engine *e)
 {
     return other_beacon_ns(e, e->turn.ring.ids[0]) < e->turn.head.heard_ns - 2 * e->params.gap_ns;
 }
 
-// Returns until when this node must wait because a second Python peer may be leading (rule X1).
-// Python peers that start at the same time can form two separate rotations, so a peer that lost the
-// election here may have won it in the other rotation. The wait lasts until that peer's turn is
-// over.
+// Returns until when this node must wait because there may be two leaders that run the Python
+// implementation (rule X1). Such peers can split into two separate groups if they start together,
+// so the loser of an election seen here may still lead the other group until its turn ends.
 static int64_t python_rival_ns(const struct engine *e, node_id head)
 {
     int64_t after_ns = e->holdoff.last.heard_ns - e->turn.head.heard_ns;
@@ -58,9 +58,9 @@ static int64_t python_rival_ns(const struct engine *e, node_id head)
                         : LONG_AGO_NS;
 }
 
-// Returns the earliest time at which this node may announce a turn without conflicting with a
-// recent announcement. The current leader's announcement causes no wait, provided that this node's
-// packet has room to name that leader as its predecessor.
+// Returns the earliest time at which this node may announce itself as leader without conflicting
+// with another node's recent announcement. The current leader's does not count if this node can
+// name that leader as its predecessor, which requires room in the packet.
 int64_t holdoff_end_ns(const struct engine *e)
 {
     node_id head = ring_at(&e->turn.ring, 0);

@@ -14,8 +14,8 @@ void holdoff_start(struct engine *e);
 
 void holdoff_note_beacon(struct engine *e, const struct received_turn *h);
 
-// Whether the current leader has no rival: no other node announced a turn after the leader did, or
-// within twice the maximum latency before (rule H2).
+// Whether the current leader is uncontested: no other node has claimed leadership after it, or
+// within twice the maximum latency before it (rule H2).
 bool holdoff_only_head_sent(const struct engine *e);
 int64_t holdoff_end_ns(const struct engine *e);
 

@@ -4,8 +4,8 @@
 #include "core/base/predicates.h"
 #include "delay.h"
 
-// Python peers normally join the leader rotation at random times (rule X1). If one has had no turn
-// for this many full rotations, it is queued for joining like an actord node.
+// Peers that run the Python implementation normally start to lead at random times (rule X1). If one
+// has not led for this many full rounds of all leaders, it is scheduled like any other node.
 enum { PYTHON_WAITS_RINGS = 4 };
 
 // The first ORDER_POSITIONS candidates for the next turn each have their own time to announce it.
@@ -100,9 +100,9 @@ static bool python_in_order(const struct engine *e)
     return e->order.expected != NODE_ABSENT && !nodes_get(&e->nodes, e->order.expected)->is_actord;
 }
 
-// Decides at random whether this node joins the leader rotation now, as Python peers do (rule X1).
-// The probability is 1 / (n_hosts - nodes). With `force_in`, it rises with every turn spent
-// waiting.
+// Decides at random whether this node now joins the nodes that take turns as leader, as the Python
+// implementation does (rule X1). In terms of the group's parameters, the probability is 1 /
+// (n_hosts - nodes); with `force_in`, it rises with every turn that this node has waited.
 static bool wins_random_entry(const struct engine *e)
 {
     int32_t candidates = e->params.n_hosts - params_ring_size(&e->params);
@@ -116,8 +116,9 @@ static bool wins_random_entry(const struct engine *e)
     return e->config.get_random(e->config.random_context) % (uint32_t)candidates < tickets;
 }
 
-// Returns for how many turns the leader rotation has been open to a new node. A full rotation stays
-// closed for one round after each admission; the result is negative during that time.
+// Returns for how many turns a new node has been allowed to join the rotating leaders. If their
+// number is at its limit, one node may join per full round, and the result is negative until the
+// round is over.
 static int64_t turns_open(const struct engine *e)
 {
     int64_t turns = (int64_t)e->order.entry.turns_since;
@@ -193,8 +194,8 @@ void order_expect_nobody(struct engine *e)
     e->order.expected = NODE_ABSENT;
 }
 
-// Advances the queue of nodes waiting to join the leader rotation past a node that has missed its
-// turns, as if that node had joined (rule E1). All nodes then agree on the next candidate.
+// Skips an unresponsive node in the queue of nodes that wait to join the rotating leaders, by
+// treating it as if it had joined (rule E1). All nodes then agree on who is next.
 static void skip_silent(struct engine *e, node_id silent)
 {
     bool entered_now = e->order.entry.turns_since == 0;
@@ -204,9 +205,9 @@ static void skip_silent(struct engine *e, node_id silent)
     }
 }
 
-// Counts a missed turn of the node that was due to join the leader rotation. A Python peer's count
-// is reset at the limit, so that it is scheduled again later (rule X1). Otherwise it would never
-// get a turn, because actord nodes announce theirs sooner.
+// Counts a failure of the expected next leader to announce itself. For a peer that runs the Python
+// implementation, the count is reset at the limit, so that the peer is scheduled again later
+// (rule X1). Otherwise it would never lead, because actord nodes announce themselves sooner.
 node_id order_count_miss(struct engine *e)
 {
     if (!e->order.is_certain || e->order.expected == NODE_ABSENT ||
@@ -225,9 +226,8 @@ node_id order_count_miss(struct engine *e)
     return NODE_ABSENT;
 }
 
-// Whether at least two nodes in the leader rotation can lead. Always false if the current turn
-// belongs to a node that cannot lead, because such a node gets a turn only when all others have
-// failed.
+// Whether at least two of the recent leaders are still able to lead. Always false if the newest one
+// is not, because such a node takes a turn only when all others have failed.
 static bool two_live_on_ring(const struct engine *e)
 {
     int live = 0;
@@ -240,8 +240,8 @@ static bool two_live_on_ring(const struct engine *e)
     return live >= 2;
 }
 
-// Returns how many nodes are between the first one and this node in the queue for joining the
-// leader rotation, or -1 if this node is not near the front of that queue.
+// Returns this node's place in the queue of nodes that wait to join the rotating leaders, with 0
+// for the second place. Returns -1 if this node is not near the front of the queue.
 static int count_behind_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
@@ -259,10 +259,9 @@ static bool expects_leader(const struct engine *e)
     return e->order.expected != NODE_ABSENT && order_can_lead(e, e->order.expected);
 }
 
-// Counts the candidates for the next turn that come before `id`. The node that is due to join the
-// rotation is first, followed by the rotation's members, least recent leader first, without the
-// current leader. If `id` is not in the rotation, all of them are counted. Nodes that cannot lead
-// are skipped, unless none can lead.
+// Counts the candidates for next leader that come before `id`; all of them if `id` is not a recent
+// leader. The order is: the node that is due to join the rotating leaders, then the earlier
+// leaders, oldest first. Nodes that are unable to lead are skipped, unless all are.
 static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 {
     int position = expects_leader(e);
@@ -275,9 +274,9 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
     return position;
 }
 
-// Returns this node's position among the candidates for the next turn, or -1. The node that is due
-// to join the rotation comes first, then the rotation's members. `last_turn` means that all of
-// those may be dead, and appends further nodes that are waiting to join.
+// Returns this node's place among the candidates for next leader, or -1. The node that is due to
+// join the rotating leaders comes first, then the earlier leaders. Set `last_turn` if all of those
+// may be dead; further nodes that wait to join then count as candidates too.
 static int position_in_order(const struct engine *e, bool last_turn)
 {
     if (e->order.expected == SELF) {
@@ -311,8 +310,8 @@ static int count_ring_positions(const struct engine *e)
     return positions;
 }
 
-// Whether the leader's named successor would come before this node in the regular order of
-// candidates anyway.
+// Whether the successor that the leader has chosen would be ahead of this node, which is at
+// `position`, in the regular order of candidates too.
 static bool successor_is_ahead(const struct engine *e, int position)
 {
     bool is_on_ring;
@@ -320,12 +319,13 @@ static bool successor_is_ahead(const struct engine *e, int position)
            (count_ahead(e, e->handover.successor, &is_on_ring) < position && is_on_ring);
 }
 
-// Nodes that cannot lead get no position. A successor that the leader has named gets position 0.
+// Returns this node's place among the candidates for replacing the leader early, or -1. The
+// leader's chosen successor gets place 0. Nodes that are unable to lead get no place.
 int order_handover_position(const struct engine *e, int *positions)
 {
     node_id successor = e->handover.successor;
     bool has_successor = successor != NODE_ABSENT && order_can_lead(e, successor);
-    // The total includes the first few nodes that are waiting to join the leader rotation.
+    // The candidates also include the first few nodes that wait to join the rotating leaders.
     *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
     if (has_successor && successor == SELF) {
         return 0;
@@ -334,8 +334,8 @@ int order_handover_position(const struct engine *e, int *positions)
     return position < 0 ? -1 : position + (has_successor && !successor_is_ahead(e, position));
 }
 
-// Whether this node leads the current turn and saw no other possible leader when it began (rule
-// D2).
+// Whether this node is the current leader and knew of no other possible leader when its turn began
+// (rule D2).
 static bool is_renewing(const struct engine *e)
 {
     return e->beacons.alone && e->beacons.slot == e->turn.slot;

@@ -13,8 +13,8 @@ void order_init(struct engine *e);
 // restarted.
 void order_note_message(struct engine *e, node_id id, bool is_new);
 
-// Resets this node's count of missed turns. Call after sending a message, because the receivers
-// reset their count for this node too.
+// Resets the count of how often this node has failed to take its turn as leader. Call after sending
+// a message: every receiver resets its copy of the count too.
 void order_self_sent(struct engine *e);
 
 // Records that this node joined the group during turn number `slot`. From the next turn on, it may
@@ -22,32 +22,33 @@ void order_self_sent(struct engine *e);
 void order_self_joined(struct engine *e, uint64_t slot);
 
 // --- Updates at each turn ---
-// Records that the new leader has just joined the leader rotation. If it was already in the
-// rotation, increments the count of turns since a node last joined.
+// Records which node most recently joined the rotating leaders. Call for each new leader `id`. If
+// `was_on_ring`, it was already one of them, and only the count of turns since the last join grows.
 void order_note_entry(struct engine *e, node_id id, bool was_on_ring);
 
 // Records `id` as a guess for the last node that joined the leader rotation. Used when the rotation
 // is copied from another node.
 void order_assume_entry(struct engine *e, node_id id);
 
-// Backs up the record of the last node that joined the rotation, in case the new turn is undone.
+// Saves which node most recently joined the rotating leaders, so that this can be restored if the
+// new leader loses a conflict.
 void order_save_entry(struct engine *e);
 
-// Restores the backup made by order_save_entry(). Call when a turn is undone because a simultaneous
-// one has won.
+// Restores the state saved by order_save_entry(). Call when the new leader has lost against a node
+// that claimed leadership at the same time.
 void order_restore_entry(struct engine *e);
 
-// Marks this node's prediction of who joins the leader rotation next as unreliable, because it has
-// missed some turn announcements.
+// Marks this node's prediction of the next node to join the rotating leaders as unreliable, because
+// this node has missed some changes of leader.
 void order_missed_turns(struct engine *e);
 
-// Checks, at the start of a turn, whether the node that was due to join the leader rotation failed
-// to take its turn (rule E1). That is assumed only if another node started the turn late. Returns
-// the absent node on its second miss, otherwise NODE_ABSENT.
+// Call when a new leader starts. If it started late, the node that was expected to lead instead is
+// counted as having missed its turn (rule E1). Returns that node on its second miss, otherwise
+// NODE_ABSENT.
 node_id order_count_miss(struct engine *e);
 
-// Computes which node joins the leader rotation next. Call after the turn order has been updated
-// for the new turn.
+// Computes which node joins the rotating leaders next. Call after adding a new leader to the list
+// of recent leaders.
 void order_begin_turn(struct engine *e);
 
 void order_expect_nobody(struct engine *e);

@@ -15,9 +15,9 @@ void turn_events_init(struct engine *e)
     e->reported.recover_ns = LONG_AGO_NS;
 }
 
-// Whether the event for this turn and turn order has already been emitted; also records it as
-// emitted. A duplicate could arise when several nodes announce a turn at once and the winner
-// changes back (invariant I5).
+// Whether the "new turn" event has already been emitted with the current turn number and list of
+// leaders; also records it as emitted. Duplicates could arise when several nodes claim leadership
+// at once and the winner changes back and forth (invariant I5).
 static bool slot_is_reported(struct engine *e)
 {
     uint64_t hash = hash_mix(e->turn.slot);

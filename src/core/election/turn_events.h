@@ -12,14 +12,14 @@ void turn_events_init(struct engine *e);
 // previous event.
 void turn_events_slot(struct engine *e, bool is_led, struct effects *fx);
 
-// Emits the events for the start of another node's turn: `ping`, which names the leader, and
-// `slot`, which describes the turn. If this node has no tie-breaking value yet, also emits
-// `good-node`, which lists the nodes that can lead.
+// Tells the application that another node has become leader, with the events `ping` (who leads) and
+// `slot` (a new turn has begun). If this node has no tie-breaking value yet, also emits `good-node`
+// (the nodes that can lead).
 void turn_events_other_leader(struct engine *e, struct effects *fx);
 
-// Emits the `recover` event for a healed partition. `local` is this side's turn order, and `m`
-// carries the other side's. Returns false if the rate limit of 8 events per gap (the maximum
-// latency) suppressed the event.
+// Tells the application that a network partition has healed (`recover` event). `local` lists this
+// side's recent leaders, and `m` the other side's. Returns false if the rate limit of 8 events per
+// maximum latency suppressed the event.
 bool turn_events_recover(struct engine *e, const struct message *m, const struct ring *local,
                          bool is_replaced, struct effects *fx);
 

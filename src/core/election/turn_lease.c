@@ -29,25 +29,23 @@ static void set_state(struct engine *e, enum turn_lease_state state)
     }
 }
 
-// Whether the transport has acknowledged this node's turn announcement or a later packet (rule J3).
-// The acknowledgement of an earlier packet is not enough, because the connection may have failed
-// since.
+// Whether the transport has acknowledged this node's leadership announcement, or a later packet
+// (rule J3). An earlier packet is not enough, because the connection may have failed since.
 static bool beacon_is_acked(const struct engine *e)
 {
     return e->config.lease_ns == 0 || e->turn_lease.acked_ns >= e->turn.head.heard_ns;
 }
 
-// Whether this node needs no further acknowledgement: its turn ends before the keepalive would time
-// out, and it does not hold the steady leader's lease.
+// Whether this node needs no further keepalive acknowledgement, because its turn as leader ends
+// before the keepalive would time out. Never true while it holds the long-term leader's lease.
 static bool keepalive_suffices(const struct engine *e)
 {
     return e->turn_lease.state == TURN_LEASE_TAGGED && !holds_lease(e) &&
            e->turn_lease.tag_end_ns <= e->turn_lease.acked_ns + e->config.lease_ns;
 }
 
-// When to request the next keepalive acknowledgement. The request is made as late as possible,
-// because each one wakes a small device several times, but normally leaves at least the maximum
-// latency for the response.
+// Returns when to request the next keepalive acknowledgement. That is as late as possible, to save
+// power on small devices, but normally leaves at least the maximum latency for the response.
 static int64_t next_ack_request_ns(const struct engine *e)
 {
     int64_t lease_ns = e->config.lease_ns;
@@ -100,7 +98,7 @@ static void probe_slow_link(struct engine *e, struct effects *fx)
     }
 }
 
-// Requests keepalive acknowledgements while this node is the rotating or the steady leader, to
+// Requests keepalive acknowledgements while this node is the rotating or the long-term leader, to
 // check that its messages still get through (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
@@ -147,15 +145,15 @@ static void emit_slot_event(struct engine *e, struct effects *fx, enum event_typ
     event->value = head_value(e);
 }
 
-// When this node must stop acting as the holder of the current turn.
+// Returns when this node's turn as leader ends.
 static int64_t turn_end_ns(const struct engine *e)
 {
     return e->turn.head.heard_ns + e->params.cycle_ns - params_slack_ns(&e->params);
 }
 
-// When to check that this process is not suspended: half of the maximum latency before the next
-// leader's announcement can arrive on schedule. That margin allows the timer to be slightly late
-// (rule Y1).
+// Returns when a timer should verify that this process has not been suspended (rule Y1). That is
+// half the maximum latency before the next leader is due to announce itself, so that the timer may
+// be slightly late.
 static int64_t awake_ns(const struct engine *e)
 {
     return e->beacons.last.at_ns + on_schedule_ns(e) - e->params.gap_ns / 2;
@@ -180,8 +178,8 @@ bool turn_lease_may_inherit(const struct engine *e)
            !value_is_null(head_value(e)) && !ack_is_stale(e) && beacon_is_acked(e);
 }
 
-// Starts leading at once after a hand-over. This interim leadership lasts slightly past the start
-// of this node's own turn, so that a late timer does not interrupt it.
+// Makes this node lead at once after a hand-over, to fill the time until its own turn starts. The
+// two periods overlap slightly, so that a late timer does not interrupt its leadership.
 void turn_lease_inherit(struct engine *e, struct effects *fx)
 {
     if (turn_lease_may_inherit(e) && e->now_ns >= e->suspend.quiet_until_ns) {
@@ -207,7 +205,8 @@ bool turn_lease_resolve(struct engine *e, struct effects *fx)
     if (value_is_null(head_value(e))) {
         turn_lease_give_up(e, UNTAG_DISABLED, fx);
     } else if (e->now_ns >= turn_end_ns(e)) {
-        // The turn is over before it began, because of late timers or a shorter cycle.
+        // This node's time as leader ran out before it could start, because timers fired late or
+        // the turn length was reduced.
         turn_lease_give_up(e, UNTAG_END, fx);
     } else if (ack_is_stale(e) || !beacon_is_acked(e)) {
         emit_note(fx, NOTE_NO_ACK, NAME_NONE);
@@ -220,8 +219,8 @@ bool turn_lease_resolve(struct engine *e, struct effects *fx)
     return tagged;
 }
 
-// Ends only the current turn. If this node has already announced its next turn and gets it, that is
-// reported as a new turn rather than a renewal.
+// Ends this node's current turn as leader, but not a next turn that it has already announced. That
+// turn is then reported to the application as new leadership rather than as a renewal.
 void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     bool is_pending = turn_is_pending(e);
@@ -241,8 +240,8 @@ void turn_lease_expire(struct engine *e, struct effects *fx)
     if (ack_is_stale(e)) {
         turn_lease_give_up(e, UNTAG_LEASE, fx);
     } else if (e->now_ns >= e->turn_lease.tag_end_ns) {
-        // If the timer is later than the safety margin allows, another node may already lead, so
-        // the end is reported as a suspend.
+        // If the timer fired much too late, another node may already lead. Tell the application
+        // that leadership ended because the process was suspended.
         bool overslept = e->now_ns - e->turn_lease.tag_end_ns > params_slack_ns(&e->params);
         turn_lease_end_tag(e, overslept ? UNTAG_SUSPEND : UNTAG_END, fx);
     }
@@ -276,9 +275,9 @@ void turn_lease_lose(struct engine *e, struct name by, struct effects *fx)
     set_state(e, TURN_LEASE_NONE);
 }
 
-// Steps down because another node has announced an early takeover. This node can still be leading
-// at this point if that node's turn announcement arrived first and looked like a regular change of
-// leader (rule Y1).
+// Steps down because another node has sent notice that it replaces this leader early. This node may
+// still be leading if the notice was overtaken by that node's leadership announcement, which then
+// looked like a regular change of leader (rule Y1).
 void turn_lease_superseded(struct engine *e, struct effects *fx)
 {
     if (holds_tag(e)) {
@@ -299,8 +298,8 @@ void turn_lease_forget_pending(struct engine *e, struct effects *fx)
     }
 }
 
-// Shortens the current turn after the cycle length was reduced, because the other nodes now expect
-// the turn to end sooner.
+// Ends this node's turn as leader sooner after the configured turn length was reduced, because the
+// other nodes now expect that.
 void turn_lease_shorten(struct engine *e)
 {
     if (holds_tag(e)) {

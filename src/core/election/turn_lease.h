@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The state machine of this node's turn as rotating leader. The node announces a turn with a
-// beacon, waits for competing beacons (pending), and then leads (holding). A renewing node leads
-// while its next turn is pending.
+// The state machine of this node's turn as rotating leader. The node announces itself as leader,
+// waits for competing announcements ("pending"), and then leads. A leader can also announce its
+// next turn while it still leads ("renewing").
 #ifndef CORE_ELECTION_TURN_LEASE_H
 #define CORE_ELECTION_TURN_LEASE_H
 
@@ -20,8 +20,9 @@ bool turn_lease_acked(struct engine *e, int64_t sent_ns);
 // When to test whether a slow connection has recovered; NEVER if it is not slow (rule J6).
 int64_t turn_lease_probe_ns(const struct engine *e);
 
-// Starts the wait for competing leaders after this node has announced its turn. Must not be called
-// during such a wait. `may_inherit` allows a hand-over to skip the wait (rule H2).
+// Starts the wait for competing announcements after this node has announced itself as leader. Must
+// not be called during such a wait. With `may_inherit`, a hand-over from the previous leader ends
+// the wait early (rule H2).
 void turn_lease_start_pending(struct engine *e, bool may_inherit);
 
 // Notes that the previous leader has named this node as successor (rule H2).
@@ -29,23 +30,23 @@ void turn_lease_become_successor(struct engine *e);
 
 bool turn_lease_may_inherit(const struct engine *e);
 
-// Lets the named successor start leading without the usual wait, once the transport has
-// acknowledged its turn announcement.
+// Makes this node lead without waiting for competing announcements, if the previous leader chose it
+// as successor and the transport has acknowledged its own announcement.
 void turn_lease_inherit(struct engine *e, struct effects *fx);
 
 // Ends this node's turn if its time is up or the keepalive has expired.
 void turn_lease_expire(struct engine *e, struct effects *fx);
 
-// Starts or abandons the turn that this node has announced, once the wait for competing
-// announcements is over. Returns true if the node starts or continues to lead.
+// Decides whether this node becomes leader, once it has announced itself and waited for competing
+// announcements. Returns true if it starts or continues to lead.
 bool turn_lease_resolve(struct engine *e, struct effects *fx);
 
 // Requests an acknowledgement from the link if one is due (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx);
 
-// Records whether the timer that checks for a suspended process fired on time. Call for each timer
-// input (rule Y1). After a late timer another node may already lead, so this node must step down as
-// soon as any other node announces a turn.
+// Records whether the timer that detects a suspended process fired on time (rule Y1). Call for each
+// timer input. If it was late, another node may already lead, so this node steps down at the next
+// leadership announcement that it receives.
 void turn_lease_note_awake(struct engine *e);
 void turn_lease_give_up(struct engine *e, enum untag_reason reason, struct effects *fx);
 
@@ -56,14 +57,14 @@ void turn_lease_end_tag(struct engine *e, enum untag_reason reason, struct effec
 // Gives up this node's turn because the node `by` has won a leadership conflict.
 void turn_lease_lose(struct engine *e, struct name by, struct effects *fx);
 
-// Ends this node's turn because another node has announced an early takeover (rule W2).
+// Steps down because another node has sent notice that it replaces this leader early (rule W2).
 void turn_lease_superseded(struct engine *e, struct effects *fx);
 
-// After a suspend, abandons a turn that has not started yet, and ends a running turn that is no
-// longer valid (rule J4).
+// Call after the process was suspended. Withdraws this node's pending leadership announcement, and
+// steps down if its leadership has expired meanwhile (rule J4).
 void turn_lease_forget_pending(struct engine *e, struct effects *fx);
 
-// Shortens the turn if the cycle has become shorter (rule V1).
+// Ends this node's turn as leader sooner if the configured turn length was reduced (rule V1).
 void turn_lease_shorten(struct engine *e);
 
 // When this node must stop leading unless another acknowledgement arrives; NEVER if the transport

@@ -57,8 +57,8 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// A member's failure to publish a member list is remembered for at least this many turns. If the
-// channel is split in two, that is long enough to observe four such failures from the other side.
+// A leader's failure to publish the member list is remembered for at least this many turns. If a
+// network fault blocks the lists of half the group, four such failures occur in that time.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
@@ -67,13 +67,13 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
            e->now_ns - node->last_message_ns <= periods * cycle_max_ns(e);
 }
 
-// Whether too many member lists are missing: a live member published none in its last `turns`
-// turns, or all members together missed more than VIEWLESS_MAX. For a leader whose lease has timed
-// out, one missing list is enough, because its turn announcements arrive while its heartbeats do
-// not.
+// Whether so many member lists failed to arrive that their channel seems blocked. Each rotating
+// leader must publish one per turn. The result is true if one live member missed `turns` lists in a
+// row, or all members together missed more than VIEWLESS_MAX. One miss is enough for a member whose
+// heartbeats, which use the same channel, have timed out too.
 //
-// A member that no longer takes turns cannot reset its count of missing lists, so the count
-// expires: after one full rotation, or after one turn if only one list was missing.
+// A member that no longer leads cannot reset its count, so the count expires: after one full round
+// of all leaders, or after one turn if only one list was missing.
 static bool has_missed_views(const struct engine *e, int turns)
 {
     int64_t round = params_ring_size(&e->params) + 1;
@@ -95,17 +95,18 @@ static bool has_missed_views(const struct engine *e, int turns)
     return has_missed || total > VIEWLESS_MAX;
 }
 
-// One missing member list normally does not block leadership claims, because its publisher may
-// simply have died and failover must not be delayed. Until the first heartbeat has been seen,
-// however, nothing proves that the channel works, so one missing list then blocks claims for one
-// turn.
+// Whether the channel for member lists and heartbeats is probably blocked, so that this node must
+// not claim leadership. That normally takes two missing lists: after one, its publisher may simply
+// have died, and failover must not be delayed. Until a heartbeat has proved that the channel works,
+// one missing list is enough, for one turn.
 bool partition_is_likely(const struct engine *e)
 {
     return has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
-// The leader steps down only after three member lists in a row are missing. At 5 % packet loss, two
-// in a row go missing about once an hour.
+// Whether the channel for member lists is certainly blocked, so that the leader must step down.
+// That takes three missing lists in a row, because at 5 % packet loss two in a row go missing about
+// once an hour.
 bool partition_is_certain(const struct engine *e)
 {
     return has_missed_views(e, VIEWLESS_MAX);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Which members may become the steady leader, and in which order (rule L2).
+// Decides which members may become the long-term (non-rotating) leader, and in which order
+// (rule L2).
 #ifndef CORE_LEASE_CANDIDATES_H
 #define CORE_LEASE_CANDIDATES_H
 
@@ -16,9 +17,9 @@ node_id best_other_candidate(const struct engine *e);
 // leadership before it. The designated backup comes first; the previous leader is not counted.
 uint32_t candidate_rank(const struct engine *e);
 
-// These functions detect a partial network failure, in which turn announcements still arrive but
-// the channel for member lists and lease messages is blocked (rule S2). If that is likely, this
-// node must not claim leadership. If it is certain, the leader must step down.
+// These functions detect a network failure that blocks only the channel for member lists and
+// heartbeats, while other messages still arrive (rule S2). If such a failure is likely, this node
+// must not claim leadership. If it is certain, the leader must step down.
 bool partition_is_likely(const struct engine *e);
 bool partition_is_certain(const struct engine *e);
 

@@ -18,8 +18,9 @@ void epoch_raise(struct engine *e, int64_t epoch)
     e->epoch.highest = later(e->epoch.highest, epoch);
 }
 
-// Records the epoch of a lease message. Only heartbeats raise `highest`, which the leader must stay
-// above; otherwise every failed leadership claim would force the leader to take a new epoch.
+// Records the epoch (fencing token) in a claim, heartbeat or other lease message. Only heartbeats
+// raise `highest`. The leader takes a new epoch whenever `highest` exceeds its own, and a failed
+// claim by another node should not force that.
 void epoch_seen(struct engine *e, const struct message *m)
 {
     e->epoch.claimed = later(e->epoch.claimed, m->epoch);

@@ -39,8 +39,8 @@ int64_t lease_free_ns(const struct engine *e, bool is_forced)
 
 // --- Sending -----------------------------------------------------------------------------------
 
-// The sequence number is derived from the clock, so that it keeps growing when the same process
-// leaves the group and joins again.
+// Starts an outgoing lease message with the next sequence number. That number is derived from the
+// clock, so that it keeps growing when the same process leaves the group and joins again.
 static struct message *send_message(struct engine *e, enum message_type type, struct effects *fx)
 {
     struct message *m = emit_send(e, fx, type);
@@ -70,9 +70,9 @@ static int64_t end_ns(const struct engine *e)
     return earlier(e->now_ns + length_ns - length_ns / 50, legacy_steady_limit_ns(e));
 }
 
-// Records a lease renewal that has just been sent. Only the oldest and the newest unacknowledged
-// renewal are stored. The oldest is acknowledged first, so the lease keeps being extended however
-// many renewals are in flight.
+// Records a lease renewal that has just been sent. Of the renewals that await acknowledgement, only
+// the oldest and the newest are stored. Keeping the oldest ensures that the lease is extended even
+// if new renewals are sent faster than they are acknowledged.
 static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 {
     struct lease *lease = &e->lease;
@@ -100,8 +100,9 @@ static node_id choose_deputy(const struct engine *e)
     return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
-// Whether a heartbeat sent now might arrive only after the backup leader has begun to take over.
-// The backup leader takes over one maximum latency sooner than any other node would (rule L3).
+// Whether the lease is so close to expiry that a heartbeat sent now might arrive too late to stop
+// the backup leader from taking over. That node waits one maximum latency less than the others
+// (rule L3).
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
@@ -141,8 +142,8 @@ static bool counts(const struct engine *e, const struct renewal *renewal)
     return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
 }
 
-// Extends the lease by an acknowledged renewal. The backup leader named in that renewal must
-// confirm any late heartbeats from now on.
+// Extends the lease, because the transport has acknowledged this renewal. The renewal also names
+// the backup leader, which from now on must confirm any heartbeat that is sent late.
 static void apply_renewal(struct engine *e, struct renewal renewal)
 {
     struct lease *lease = &e->lease;
@@ -194,7 +195,8 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
                        lease_waits_end_ns(e, false) > e->now_ns + e->params.gap_ns;
     lease->is_successor = is_successor;
     lease->claimed_ns = e->now_ns;
-    // The claim is abandoned unless it is acknowledged within one lease duration.
+    // Give up the attempt to become leader unless the transport acknowledges the claim within one
+    // lease duration.
     lease->counted.end_ns = end_ns(e);
     emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
     send_claim(e, fx);
@@ -303,9 +305,9 @@ void lease_expire(struct engine *e, struct effects *fx)
 
 // --- Hand-over ---------------------------------------------------------------------------------
 
-// Asks the successor to confirm before this node steps down, so that the service is not stopped for
-// a successor that is dead. To confirm, the successor must also empty its receive queue, which
-// allows it to lead at once afterwards (rule L5).
+// Starts handing leadership to `successor`, which must confirm before this node steps down
+// (rule L5). That avoids stopping the service for a dead successor. It also makes the successor
+// read all its queued messages, so that it can lead at once afterwards.
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
@@ -364,8 +366,8 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
     }
 }
 
-// Shortens the lease if needed, because other nodes now wait only for the longest lease that the
-// new parameters allow.
+// Shortens this node's lease to the maximum that the changed parameters allow, because other nodes
+// will no longer wait beyond that.
 void lease_params_changed(struct engine *e)
 {
     struct lease *lease = &e->lease;
@@ -378,9 +380,9 @@ void lease_params_changed(struct engine *e)
 
 // --- Time --------------------------------------------------------------------------------------
 
-// Gives up this node's lease, or its claim to leadership, if it is no longer entitled to it. A
-// claim is also dropped if the process was suspended, because a node that joined meanwhile has not
-// seen the claim.
+// Gives up the lease, or the attempt to obtain it, if this node may no longer lead. An attempt is
+// also given up if the process was suspended, because a node that joined meanwhile does not know of
+// it.
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
@@ -440,7 +442,8 @@ int64_t lease_due_ns(const struct engine *e)
         return NEVER;
     }
     if (!legacy_steady_allows_lease(e)) {
-        // Due at once: this node is no longer the nominated leader and must give up the lease.
+        // The group includes older releases, and the member list no longer names this node as
+        // leader. The lease must be given up at once.
         return e->now_ns;
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);

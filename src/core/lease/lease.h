@@ -7,8 +7,8 @@
 
 void lease_init(struct engine *e);
 
-// Starts or restarts a claim for leadership. A named successor (`is_successor`) leads as soon as
-// its claim takes effect (rule L5).
+// Starts or restarts this node's attempt to become leader. If the old leader chose it as successor
+// (`is_successor`), it does not wait for competing claims (rule L5).
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx);
 
 // Ends this node's claim or leadership at once, without naming a successor. Does nothing if there
@@ -24,8 +24,8 @@ void lease_retain(struct engine *e, bool retains, struct effects *fx);
 // (rule L5).
 void lease_hand_over(struct engine *e, node_id successor);
 
-// Emits a `release` message, which followers use to answer the leader. The caller may fill in more
-// fields.
+// Sends a `release` message, which gives up a lease or carries a follower's reply to the leader.
+// The caller may fill in more fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
 // Handles another process's lease message while this node leads or claims leadership (rule L4).

@@ -59,8 +59,9 @@ static int64_t span_ns(const struct engine *e, const struct message *m, int64_t 
 
 // --- Messages ----------------------------------------------------------------------------------
 
-// Stops waiting for a named successor at the next leader's first heartbeat, or when the successor
-// declines or leaves (rule L5).
+// After a hand-over, other nodes refrain from claiming leadership so that the chosen successor can
+// take over. This function ends that wait when a new leader sends its first heartbeat, or when the
+// successor declines or leaves (rule L5).
 static void end_successor_waits(struct engine *e, node_id sender, const struct message *m)
 {
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
@@ -172,8 +173,9 @@ void lease_waits_gone(struct engine *e, node_id id, uint64_t incarnation)
 
 // --- Disconnects and reconnects ------------------------------------------------------------------
 
-// Another node may have taken the lease while this node was not receiving. That lease is assumed to
-// be as long as the last known one, but no longer than the keepalive timeout (rule J3).
+// Starts a wait during which this node must not lead, because another node may have obtained a
+// lease while messages were being lost. That lease is assumed to be as long as the last known one,
+// but no longer than the keepalive timeout (rule J3).
 void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
@@ -182,10 +184,10 @@ void lease_waits_resume(struct engine *e)
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
 }
 
-// Whether the last leader may have disappeared only because the broker failed, in which case it
-// gets priority after reconnecting (rule L9). That is still possible if it was reported as gone
-// just now, because a broker that shuts down may report that before it disconnects this node. If
-// the broker hangs instead, the leader's lease expires before the disconnect.
+// Whether the last leader may still be alive and only the broker has failed. That leader then gets
+// the first chance to lead after the reconnect (rule L9). A very recent report that it is gone does
+// not rule it out, because a broker may send one while shutting down. Nor does its lease expiring
+// while the broker hangs.
 static bool leader_may_resume(const struct engine *e)
 {
     node_id leader = e->lease_waits.leader;

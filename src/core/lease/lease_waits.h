@@ -22,9 +22,9 @@ void lease_waits_for_successor(struct engine *e, node_id successor, const struct
 // Call when this node has become the leader.
 void lease_waits_lead(struct engine *e);
 
-// Records that this node's own lease has expired, so that it may reclaim leadership first after an
-// outage. If the broker hangs, the lease expires before the connection is reported as down
-// (rule L9).
+// Records that this node's lease has expired, which gives it the first chance to lead again after a
+// broker outage (rule L9). This is needed because a hanging broker lets the lease expire before any
+// disconnect is reported.
 void lease_waits_lapse(struct engine *e);
 
 // Records that the transport has reported a process as gone (rule L6). An `incarnation` of 0
@@ -50,9 +50,9 @@ const struct lease_wait *lease_waits_leader(const struct engine *e);
 // The earliest time at which a known leader's lease expires; NEVER if there is no such lease.
 int64_t lease_waits_timeout_ns(const struct engine *e);
 
-// Processes one expired lease of another leader. Returns that leader if it should be marked as
-// failed, which requires that it has been silent for the maximum latency while this node's
-// connection worked. Otherwise returns NODE_ABSENT.
+// Processes one expired lease of another leader. Returns that leader if it has probably failed: it
+// has been silent for the maximum latency although this node's connection worked. Otherwise returns
+// NODE_ABSENT.
 node_id lease_waits_take_timed_out(struct engine *e);
 
 #endif

@@ -17,9 +17,9 @@ void legacy_steady_init(struct engine *e)
     legacy->limit_ns = legacy->waits_end_ns = LONG_AGO_NS;
 }
 
-// After a disconnect, assumes that a node of an older release may have joined, until a member list
-// shows otherwise. The previous leader skips this precaution, so that it can resume leading quickly
-// (rule L9).
+// Handles a disconnect. A node of an older release, which does not support leases, may join during
+// the outage, so one is assumed until a member list shows otherwise. The previous leader skips this
+// precaution, so that it can resume leading quickly (rule L9).
 void legacy_steady_link_down(struct engine *e)
 {
     e->legacy.all_use_lease &= e->lease_waits.resumer == SELF;
@@ -27,9 +27,10 @@ void legacy_steady_link_down(struct engine *e)
     e->legacy.report_ns = NEVER;
 }
 
-// Cancels the previous leader's fast return to leadership after an outage, because the group has
-// kept running and a node of an older release may lead by now (rule L9). A claim that has already
-// started continues, since nothing was received for twice the maximum latency before it.
+// After an outage, the previous leader may normally resume at once (rule L9). This function cancels
+// that when a message shows that the group kept running, because a node of an older release may
+// lead by now. A claim that has already started continues, since twice the maximum latency of
+// silence preceded it.
 void legacy_steady_turn_received(struct engine *e)
 {
     if (e->legacy.named == NODE_ABSENT && e->lease_waits.resumer == SELF &&
@@ -38,7 +39,8 @@ void legacy_steady_turn_received(struct engine *e)
     }
 }
 
-// How long a node of an older release leads after a member list has nominated it.
+// Returns how long a node of an older release acts as leader after a member list has named it as
+// such.
 static int64_t legacy_lease_ns(const struct engine *e)
 {
     return 2 * (e->params.cycle_ns + e->params.gap_ns);
@@ -117,8 +119,8 @@ void legacy_steady_message_received(struct engine *e, node_id sender, const stru
 
 // --- Waiting for a leader of an older release (rule O3) ------------------------------------------
 
-// Records until when a nominated node may lead. One maximum latency is added, because the
-// nomination may reach that node later than this one.
+// Records until when a node may act as leader now that a member list has named it as such. One
+// maximum latency is added, because the list may reach that node later than this one.
 void legacy_steady_may_lead(struct engine *e, node_id id)
 {
     if (id == NODE_ABSENT || id == NODE_UNKNOWN) {
@@ -132,8 +134,8 @@ void legacy_steady_may_lead(struct engine *e, node_id id)
 }
 
 // Whether a node of an older release has stopped leading. Its resignation message may be lost, so
-// any message counts that arrives twice the maximum latency after another node was nominated. By
-// then the node has seen that nomination and stepped down.
+// any message from it also counts if it arrives at least twice the maximum latency after a member
+// list named another leader. By then the node has seen that list and stepped down.
 static bool has_ended(const struct engine *e, node_id id, const struct node *node)
 {
     bool has_read_name =
@@ -142,9 +144,10 @@ static bool has_ended(const struct engine *e, node_id id, const struct node *nod
            node->ready == READY_NO || has_read_name;
 }
 
-// Returns when a leader of an older release has certainly stopped leading. If it is reported as
-// gone, the `takeover` setting determines the wait. If the transport does not report presence, the
-// time is measured from the leader's last message, because a live leader answers every nomination.
+// Returns when a leader that runs an older release has certainly stopped leading. If the transport
+// has reported it as gone, the `takeover` setting determines the wait. On a transport without such
+// reports, the wait starts at the leader's last message, because a live leader answers every member
+// list.
 static int64_t role_end_ns(const struct engine *e, const struct node *node, bool uses_presence)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -160,7 +163,7 @@ int64_t legacy_steady_wait_end_ns(const struct engine *e)
 {
     int64_t last_ns = LONG_AGO_NS;
     if (e->now_ns > e->legacy.waits_end_ns + e->params.gap_ns) {
-        return last_ns; // all waits are long over; skip the scan of the node table
+        return last_ns; // no older release can still be leading; skip the table scan
     }
     bool uses_presence = has_presence(e);
     for (uint32_t position = 0; position < e->nodes.count; position++) {
@@ -175,8 +178,8 @@ int64_t legacy_steady_wait_end_ns(const struct engine *e)
 
 // --- Choosing the leader to nominate -------------------------------------------------------------
 
-// Whether the nominated leader has stopped answering member lists. Applies only if the transport
-// does not report it as present, and only while messages from other nodes still arrive.
+// Whether a node that the member lists name as leader has stopped responding to them. Always false
+// if the transport reports it as connected, or if other nodes' messages do not arrive either.
 static bool is_silent(const struct engine *e, node_id id)
 {
     const struct node *node = nodes_get(&e->nodes, id);
@@ -194,9 +197,9 @@ static bool may_be_named(const struct engine *e, node_id id)
     return may_lead && nodes_get(&e->nodes, id)->rank > 0 && !is_silent(e, id);
 }
 
-// Chooses the leader to nominate in the member list. Older releases obey the nomination, so it
-// changes only when necessary. If all members support leases, the lease holder is nominated, in
-// case a node of an older release joins later.
+// Chooses the node that the member list names as leader. Older releases, which have no leases,
+// follow that choice, so it changes only when necessary. If all members support leases, the lease
+// holder is named, in case a node of an older release joins later.
 static node_id choose_name(const struct engine *e)
 {
     node_id leader = holds_lease(e)                  ? SELF
@@ -222,8 +225,8 @@ bool legacy_steady_name_is_outdated(const struct engine *e)
     return group_is_mixed(e) && choose_name(e) != e->legacy.named;
 }
 
-// Returns when to repeat the leader nomination. The repeat is needed because a node of an older
-// release ignores nominations for twice the maximum latency after it starts.
+// Returns when to resend the member list that names a new leader, or NEVER. A node of an older
+// release ignores being named for twice the maximum latency after it starts.
 int64_t legacy_steady_repeat_ns(const struct engine *e)
 {
     if (!group_is_mixed(e) || e->legacy.named == NODE_ABSENT) {
@@ -237,10 +240,10 @@ int64_t legacy_steady_repeat_ns(const struct engine *e)
 
 // --- The most recently nominated leader (rule O2) ------------------------------------------------
 
-// Extends the time for which this node may lead, after it was nominated again. The new period
-// normally starts now. It is backdated if the nomination may have waited in a queue (rule J4), or
-// if the transport does not report presence, because peers then measure it from this node's last
-// message.
+// Extends the time for which this node may lead, because a member list has named it as leader
+// again. The period normally starts now. It starts earlier if the list may have waited in a queue
+// (rule J4), or if the transport does not report disconnects, because peers then count from this
+// node's last message.
 static void extend_limit(struct engine *e)
 {
     int64_t last_message_ns = later(e->beacons.last.at_ns, e->vers.last_vers_ns);
@@ -252,9 +255,9 @@ static void extend_limit(struct engine *e)
         later(e->legacy.limit_ns, named_ns + legacy_lease_ns(e) - params_slack_ns(&e->params));
 }
 
-// Tells nodes of older releases that this node no longer leads. If it was nominated only just now,
-// the resignation might reach them before the nomination does, so it is repeated after the next
-// member list.
+// Tells nodes of older releases that this node no longer leads. If a member list named it as leader
+// only just now, they might receive the resignation before that list, so the resignation is
+// repeated after the next list.
 static void resign(struct engine *e)
 {
     struct node *self = nodes_get(&e->nodes, SELF);
@@ -282,8 +285,9 @@ static void change_name(struct engine *e, node_id who)
     legacy->report_ns = is_legacy && group_is_mixed(e) ? e->now_ns + e->params.gap_ns : NEVER;
 }
 
-// Records which node was nominated as leader. If it is this node, the nomination is trusted only if
-// no different one arrived within the maximum latency, because messages may be reordered.
+// Records which node a member list names as leader. If that is this node, it relies on the list
+// only if no list named another node within the last maximum latency, because messages may be
+// reordered.
 static void adopt_name(struct engine *e, node_id who)
 {
     struct legacy_steady *legacy = &e->legacy;
@@ -313,8 +317,8 @@ void legacy_steady_complete_view(struct engine *e, struct message *view)
     adopt_name(e, who);
 }
 
-// Answers this node's nomination as leader with a status message. If the transport does not report
-// presence, that message tells the peers that this node is alive, which it must do to keep leading.
+// Sends a status message in reply to a member list that names this node as leader. If the transport
+// does not report disconnects, peers accept a leader only while such replies show that it is alive.
 static void respond_to_naming(struct engine *e, node_id turn_leader, struct effects *fx)
 {
     bool is_reported = turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->present;
@@ -323,7 +327,7 @@ static void respond_to_naming(struct engine *e, node_id turn_leader, struct effe
         return;
     }
     if (e->now_ns < e->suspend.quiet_until_ns || link_is_slow(e)) {
-        // Send later, because the process was just suspended or the connection is slow
+        // Delay the reply, because the process was just suspended or the connection is slow
         // (rules J4, J6).
         vers_introduce_soon(e);
     } else {
@@ -336,9 +340,9 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
     return rank > 0 ? nodes_find(&e->nodes, view->members.names[rank - 1]) : NODE_UNKNOWN;
 }
 
-// Handles the leader nomination in a received member list. If the sender does not hold the turn,
-// the list is a hand-over between nodes of older releases; this node then only records that the
-// nominated node may be leading.
+// Processes the leader that a received member list names. A list that does not come from the
+// rotating leader is a hand-over between nodes of older releases; this node then only records that
+// the named node may be leading.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx)
 {
@@ -348,7 +352,7 @@ void legacy_steady_view_received(struct engine *e, const struct message *view, b
         return;
     }
     if (turn_leader != NODE_UNKNOWN && nodes_get(&e->nodes, turn_leader)->send_only_ns != 0) {
-        return; // ignore a turn holder that cannot receive (rule F6)
+        return; // ignore a list from a leader that cannot receive (rule F6)
     }
     bool all_support = view->rules >= RULES_LEASE && may_trust_rules(e);
     adopt_support(e, view, all_support);
@@ -357,7 +361,8 @@ void legacy_steady_view_received(struct engine *e, const struct message *view, b
         respond_to_naming(e, turn_leader, fx);
     }
     if (who == SELF && is_lower) {
-        legacy_steady_may_lead(e, SELF); // the list is outdated, so its nomination is not adopted
+        // The list is outdated, so this node does not lead, although older releases may think so.
+        legacy_steady_may_lead(e, SELF);
     } else {
         adopt_name(e, who != NODE_UNKNOWN ? who : NODE_ABSENT);
     }

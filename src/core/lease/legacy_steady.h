@@ -9,48 +9,48 @@
 
 void legacy_steady_init(struct engine *e);
 void legacy_steady_link_down(struct engine *e);
-// Call when a message arrives that says whose turn it is.
+// Call when a message arrives that says which node is the rotating leader.
 void legacy_steady_turn_received(struct engine *e);
 
 // Updates what is known about the sender's lease support, from a join, status or lease message.
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m);
 
-// Handles the leader nomination in a received member list. `is_lower` means that the list is
-// outdated.
+// Processes the leader that a received member list names. `is_lower` means that the list is older
+// than the current one.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx);
 
-// Fills in the nominated leader and the protocol version in the member list that this node
-// publishes.
+// Completes an outgoing member list with the node that older releases should accept as leader, and
+// with the protocol version that all candidates support.
 void legacy_steady_complete_view(struct engine *e, struct message *view);
 
-// Records that a node may be the steady leader, even if this node has not seen it nominated. Does
-// nothing for NODE_ABSENT and NODE_UNKNOWN.
+// Records that a node may be acting as long-term leader, even if this node has seen no member list
+// that names it. Does nothing for NODE_ABSENT and NODE_UNKNOWN.
 void legacy_steady_may_lead(struct engine *e, node_id id);
 
-// Whether, in a group with nodes of older releases, this node would nominate a different steady
-// leader than the last member list did.
+// Whether the next member list should name a different long-term leader than the last one did.
+// Always false unless the group includes older releases, which learn their leader from that list.
 bool legacy_steady_name_is_outdated(const struct engine *e);
 
-// When to repeat the nomination of a new leader, or NEVER. The repeat is needed because the
-// nominated node ignores a nomination that arrives within the maximum latency after a different
-// one.
+// Returns when to resend the member list that names a new leader, or NEVER. The named node ignores
+// the first copy if a list naming another node arrived less than the maximum latency before.
 int64_t legacy_steady_repeat_ns(const struct engine *e);
 
-// Whether this node may start a claim for leadership, and whether it may keep its claim or lease.
-// In a group with older releases, both require that this node is the nominated leader (rule O2).
+// Whether this node may try to become leader, and whether it may continue to try or to lead. In a
+// group with older releases, both require that the member list names this node as leader (rule O2).
 bool legacy_steady_allows_claim(const struct engine *e);
 bool legacy_steady_allows_lease(const struct engine *e);
 
-// The latest time to which this node may extend its lease; NEVER in a group without nodes of older
-// releases (rule O2).
+// Returns the latest time to which this node may extend its lease. Only groups that include older
+// releases have such a limit; otherwise the result is NEVER (rule O2).
 int64_t legacy_steady_limit_ns(const struct engine *e);
 
-// When all nominated nodes of older releases have certainly stopped leading (rule O3).
+// Returns the time by which every node of an older release has certainly stopped acting as leader
+// (rule O3).
 int64_t legacy_steady_wait_end_ns(const struct engine *e);
 
-// Emits the event that a node of an older release is the steady leader, one maximum latency after
-// that node was nominated.
+// Tells the application that a node of an older release is the long-term leader, one maximum
+// latency after a member list has named that node.
 void legacy_steady_due(struct engine *e, struct effects *fx);
 
 #endif

@@ -54,7 +54,7 @@ static int64_t earliest_claim_ns(const struct engine *e)
 }
 
 // Records the last time at which this node was not allowed to claim leadership. Each candidate's
-// delay is measured from that time, so that candidates still claim in order of rank.
+// staggered delay starts then, so that the best candidate claims first even after a long wait.
 void standby_note_blocked(struct engine *e)
 {
     if (e->lease.state != LEASE_IDLE || earliest_claim_ns(e) > e->now_ns || !is_eligible(e)) {
@@ -68,9 +68,9 @@ static bool may_inherit(const struct engine *e)
            lease_free_ns(e, false) <= e->now_ns;
 }
 
-// Returns when this node should claim leadership. The claim is postponed after a suspend until
-// queued messages are read (rule J4), and on a slow connection to avoid adding load (rule J6). A
-// failed claim is not retried before the normal repeat interval has passed.
+// Returns when this node should claim leadership. After a suspend it first reads the queued
+// messages (rule J4). On a slow connection it waits, to avoid adding load (rule J6). After a failed
+// claim it waits for the normal retry interval.
 static int64_t claim_ns(const struct engine *e, uint32_t rank)
 {
     int64_t gap_ns = e->params.gap_ns;
@@ -125,9 +125,9 @@ static bool preempts(const struct engine *e, node_id leader)
            e->config.preference.prefer > nodes_get(&e->nodes, leader)->preference.prefer;
 }
 
-// Handles the leader's heartbeat as a follower. If this node is the backup leader, it also starts a
-// zero-length timer. Timers fire only when the receive queue is empty, so this limits how long a
-// later hand-over message can have been queued (rule L5).
+// Handles the leader's heartbeat as a follower. The backup leader also sets a timer for now. Timers
+// fire only when the receive queue is empty, so the backup leader then knows that a later hand-over
+// message cannot be older than that timer (rule L5).
 static void handle_heartbeat(struct engine *e, node_id leader, const struct message *heartbeat)
 {
     struct standby *standby = &e->standby;
@@ -146,10 +146,9 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     }
 }
 
-// Handles the leader's hand-over to this node (rule L5). The other nodes hold back their claims for
-// a limited time, and only within that time may this node lead at once. The time is measured from
-// when the receive queue was last empty, because the hand-over message may have been queued since
-// then.
+// Handles the message in which the leader hands over to this node (rule L5). Other nodes wait for
+// this node only for a limited time, and only within that time may it lead at once. The message may
+// have been queued, so the time is counted from when the receive queue was last empty.
 static void handle_succession(struct engine *e, const struct message *release)
 {
     struct standby *standby = &e->standby;
@@ -157,7 +156,8 @@ static void handle_succession(struct engine *e, const struct message *release)
     standby->response_seq = release->lease.seq;
     standby->response_epoch = release->epoch;
     standby->wake_ns = e->now_ns;
-    // A successor that cannot lead declines, so that the others need not wait.
+    // If this node cannot lead, it declines the hand-over, so that other nodes need not wait for
+    // it.
     standby->owes_response = !is_eligible(e);
     if (!standby->owes_response && release->epoch >= e->epoch.of_heartbeats) {
         standby->inherit_by_ns = standby->timer_ns + length_ns - length_ns / 50 - e->params.gap_ns;
@@ -180,9 +180,9 @@ void standby_received(struct engine *e, node_id sender, const struct message *m)
 
 // --- Telling joining nodes about the lease (rule L1) ---------------------------------------------
 
-// Schedules a message that tells a joining node about the leader's lease, in case the leader does
-// not answer itself. This is needed only for a lease longer than twice the maximum latency; a
-// joining node always waits long enough for a shorter one.
+// Schedules a message that tells a joining node how long the leader's lease still lasts, in case
+// the leader does not answer itself. Skipped for leases of up to twice the maximum latency, because
+// a joining node waits that long anyway.
 void standby_init_received(struct engine *e)
 {
     int64_t gap_ns = e->params.gap_ns;

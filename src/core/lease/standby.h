@@ -9,7 +9,8 @@
 void standby_init(struct engine *e);
 void standby_link_down(struct engine *e);
 
-// Records the current time if this node may not claim leadership yet. Call before each input.
+// If this node may not claim leadership yet, restarts the delay that precedes its claim. Call
+// before each input.
 void standby_note_blocked(struct engine *e);
 
 // Handles another node's lease message as a follower, and schedules any response.

@@ -72,9 +72,9 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
     }
 }
 
-// Whether to ignore a heartbeat because its sender can send but not receive; such a leader must not
-// keep the other nodes from electing one (rule F6). A heartbeat that names a backup leader is
-// accepted, because it shows that the sender knows of other nodes.
+// Whether to ignore a heartbeat because its sender can send but not receive. Such a leader must not
+// keep the other nodes from electing a new one (rule F6). A heartbeat that names a backup leader is
+// accepted, because it shows that the sender receives from other nodes.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&
@@ -206,8 +206,8 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     if (silent != NODE_ABSENT && !nodes_get(&e->nodes, silent)->gone) {
         emit_note(fx, NOTE_LEASE_EXPIRED, nodes_name(&e->nodes, silent));
         failure_detector_timed_out(e, silent, fx);
-        // The leader has failed, so its missing member lists do not indicate a network partition
-        // (rule L2).
+        // Forget the member lists that this leader failed to publish. Its failure explains them, so
+        // they are no sign of a network partition (rule L2).
         index_forget_misses(e, silent);
     }
 }

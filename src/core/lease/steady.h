@@ -18,23 +18,25 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
 // disabled, loses its tie-breaking value or shuts down.
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Applies the steady leader's rules to a received message. Call after all other handlers.
+// Passes a received message to the election of the long-term leader. Call after all other handlers.
 void steady_received(struct engine *e, const struct message *m, struct effects *fx);
 
-// Handles the inputs that concern only the steady leader, and INPUT_PEER_GONE.
+// Handles INPUT_PEER_GONE and the inputs that concern only the long-term leader.
 void steady_input(struct engine *e, const struct input *input, struct effects *fx);
 
 // Call when the group's parameters have changed (rule V1).
 void steady_params_changed(struct engine *e);
 
-// Gives up an expired lease and cancels a hand-over that has timed out. Call before each input.
+// Gives up this node's lease if it has expired, and cancels a hand-over of leadership that has
+// timed out. Call before each input.
 void steady_expire(struct engine *e, struct effects *fx);
 
-// Runs the steady leader's due timers. Called after each input.
+// Runs the due timers of the long-term leader's election and lease. Called after each input.
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 
-// Whether INPUT_HAND_OVER_STEADY would start a hand-over. NAME_NONE stands for any candidate.
+// Whether this node could hand long-term leadership over to `successor` now. NAME_NONE stands for
+// any candidate.
 bool steady_may_hand_over(const struct engine *e, struct name successor);
 
 #endif

@@ -48,10 +48,10 @@ void absence_ends(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->is_away = false;
 }
 
-// Records a member's planned absence from a member list, unless this node already knows that the
-// member is present or absent. An absence that has just expired locally is not restarted, although
-// other nodes' timers may run slightly longer. Otherwise the nodes would keep extending it for each
-// other forever.
+// Records a member's planned downtime as reported in a member list, unless this node already knows
+// the member's state. Downtime that has just ended by the local clock is not restarted: other
+// nodes' timers may run slightly longer, and the nodes would keep extending it for each other
+// forever.
 static void adopt_entry(struct engine *e, node_id id, uint32_t away_s, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Draining (rule S4): before work is reassigned under a new member list, the members get time to
-// confirm that they have stopped their old work. A confirmation (`drained` message) carries a list
-// number, and covers all lists up to that number.
+// Safe reassignment of work (rule S4). Each member works on one shard. When the member list
+// changes, the members get time to confirm with a `drained` message that they have stopped working
+// on their old shards. A confirmation carries a list number, and covers all lists up to that
+// number.
 #ifndef CORE_MEMBERSHIP_DRAIN_H
 #define CORE_MEMBERSHIP_DRAIN_H
 
@@ -10,48 +11,52 @@
 void drain_init(struct engine *e);
 
 // --- Confirmations awaited from members ---
-// Call when any node reports the current member list as stable.
+// Records that the current member list now assigns the shards. Call when any node reports that list
+// as stable.
 void drain_settled(struct engine *e);
 
-// Call before the current member list is replaced, or when an outdated list is received.
+// Records that the members may still be working on their shards. Call before the current member
+// list is replaced, or when an outdated list is received.
 void drain_new_view(struct engine *e);
 
-// Call before the node is evicted from the node table.
+// Remembers if the node may still be working on an old shard. Call before the node is evicted from
+// the node table.
 void drain_forget(struct engine *e, node_id id);
 
-// Handles a `drained` message. Returns true if the message confirms a newer member list than
-// before.
+// Handles a `drained` message, which confirms that its sender has stopped working on its old shard.
+// Returns true if the confirmation is new.
 bool drain_received(struct engine *e, const struct message *m);
 
-// Treats a leave message as confirmation that the sender's work has stopped (rule J2). Returns the
-// same as drain_received().
+// Treats a leave message as confirmation that the sender has stopped working on its shard
+// (rule J2). Returns true if the confirmation is new.
 bool drain_left(struct engine *e, node_id id);
 
-// Call when a node returns, because it may again have work under the current member list.
+// Call when a node that was gone returns. It may work on its shard again, so its confirmation that
+// it has stopped no longer counts.
 void drain_returned(struct engine *e, node_id id);
 
-// Whether any node has yet to confirm that its old work has stopped.
+// Whether any node has yet to confirm that it stopped working on its old shard.
 bool drain_is_awaited(const struct engine *e);
 
-// Writes flags for the nodes that have yet to confirm that their old work has stopped: one flag for
-// all nodes outside the member list, then one per member. Returns `waits`, or NULL if all have
-// confirmed.
+// Sets a flag in `waits` for each node that may still be working on its old shard. Element 0 covers
+// all nodes outside the member list; one element per member follows. Returns `waits`, or NULL if no
+// flag is set.
 const uint32_t *drain_waits(const struct engine *e, uint32_t waits[MEMBERS_MAX + 1]);
 
 // --- This node's confirmation ---
-// Whether the application has yet to stop work from an earlier member list, and still has time to
-// do so.
+// Whether the application is still working on a shard from an earlier member list, and its timeout
+// for stopping has not expired.
 bool drain_has_stale_work(const struct engine *e);
 
-// Call when this node gets a shard index, and with it work that must be stopped later.
+// Call when this node is assigned a shard. It must later confirm that it has stopped working on it.
 void drain_mark_undrained(struct engine *e);
 
-// Call when the application has stopped its work. Returns true if that confirmation was
-// outstanding.
+// Call when the application has stopped working on its old shard. Returns true if this node was
+// waiting for that.
 bool drain_done(struct engine *e);
 
-// Reads from a received member list which members have yet to confirm that their old work has
-// stopped. Schedules this node's confirmation if it is one of them.
+// Reads from a received member list which members may still be working on their old shards. If this
+// node is listed but has stopped, schedules a message that says so.
 void drain_adopt(struct engine *e, const struct members *members);
 
 // Cancels the scheduled `drained` message.

@@ -123,7 +123,8 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
 }
 
 // If a node returns after being gone for more than twice the maximum latency, the leader sends it
-// the turn order, because the node may have been in another network partition (rule H3).
+// the list of recent leaders, because the node may have been in another network partition
+// (rule H3).
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
@@ -198,11 +199,14 @@ static void note_readiness(struct engine *e, node_id id, const struct message *m
     } else if (m->type == MESSAGE_VERS && m->unready) {
         node->ready = READY_NO;
     } else if (node->ready == READY_NO && (m->type == MESSAGE_VERS || !node->is_actord)) {
-        node->ready = READY_UNKNOWN; // the node has restarted, or can lead again
-    } // a join message may arrive after the same node's status message, and must not override it
+        // The node has restarted or can lead again. An actord node's join message does not count
+        // here, because it may arrive after the status message that was sent with it.
+        node->ready = READY_UNKNOWN;
+    }
 }
 
-// Ignores a delayed leave message from an earlier process of the same name.
+// Marks the sender of a leave message as gone, unless the message is a delayed one from an earlier
+// process with the same name.
 bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, m->node);
@@ -220,17 +224,18 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx)
     note_gone(e, id, MEMBER_EXPIRED, fx);
 }
 
-// Marks a node as gone because it has been silent for too long. The time is backdated, so that the
-// node's next message marks it as alive again instead of being taken for a delayed one (rule H1).
+// Marks a node as gone because it has been silent for too long. `gone_ns` is backdated, because
+// messages that arrive just after that time are dismissed as delayed, and this node's next message
+// should count as a sign that it is alive (rule H1).
 static void mark_expired(struct engine *e, node_id id, struct effects *fx)
 {
     mark_gone(e, id, MEMBER_EXPIRED, fx);
     nodes_get(&e->nodes, id)->gone_ns = e->now_ns - e->params.gap_ns;
 }
 
-// Marks a leader whose lease has timed out as gone, but leaves it in the leader rotation. It may
-// only be frozen, and its applications may still rely on the promised end of its turn. Also, other
-// members may not have seen the timeout, and would then disagree on the turn order.
+// Marks the long-term leader as gone because its lease has timed out, but lets it keep its turns as
+// rotating leader. It may only be frozen, with applications that still rely on its current turn.
+// Also, members that have not seen the timeout would otherwise disagree on who leads next.
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
@@ -248,10 +253,10 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     }
 }
 
-// Marks long-silent members as gone while this node is the only one that takes turns as leader.
-// Dead members are normally detected by their missed turns (rule E1), but a lone leader renews its
-// turn before anyone can miss one. A live member that is able to lead would have sent a message by
-// now (rule D2).
+// Marks long-silent members as gone while this node is the only leader. A dead member is normally
+// detected when it misses its turn as leader (rule E1), but a sole leader renews its own turn
+// before anyone can miss one. A live member that can lead would have sent a message by now
+// (rule D2).
 static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 {
     if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
@@ -288,13 +293,12 @@ void failure_detector_evict_stale(struct engine *e, struct effects *fx)
         return;
     }
     if (id == e->order.expected && id != SELF) {
-        // Stop expecting this long-silent node to join the leader rotation. Otherwise a lone leader
-        // would expect it forever, because that leader renews its turn before the node can miss
-        // one.
+        // Stop expecting this long-silent node to be the next leader. A sole leader would otherwise
+        // expect it forever, because it renews its own turn before the node can miss one.
         order_expect_nobody(e);
     }
     if (id != SELF && !nodes_get(&e->nodes, id)->is_away) {
-        // Starts the node's planned absence, if it announced one.
+        // Report that the silent node has left, unless it has announced planned downtime.
         failure_detector_silent(e, id, fx);
     }
     node_cache_evict_stale(e, id);

@@ -18,8 +18,8 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
 // Reverses a false report that the node is gone.
 void failure_detector_refuted(struct engine *e, node_id id, struct effects *fx);
 
-// Handles a leave message. Returns true if it also newly confirms that the sender's old work has
-// stopped (rule S4).
+// Handles a leave message, which also confirms that the sender has stopped working on its shard
+// (rule S4). Returns true if that confirmation is new.
 bool failure_detector_left(struct engine *e, const struct message *m, struct effects *fx);
 
 // Call when a node has missed its expected turns (rule E1).
@@ -31,12 +31,13 @@ void failure_detector_expired(struct engine *e, node_id id, struct effects *fx);
 // Call when a leader's lease has timed out (rule L1).
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx);
 
-// Clears the `timed_out` flag of the node that sent a member list. Member lists and heartbeats use
-// the same channel, so that node's heartbeats can evidently arrive too (rule L2).
+// Clears the `timed_out` flag of the node that sent a member list. Heartbeats use the same channel
+// as member lists, so the list proves that the node's heartbeats can arrive again (rule L2).
 void failure_detector_view_received(struct engine *e, const struct message *view);
 
-// Updates the sender's entry from a message: whether it is alive, whether it can lead, and its
-// leadership preference. A history message only shows whether the leader that it reports can lead.
+// Updates the sender's table entry from a message: whether it is alive, whether it can lead, and
+// its priority as leader. A third node's report of who leads updates only whether that leader can
+// lead.
 void failure_detector_note_sender(struct engine *e, const struct message *m, struct effects *fx);
 
 // Marks silent members as gone, and evicts at most one node that has not been seen for a long time

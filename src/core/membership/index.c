@@ -76,8 +76,9 @@ static void give_up(struct engine *e, struct effects *fx)
 void index_link_up(struct engine *e, struct effects *fx)
 {
     e->index.heard_ns = e->now_ns;
-    e->index.usable_ns =
-        e->now_ns + index_lifetime_ns(e); // a partition may have healed during the disconnect
+    // Wait until other nodes' shard indexes have expired: a network partition may have healed
+    // during the disconnect.
+    e->index.usable_ns = e->now_ns + index_lifetime_ns(e);
     index_invalidate(e, fx);
     if (e->config.has_roster && !e->index.reported_settling) {
         report_settling(e, fx);
@@ -99,22 +100,21 @@ void index_expire(struct engine *e, struct effects *fx)
 }
 
 // --- The member list expected from each turn -----------------------------------------------------
-// Each leader must publish a member list during its turn, and a missing list is treated as a
-// network fault. Turn announcements alone do not prove full connectivity: a network path may drop
-// only large packets, and a bridge may forward only one channel. Announcements then reach both
-// sides, while each side has its own member lists.
+// Each rotating leader must publish a member list, and a missing list is treated as a network
+// fault. Receiving the leader's other messages does not prove full connectivity: a network path may
+// drop only large packets, and a bridge may forward only one channel. Each side of such a fault
+// would then assign shards by its own member list.
 
-// How long to wait for a new leader's member list. The leader publishes the list when its turn
-// starts, which in older releases can be three times the maximum latency after it announced the
-// turn.
+// Returns how long after a new leader's announcement its member list must arrive. The list is sent
+// when the node starts to lead, which in older releases can be three maximum latencies later.
 static int64_t view_wait_ns(const struct engine *e)
 {
     return e->params.gap_ns * 9 / 2 + 2 * params_slack_ns(&e->params);
 }
 
-// Records that a leader published no member list during its turn. Python peers and nodes that
-// cannot lead are exempt, because they never publish one. The exemption is checked only now,
-// because the leader's implementation may be unknown when its turn begins.
+// Records that a leader failed to publish a member list. Peers that run the Python implementation
+// and nodes that cannot lead are exempt, because they never publish one. That is checked here, at
+// the timeout, because it may not have been known when the node became leader.
 static void miss_view(struct engine *e, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, e->index.view_of);
@@ -131,8 +131,8 @@ static void miss_view(struct engine *e, struct effects *fx)
     index_invalidate(e, fx);
 }
 
-// Reports a partition if a member has failed to publish its member list in two turns in a row. A
-// single failure may only mean that the member died or was suspended.
+// Whether the channel for member lists seems blocked, because a member's list has failed to arrive
+// twice in a row. A single failure may only mean that the member died or was suspended.
 bool index_channel_is_partitioned(const struct engine *e)
 {
     bool is_partitioned = false;
@@ -149,8 +149,8 @@ void index_cancel_view_wait(struct engine *e)
     e->index.view_due_ns = NEVER;
 }
 
-// Whether a full-length turn has ended without its leader publishing a member list. Turns that were
-// cut short do not count; the threshold allows for message latency.
+// Whether the outgoing leader has led for a full turn without publishing a member list. A leader
+// that was replaced early is not blamed; the threshold allows for message latency.
 static bool has_passed_without_view(const struct engine *e)
 {
     int64_t two_gaps_ns = 2 * e->params.gap_ns;
@@ -175,9 +175,9 @@ void index_forget_misses(struct engine *e, node_id id)
     nodes_get(&e->nodes, id)->viewless = 0;
 }
 
-// Records that the sender has published its member list. The sender may be the previous turn's
-// leader. Older releases do not identify the sender, so their lists are attributed to the current
-// leader.
+// Records that a leader has published its member list as required. The list may come from the
+// previous leader. Lists from older releases do not identify their sender, and are credited to the
+// current leader.
 void index_view_received(struct engine *e, const struct message *m)
 {
     bool is_due = e->index.view_due_ns != NEVER;
@@ -193,8 +193,8 @@ void index_view_received(struct engine *e, const struct message *m)
     }
 }
 
-// Handles the timeout for the leader's member list. During a hand-over the missing list is not
-// counted as a fault, because the old leader has already stopped.
+// Handles the timeout for the member list that the leader must publish. If the leader is known to
+// have stopped and is being replaced, the missing list does not count as a network fault.
 void index_view_due(struct engine *e, struct effects *fx)
 {
     if (e->now_ns >= e->index.view_due_ns && e->handover.since_ns == NEVER) {
@@ -206,9 +206,8 @@ void index_view_due(struct engine *e, struct effects *fx)
 
 // --- Received messages ---------------------------------------------------------------------------
 
-// Records that a message has arrived. After a long silence, the next messages are treated as
-// possibly outdated, because they may have been queued by a stalled connection or during an
-// undetected suspend.
+// Records that a message has arrived. If it ends a long silence, the following messages are treated
+// as possibly outdated: a stalled connection or an undetected suspend may have delayed them.
 void index_note_traffic(struct engine *e)
 {
     int64_t alive_ns = e->config.lease_ns > 0 ? e->turn_lease.acked_ns : e->beacons.last.at_ns;
@@ -231,8 +230,9 @@ bool index_may_be_stale(const struct engine *e)
     return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns;
 }
 
-// Renews the shard index after a suspend. The member list may have waited in the queue, so the new
-// lifetime is measured from the last turn announcement that was read promptly, not from now.
+// Extends this node's right to its shard when the member list that confirms it may have been queued
+// during a suspend. The new lifetime therefore does not start now, but at the last leadership
+// announcement that was read without delay.
 static void renew_after_waking(struct engine *e)
 {
     const struct head *head = &e->turn.head;
@@ -241,8 +241,8 @@ static void renew_after_waking(struct engine *e)
     }
 }
 
-// A new shard index is not taken before `usable_ns`, because nodes from a healed network partition
-// may still use their old indexes.
+// Takes or renews this node's shard index (its position in the member list). It first waits until
+// `usable_ns`, because nodes from a healed network partition may still use their old indexes.
 void index_acquire(struct engine *e, struct effects *fx)
 {
     if (!view_matches_members(e) || e->now_ns < e->index.usable_ns ||

@@ -27,8 +27,8 @@ void index_view_due(struct engine *e, struct effects *fx);
 // Stops waiting for the current leader to publish its member list.
 void index_cancel_view_wait(struct engine *e);
 
-// Whether the channel for member lists (GROUP/@) seems to be partitioned: a member's turn
-// announcements arrive on the main channel, but its member lists do not arrive.
+// Whether the channel for member lists (GROUP/@) seems blocked: a leader's messages arrive on the
+// main channel, but the member lists that it must publish do not.
 bool index_channel_is_partitioned(const struct engine *e);
 
 // Gives up the shard index and restarts the wait for stable membership. Call when the members
@@ -41,8 +41,8 @@ void index_expire(struct engine *e, struct effects *fx);
 // Whether messages received now may have been queued: after a suspend (rule J4) or a long silence.
 bool index_may_be_stale(const struct engine *e);
 
-// Delays taking a new shard index until all indexes from the previous member list have expired.
-// Call when the list changes.
+// Makes this node wait before it works on a new shard, until all shard assignments of the previous
+// member list have expired. Call when the list changes.
 void index_await_old_indexes(struct engine *e);
 
 // Takes or renews this node's shard index, if allowed. Call when the member list is reported as

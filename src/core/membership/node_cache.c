@@ -5,8 +5,8 @@
 #include "core/base/predicates.h"
 #include "ranks.h"
 
-// Upper limit on the number of turns for which a silent node is remembered (rule H4). The normal
-// period is 2 * N * (rotation size) turns for N known nodes, which is long enough for every node to
+// Upper limit on how long a silent node is remembered, in leadership turns (rule H4). The usual
+// period is about 2 * (known nodes) * (rotating leaders) turns, in which every live node gets to
 // lead once (invariant I11).
 enum { FORGET_TURNS_MAX = 1000000 };
 

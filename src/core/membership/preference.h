@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Chooses the member that gets shard index 1: the current owner if it may stay, otherwise the
-// member with the highest preference (rule S3).
+// Chooses the first member of the member list: the current one if it may stay, otherwise the member
+// with the highest configured priority (rule S3).
 #ifndef CORE_MEMBERSHIP_PREFERENCE_H
 #define CORE_MEMBERSHIP_PREFERENCE_H
 
@@ -13,14 +13,14 @@ void preference_received(struct engine *e, node_id id, struct preference prefere
 // node's preference.
 bool preference_adopt(struct engine *e, const struct members *members);
 
-// Writes the members' encoded preferences in rank order. Returns `numbers`, or NULL if all are
-// zero.
+// Writes each member's leadership settings, encoded as one number, in member list order. Returns
+// `numbers`, or NULL if all are zero.
 const uint32_t *preference_encode_all(const struct engine *e, uint32_t numbers[MEMBERS_MAX]);
 bool preference_is_set(const struct node *node);
 
 // Returns the position in `ids` of the node that should be first in the member list, or `count` if
-// no node is eligible. `is_led` means that ids[0] is first in the current list, and keeps that
-// place unless it is preempted.
+// none may be. Set `is_led` if ids[0] is first already. It then stays first, unless it has set
+// `never` or a node with a higher priority has set `preempt`.
 uint32_t preference_choose_first(const struct engine *e, const node_id *ids, uint32_t count,
                                  bool is_led);
 

@@ -25,10 +25,10 @@ void ranks_relocate(struct engine *e, void *memory)
     memcpy(e->ranks.ids, from, e->ranks.count * sizeof *from);
 }
 
-// Whether the node counts as a member. Python peers never do, because they use no shard index. A
-// node that has sent nothing, and is not known to have left, counts if it is in the member list.
-// Local knowledge is not enough here: a node that has just joined learns of the others only
-// gradually, and a node that was suspended does not know who died meanwhile.
+// Whether the node counts as a member. Peers that run the Python implementation never do, because
+// they take no shard of the work. A node that this node has never heard from counts if the member
+// list names it and it is not known to have left: a new node learns of its peers only gradually,
+// and a suspended one misses changes.
 static bool is_member(const struct node *node)
 {
     if (node->is_away) {

@@ -5,9 +5,9 @@
 
 #include "core/base/engine_state.h"
 
-// Returns the size in bytes of the array of member ids. The array has up to twice as many entries
-// as the node table, because a received member list may name a whole table's worth of new nodes,
-// which evict others.
+// Returns the size in bytes of the array that holds the member list's node ids. It has up to twice
+// as many entries as the node table, because a received list may name enough new nodes to replace
+// the whole table.
 size_t ranks_bytes(uint32_t allocated);
 void ranks_init(struct engine *e, void *memory);
 void ranks_relocate(struct engine *e, void *memory);
@@ -21,7 +21,8 @@ void ranks_assign(struct engine *e, node_id id, uint32_t rank);
 // Re-evaluates whether a node counts as a member. Returns true if that has changed.
 bool ranks_update_member(struct engine *e, node_id id);
 
-// Re-evaluates whether a node is a member. If that has changed, this node gives up its shard index.
+// Re-evaluates whether a node is a member. If that has changed, this node stops working on its
+// shard, because the shards will be reassigned.
 void ranks_update_and_invalidate(struct engine *e, node_id id, struct effects *fx);
 
 // Whether a member list exists and all its members are in the node table.
