@@ -366,8 +366,9 @@ static enum drop read_data(struct reader *r, struct message *m)
     return drop;
 }
 
-// Reads the value of a key that is used on the member list channel (GROUP/@). On the main channel,
-// where `buffer` is NULL, these keys are skipped as unknown, except `steady`.
+// Reads the value of a key that belongs to the channel for member lists (GROUP/@). On the main
+// channel, `buffer` is NULL and these keys are skipped. The exception is the key `steady`, which
+// there means that the sender resigns as leader.
 static enum drop read_view_channel_key(struct reader *r, enum key key,
                                        struct members_buffer *buffer, struct message *m)
 {

@@ -117,12 +117,12 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
     }
 }
 
-// Writes the value of the key `steady` or `away` in a status message. In a member list the same
-// keys have different values.
+// Writes the value of the key `steady` or `away` in a status message. Member lists use the same two
+// keys with other meanings, and are handled elsewhere.
 static void write_vers_value(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {
-        write_bool(w, false); // false means that the sender resigns as steady leader (rule O2)
+        write_bool(w, false); // the sender is no longer the long-term leader (rule O2)
     } else {
         write_int(w, m->away_s);
     }
@@ -235,8 +235,8 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     }
 }
 
-// Whether the timing parameters are so short that a Python node would exit on receiving them,
-// unless the message sets `override` (rule M1).
+// Whether the message must set the key `override`. Without it, a peer that runs the Python
+// implementation exits on receiving timing parameters this short (rule M1).
 static bool needs_override(const struct params *p)
 {
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
