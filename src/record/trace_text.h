@@ -19,7 +19,8 @@ enum {
     TRACE_TEXT_EFFECTS_MAX = EFFECTS_MAX * (TRACE_TEXT_STORED + 24) + 1
 };
 
-// Formats a received message as "SENDER TYPE NAMES". A history message has no sender.
+// Formats a received message as "SENDER TYPE NAMES". SENDER is omitted for `hist` messages, which
+// do not name one.
 size_t trace_text_received(char text[TRACE_TEXT_MAX], const struct message *message);
 
 // Formats all effects of a step, one newline-terminated line each.
