@@ -368,8 +368,8 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
     if (plan->latency.max_ns < 0) {
         plan->latency.max_ns = plan->params.gap_ns / 20;
     }
-    // Peers are notified of a silent node after one cycle, which is also the default in scenario
-    // files that set no keepalive.
+    // Peers are notified of a silent node after one turn length, which is also the default in
+    // scenario files that set no keepalive.
     plan->hints.silence_ns = plan->params.cycle_ns;
     if (plan->drain_ns > 0 && !plan->has_roster) {
         return fail(options, "--drain", "requires --settle");

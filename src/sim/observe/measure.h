@@ -7,9 +7,8 @@
 #include "sim/world/world.h"
 
 struct run_stats {
-    // The numbers of leadership turns, of beacons (the broadcasts that claim a turn), and of turns
-    // claimed by more than one beacon. Counting starts once all nodes know the full leader
-    // rotation.
+    // The numbers of leadership turns, of broadcasts that claim a turn, and of turns that were
+    // claimed more than once. Counting starts once every node knows all rotating leaders.
     uint64_t slots, beacons, collided;
     // Fractions of the time with zero, one and several rotating leaders, counted from the first
     // leader.

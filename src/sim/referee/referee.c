@@ -158,9 +158,9 @@ static void on_slot(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     struct partition *partition = partition_of(r, node);
     uint64_t ring = ring_hash(&event->ring);
-    // The turn numbers that a node reports must increase. A node may repeat a number only with a
-    // different leader rotation, which happens when it learns late that two nodes claimed that
-    // turn.
+    // The leadership turn numbers that a node reports must increase. A number may repeat only with
+    // a different list of recent leaders, which happens when the node learns late that two nodes
+    // claimed that turn.
     if (event->slot < node_state->slot ||
         (event->slot == node_state->slot && ring == node_state->ring)) {
         add_violation(r, INVARIANT_I5, "%s reports the same time slot twice, or an earlier one",
@@ -334,9 +334,9 @@ static void change_members(struct referee *r, struct partition *from, struct par
     disturb(r, from, true);
 }
 
-// Handles a node's move to another network partition. The merged nodes must agree on one leader by
-// a deadline (invariant I4). That deadline applies only if both sides had a leader rotation, all
-// nodes moved at the same instant, and no further fault occurs.
+// Handles a node's move to another network partition, and sets the deadline by which the merged
+// nodes must agree on one leader (invariant I4). There is no deadline if one side had no leader, if
+// the nodes moved at different times, or if another fault follows.
 static void on_move(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);
@@ -450,8 +450,8 @@ void referee_check_deadlines(struct referee *r, int64_t now_ns)
     if (now_ns > r->now_ns) {
         check_indices(r);
         check_steady_leaders(r);
-        // The check for two leaders runs only when time advances, so an overlap of zero length
-        // passes.
+        // Check for two leaders only when time advances, so that one leader may start in the same
+        // instant as another stops.
         check_tagged(r);
         check_ready(r);
     }
@@ -497,7 +497,8 @@ void referee_observe(struct referee *r, const struct world_event *world_event)
     grow_nodes(r);
     referee_check_deadlines(r, world_event->now_ns);
     if (world_event->type == WORLD_DRAINED) {
-        // Peers cannot observe that the node's work has stopped, so no deadline is restarted.
+        // The node's application has stopped working on its old shard. Unlike a fault, this
+        // restarts no deadline, because peers cannot observe it.
         r->nodes[world_event->node].drain_start_ns = NEVER;
     } else if (world_event->type == WORLD_NOTIFIED_GONE) {
         observe_gone_notification(r, world_event->node, world_event->about);

@@ -23,8 +23,8 @@ enum invariant {
     INVARIANT_I10, // two nodes have the same shard index
     INVARIANT_I11, // a node waits too long for its turn as leader
     INVARIANT_I12, // a node waits too long for its shard index
-    // The wrong node has shard index 1: the index moved without a reason, or its owner contradicts
-    // the nodes' configured preferences.
+    // The wrong node is first in the member list: the first node was replaced without a reason, or
+    // contradicts the nodes' configured priorities.
     INVARIANT_I13,
     // A shard index is assigned before earlier owners have stopped their work or timed out.
     INVARIANT_I14,
@@ -34,7 +34,8 @@ enum invariant {
     INVARIANT_I17, // two steady (non-rotating) leaders in one network partition
     INVARIANT_I18, // no leader after many nodes started at once on a slow broker
     INVARIANT_I19, // the group has had no steady (non-rotating) leader for too long
-    INVARIANT_I20, // a new steady leader's epoch (fencing token) is not higher than all before
+    // A new long-term leader's epoch (fencing token) is not higher than all earlier ones.
+    INVARIANT_I20,
     INVARIANTS
 };
 

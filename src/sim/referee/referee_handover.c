@@ -16,9 +16,9 @@ static bool has_another(const struct referee *r, const struct partition *partiti
     return i < r->node_count;
 }
 
-// Returns the takeover that must follow when `node` stops leading. A fast takeover is required only
-// if the node was the sole leader of a stable group, because only then do all nodes agree on the
-// next leader. Otherwise `holder` in the result is NOBODY.
+// Returns the expectation that another node takes over quickly when `node` stops leading. That is
+// required only if `node` was the sole leader of a stable group, because only then do all nodes
+// agree on the next leader. Otherwise the result's `holder` is NOBODY.
 static struct handover begin_handover(struct referee *r, int node)
 {
     const struct partition *partition = partition_of(r, node);
@@ -77,8 +77,8 @@ static bool is_successor_present(const struct referee *r, struct name successor)
     return successor.len == 0 || (i < r->node_count && may_lead(r, i));
 }
 
-// Returns whether the network could deliver the leader's "not ready" message before the leader's
-// last beacon (its claim of the turn). Peers would then believe that the node can still lead.
+// Returns whether the network could reorder two of the leader's messages: its claim of leadership,
+// and its later message `vers` that it can no longer lead. Peers would then believe that it can.
 static bool may_be_overtaken(const struct referee *r, const struct handover *handover,
                              const struct message *vers)
 {
@@ -117,11 +117,11 @@ static int64_t later(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-// Returns the time by which a new leader must have taken over, given that the other nodes learned
-// of the old leader's end between `first_ns` and `last_ns`. The first candidate claims leadership
-// when it is notified, but no sooner than one maximum latency after the old leader's last
-// broadcast. The second candidate waits one maximum latency longer. If it was notified earlier,
-// both may claim at once, and the deadline allows for that.
+// Returns the deadline for a new leader, if the other nodes learned between `first_ns` and
+// `last_ns` that the old one had stopped. The first candidate claims leadership when it learns
+// that, but at least one maximum latency after the old leader's last claim (`beacon_ns`). The
+// second candidate waits one latency longer. If it learned earlier, both may claim at once, which
+// takes extra time.
 static int64_t successor_deadline_ns(const struct referee *r, int64_t beacon_ns, int64_t first_ns,
                                      int64_t last_ns)
 {
@@ -156,9 +156,9 @@ static int64_t notified_deadline_ns(const struct referee *r, const struct partit
                : successor_deadline_ns(r, partition->handover.beacon_ns, first_ns, last_ns);
 }
 
-// Returns the deadline for a new leader after the old leader announced that it resigns. If the
-// announcement names a successor, the deadline is one maximum latency earlier, unless another node
-// has claimed the next turn in the meantime.
+// Returns the deadline for a new leader after the old leader has resigned. A successor named by the
+// old leader must lead one maximum latency sooner than another node would, unless some node has
+// claimed leadership in the meantime.
 static int64_t resigned_deadline_ns(const struct referee *r, const struct partition *partition)
 {
     const struct handover *handover = &partition->handover;

@@ -64,8 +64,8 @@ void check_indices(struct referee *r)
 
 // --- Ownership of shard index 1, and stopping old work (invariants I13, I14) ---------------------
 
-// Checks that shard index 1 belongs to the node that the configured preferences select. Called once
-// all nodes have an index and the group is stable.
+// Checks that the configured priorities allow the first node of the member list to be first. Called
+// once the group is stable and every node has its shard.
 static void check_first(struct referee *r, const struct partition *partition, int64_t since_ns)
 {
     int first = 0;
@@ -74,8 +74,8 @@ static void check_first(struct referee *r, const struct partition *partition, in
         first++;
     }
     if (first == r->node_count || !world_is_ready(r->world, first)) {
-        // Nothing to check: no reachable node has index 1, or its owner is disabled and may not
-        // have announced its preference.
+        // Nothing to check: the first node of the member list is unreachable, or it is disabled and
+        // may not have announced its priority.
         return;
     }
     struct preference leader = world_preference(r->world, first);
@@ -94,9 +94,9 @@ static void check_first(struct referee *r, const struct partition *partition, in
     }
 }
 
-// Checks that a newly published member list does not take shard index 1 from a node that may keep
-// it. The check is skipped if that node is disconnected or disabled, because the others may then
-// not know the node or its preference.
+// Checks that a newly published member list does not replace the first member without a reason. The
+// check is skipped if that member is disconnected or disabled, because the others may then not know
+// it or its priority.
 void observe_view(struct referee *r, int node, const struct message *view)
 {
     int64_t since_ns = 0;
@@ -147,9 +147,9 @@ static bool has_met_since(const struct referee *r, const struct partition *parti
     return met;
 }
 
-// Returns whether `node` must know that `owner` had a shard index, and must therefore wait for the
-// work of `owner` to stop. The result is false after network partitions have merged, and if `node`
-// started too recently to have heard from an `owner` that is now disabled or dead (rule J1).
+// Returns whether `node` must know that `owner` had a shard, and must therefore wait until `owner`
+// stops working on it. It cannot know that after network partitions have merged, or if it started
+// too recently to have heard from an `owner` that is now disabled or dead (rule J1).
 static bool knows_of(const struct referee *r, int node, int owner)
 {
     const struct node_state *node_state = &r->nodes[owner], *observer = &r->nodes[node];
@@ -185,9 +185,9 @@ static void check_drained(struct referee *r, int node, const struct event *event
 
 // --- Every node gets a shard index in time (invariant I12) ---------------------------------------
 
-// Returns whether some node is allowed to have shard index 1; otherwise no node gets any index.
-// Only nodes that are eligible to lead count, because the group may have forgotten the others (rule
-// H4).
+// Returns whether some node's settings allow it to be first in the member list; otherwise no shards
+// are assigned. Only nodes that can lead count, because the group may have forgotten the others
+// (rule H4).
 static bool may_lead_any(const struct referee *r, const struct partition *partition)
 {
     bool any = false;
@@ -237,7 +237,8 @@ void observe_settled(struct referee *r, int node, const struct event *event)
     struct node_state *node_state = &r->nodes[node];
     check_drained(r, node, event);
     node_state->shares = shares_hash(&event->roster);
-    node_state->drain_start_ns = NEVER; // a node with a shard index has no old work left to stop
+    // A node that gets a new shard has finished with its old one.
+    node_state->drain_start_ns = NEVER;
     node_state->settled_ns = r->now_ns;
     if (node_state->index > 0 || event->index == 0 || event->index > event->roster.count) {
         add_violation(r, INVARIANT_I5,

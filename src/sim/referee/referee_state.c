@@ -46,8 +46,8 @@ int64_t gaps_ns(const struct referee *r, int tenths)
     return r->config.params.gap_ns / 10 * tenths;
 }
 
-// Returns the longest allowed time from the start of one leader's turn to the start of the next,
-// plus `cycles` - 1 further cycles (invariant I2).
+// Returns the longest allowed time between the starts of two successive leaders (invariant I2),
+// extended by `cycles` - 1 turn lengths.
 int64_t leaderless_bound_ns(const struct referee *r, int cycles)
 {
     return (cycles - 1) * r->config.params.cycle_ns +

@@ -44,7 +44,9 @@ struct node_state {
     bool recovered;
     // when the node's lease as steady (non-rotating) leader ends; 0 if it has none
     int64_t steady_ns;
-    int64_t former_met_ns; // met_ns of this node's earlier processes, whose lease may still run
+    // Until when this node's earlier processes were still catching up after a network change (their
+    // `met_ns`). Their lease may outlive them.
+    int64_t former_met_ns;
     // when the node's last reported lease ends; kept even if the process dies
     int64_t promised_ns;
     int64_t reported_ns;     // when the node last reported that it acquired or renewed its lease
@@ -95,7 +97,7 @@ struct partition {
     struct slots slots; // counts of leadership turns and of their claims, for the whole run
     // counts of leadership turns and of their claims, since the group became stable
     struct slots steady;
-    // the current turn began late because the expected leader did not claim it
+    // the current leader started late, because the expected one did not announce itself
     bool is_late;
     int64_t settles_ns;     // deadline for all nodes to have a shard index (invariant I12)
     int64_t converge_by_ns; // deadline for all nodes to have the same parameters (invariant I16)
@@ -104,7 +106,7 @@ struct partition {
     // When a node last reported gaining, renewing or losing its lease as steady (non-rotating)
     // leader (invariant I19).
     int64_t led_ns;
-    int64_t failover_by_ns; // deadline for the next steady leader, or NEVER (invariant I19)
+    int64_t failover_by_ns; // deadline for the next long-term leader, or NEVER (invariant I19)
 };
 
 struct referee {
@@ -116,7 +118,7 @@ struct referee {
     int partition_count;
     int64_t index_check_ns; // time of the next check for duplicate shard indexes (invariant I10)
     struct views *views;
-    // A node has become the steady leader, so check for a second one (invariant I17).
+    // A node has become the long-term leader, so check that there is no second one (invariant I17).
     bool steady_check_is_due;
     int *holders; // scratch array: the owner of each shard index
     int *tagged;  // the nodes that are the rotating leader now

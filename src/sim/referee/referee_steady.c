@@ -46,9 +46,9 @@ static bool counts(const struct referee *r, int node)
 }
 
 // Returns whether `successor` must still wait for the lease of the previous leader `old` to expire.
-// No wait is required if `old` was reported as gone (rule L6). Nor is it required if `successor`
-// joined too late to learn of the lease and the lease is longer than two maximum latencies (rule
-// L1).
+// It need not wait if `old` was reported as gone (rule L6), or if it could not know of the lease.
+// The latter applies if it joined after the last renewal and the lease is longer than the two
+// maximum latencies that every new node waits (rule L1).
 static bool is_owed_time(const struct referee *r, int old, int successor)
 {
     const struct node_state *node_state = &r->nodes[old];
@@ -73,7 +73,7 @@ static void check_until(struct referee *r, int successor)
     }
 }
 
-// Returns the first node numbered above `after` that is a steady leader in the partition, or
+// Returns the first node numbered above `after` that is a long-term leader in the partition, or
 // NOBODY.
 static int find_leader(const struct referee *r, const struct partition *partition, int after)
 {
@@ -163,17 +163,17 @@ static int64_t failover_ns(const struct referee *r, bool has_absent)
            (has_absent ? gaps_ns(r, 23) : 0) + tolerance_ns(r);
 }
 
-// Returns the time allowed for electing a steady (non-rotating) leader in a group that is not yet
-// stable. That includes time for a candidate to get a turn as rotating leader and to appear in the
+// Returns the time allowed for electing a long-term leader while the group's membership is still
+// changing. It includes time for a candidate to become known to its peers and to appear in the
 // member list.
 static int64_t election_ns(const struct referee *r)
 {
     return leaderless_bound_ns(r, 3) + merge_bound_ns(r) + failover_ns(r, true);
 }
 
-// Sets the deadline for the next steady (non-rotating) leader. There is a deadline only if `node`
-// is the leader, its failure is the only recent fault, and another node can take over. The deadline
-// is later if other candidates may have failed without being noticed.
+// Sets the deadline for replacing the long-term leader after a fault on `node`. There is none
+// unless `node` is that leader, no other fault was recent, and another node can take over. The
+// deadline is later if other candidates may have failed unnoticed.
 void expect_failover(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);
@@ -183,7 +183,8 @@ void expect_failover(struct referee *r, int node)
             has_successor |= may_lead(r, i) && r->nodes[i].index > 0;
             has_absent |= r->nodes[i].began_ns > 0 && !may_lead(r, i);
         } else if (i != node) {
-            // A node in another partition may still be listed as a member.
+            // A node in another partition may still be listed as a candidate, which delays the
+            // failover.
             has_absent |= r->nodes[i].began_ns > 0;
         }
     }

@@ -86,9 +86,8 @@ void check_ready(struct referee *r)
 
 // --- The time between turns (invariant I2) -------------------------------------------------------
 
-// Returns how many extra turns without a valid leader are allowed because some nodes can send but
-// not receive. Such a node takes three turns before its peers detect the fault, and the next such
-// node may then do the same.
+// Returns for how many extra turns the group may lack a leader because some nodes can send but not
+// receive. Each such node can claim three turns in a row before its peers detect the fault.
 static int send_only_turns(const struct referee *r, const struct partition *partition)
 {
     int count = 0;

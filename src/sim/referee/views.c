@@ -9,7 +9,7 @@ enum { VIEWS_MAX = 64 };
 struct published {
     int64_t view; // the member list's sequence number; 0 for an unused entry
     uint64_t publisher;
-    int first; // the node that has shard index 1 in this member list
+    int first; // the first node of this member list
     int64_t at_ns;
 };
 
@@ -49,8 +49,8 @@ static bool names(const struct views *views, const struct members *members, int 
     return found;
 }
 
-// Returns whether the preferences allow shard index 1 to move from member `first` to `second` (rule
-// S3).
+// Returns whether the configured priorities allow node `second` to replace node `first` at the head
+// of the member list (rule S3).
 static bool may_follow(const struct views *views, int first, int second)
 {
     struct preference before = world_preference(views->world, first),
@@ -58,9 +58,9 @@ static bool may_follow(const struct views *views, int first, int second)
     return first == second || before.never || (after.preempt && after.prefer > before.prefer);
 }
 
-// Returns the node from which this member list wrongly takes shard index 1, or -1. The list is
-// compared with its predecessor. If several lists have the predecessor's sequence number, the
-// change is legal if it is legal for any of them.
+// Returns the node that this member list wrongly displaces from first place, or -1. The list is
+// compared with the previous one. If several lists have the previous sequence number, the change
+// need only be legal for one of them.
 static int find_displaced(const struct views *views, const struct message *view, int first,
                           int64_t *since_ns)
 {

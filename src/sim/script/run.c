@@ -62,8 +62,8 @@ static void start_all(struct run *r)
 {
     const struct plan *plan = r->plan;
     char name[NAME_MAX_BYTES + 1];
-    // Delay between node starts: the broker's time per message if there is a broker, otherwise a
-    // fraction of a cycle for large groups.
+    // Delay between node starts: the broker's time per message if there is a broker, otherwise, for
+    // large groups, a fraction of a leader's turn.
     int64_t delay_ns = plan->broker_ns > 0            ? plan->broker_ns
                        : plan->nodes > STARTS_AT_ONCE ? plan->params.cycle_ns / STARTS_AT_ONCE
                                                       : 0;
@@ -87,7 +87,7 @@ static int leader(const struct world *world, bool steady)
     return -1;
 }
 
-// Kills the leader at a random time in the cycle that starts now. Returns the node, or -1 if there
+// Kills the leader at a random time within the next turn length. Returns the node, or -1 if there
 // is no leader.
 static int kill_leader(struct run *r)
 {

@@ -294,7 +294,7 @@ static bool check_hints(struct reader *r)
                    "silent node) must be at most 10 cycles");
 }
 
-// Validates the initial cycle length that each node may set for itself (rule V1).
+// Validates each node's own initial setting for the length of a leader's turn (rule V1).
 static bool check_cycles(struct reader *r)
 {
     struct scenario *s = r->scenario;

@@ -39,7 +39,7 @@ enum action_type {
     ACTION_INJECT,
     ACTION_HAND_OVER, // nodes[0] hands leadership to the node with the number `value`
     ACTION_AWAY,      // nodes[0] announces that it will be absent for `span_ns`
-    // `nodes` report that they have stopped the work for their old shard index
+    // the applications on `nodes` report that they have stopped working on their old shards
     ACTION_DRAINED,
     ACTION_NOTIFY_GONE,    // tells `nodes` that the node with the number `value` is gone
     ACTION_NOTIFY_PRESENT, // tells `nodes` that the node with the number `value` is present
@@ -84,7 +84,7 @@ struct scenario {
         int value;
         bool enabled;
         struct preference preference;
-        int64_t cycle_ns; // the node's initial cycle; 0 uses the scenario's setting
+        int64_t cycle_ns; // the node's initial turn length; 0 uses the scenario's setting
     } nodes[SCENARIO_NODES];
     int node_count;
     struct action *actions;

@@ -9,7 +9,8 @@ struct sim_packet {
     int references;
     enum input_type type;
     uint64_t incarnation; // in a presence notification: the id of the process
-    // nonzero if the packet reports that work has stopped; see sim_packet_new_drained()
+    // Nonzero if the packet is the simulated application's report that it has stopped working on an
+    // old shard; see sim_packet_new_drained().
     uint64_t works;
     int64_t sent_ns;    // when the packet was sent, on the sender's clock
     uint64_t receivers; // a bit for each node that has received the packet

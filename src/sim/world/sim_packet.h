@@ -10,9 +10,9 @@ struct sim_packet;
 struct sim_packet *sim_packet_new(const struct message *message); // the caller owns one reference
 struct sim_packet *sim_packet_new_presence(const struct peer *peer,
                                            bool here); // creates a presence notification
-// Creates a pseudo-packet by which the simulated application reports that it has stopped the work
-// for a lost shard index (rule S4). `works` says which loss is meant: 1 for the node's first, and
-// so on.
+// Creates a pseudo-packet by which the simulated application reports that it has stopped working on
+// a shard that its node has lost (rule S4). `works` identifies the shard: 1 for the first that the
+// node lost, and so on.
 struct sim_packet *sim_packet_new_drained(uint64_t works);
 // The number given to sim_packet_new_drained(); 0 for other packets.
 uint64_t sim_packet_drain_id(const struct sim_packet *packet);

@@ -528,8 +528,8 @@ static void defer_packet(struct member *member, struct sim_packet *packet)
     member->waiting[member->waiting_count++] = sim_packet_ref(packet);
 }
 
-// Delivers the application's report that its old work has stopped. The report is dropped if the
-// application is frozen, has a shard index again, or has lost another shard index since.
+// Delivers the application's report that it has stopped working on its old shard. The report is
+// dropped if the application is frozen, has a shard again, or has lost another one since.
 static void report_drained(struct world *w, int index, uint64_t drain_id)
 {
     const struct member *member = &w->nodes[index];

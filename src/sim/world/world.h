@@ -52,7 +52,7 @@ enum world_event_type {
     WORLD_PARAMS,
     WORLD_HANDS_OVER, // the leader hands its leadership to another node
     WORLD_AWAY,       // the node announces an absence (rule S5)
-    WORLD_DRAINED,    // the application has stopped the work for its old shard index (rule S4)
+    WORLD_DRAINED,    // the application has stopped working on its old shard (rule S4)
     // the test injected a possibly false presence notification about the node
     WORLD_PRESENCE_INJECTED,
     WORLD_NOTIFIED_GONE, // the node is notified that `about` is gone
@@ -148,11 +148,11 @@ void world_set_initial_params(struct world *world, int node, const struct params
 void world_enable(struct world *world, int node, bool enabled);
 // Makes the node announce an absence of `span_ns` (rule S5).
 void world_away(struct world *world, int node, int64_t span_ns);
-// Tells the node that its application has stopped the work for its old shard index (rule S4).
+// Tells the node that its application has stopped working on its old shard (rule S4).
 void world_drained(struct world *world, int node);
 // Makes the node hand its turn as rotating leader over to `successor` (rule H2).
 void world_hand_over_turn(struct world *world, int node, int successor);
-// Makes the node hand steady leadership over to `successor` (rule L5).
+// Makes the node hand long-term leadership over to `successor` (rule L5).
 void world_hand_over_steady(struct world *world, int node, int successor);
 // Tells node `to` that node `about` is present (`here`) or gone, whether or not that is true.
 void world_notify_presence(struct world *world, int about, int to, bool here);
@@ -177,9 +177,9 @@ struct preference world_preference(const struct world *world, int node);
 // Returns when the node's turn as rotating leader ends, on the simulation's clock, or 0 if the node
 // is not that leader.
 int64_t world_tagged_until_ns(const struct world *world, int node);
-// Returns when the node's lease as steady leader ends, or 0.
+// Returns when the node's lease as long-term leader ends, or 0 if it has none.
 int64_t world_steady_until_ns(const struct world *world, int node);
-// Converts a time on the node's clock to the world's clock.
+// Converts a time on the node's own, drifting clock to simulation time.
 int64_t world_time_of(const struct world *world, int node, int64_t local_ns);
 // Returns the number of message deliveries so far, counting each receiver of a message.
 uint64_t world_deliveries(const struct world *world);
