@@ -7,6 +7,7 @@ import time
 from typing import Callable
 
 import cbor
+import manual
 from cases import case
 from clock import allowance, check, check_time, now, wait_until
 from processes import Node
@@ -16,8 +17,6 @@ from world import World
 RIGHT = 2.0  # after it is back
 AWAY = float(os.environ.get("AWAY", "8"))
 GROWTH_KB = 4096
-RULES = ("~actor:*", "&actor:*", "+multi", "+exec", "+del", "+hset", "+set", "+publish", "+hscan",
-         "+sscan")  # as the manual has them
 
 
 class Shelf:
@@ -158,7 +157,7 @@ def redis_refuses(world: World) -> None:
     redis = start_redis(world)
     secret = world.dir / "secret"
     secret.write_text("secret\n")
-    redis.ask("ACL", "SETUSER", "actord", "on", ">secret", *RULES)
+    redis.ask(*manual.block("directory-redis-acl").replace("PASSWORD", "secret").split())
     url = redis.url.replace("//", "//actord:secret@")
     shelf = Shelf(world, redis=redis, url=url)
     troubles = {

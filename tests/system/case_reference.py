@@ -180,7 +180,7 @@ def reference_api(world: World) -> None:
     compare("routes", {(verb, re.sub("[A-Z]+", "*", path)) for verb, path in mentioned},
             set(re.findall(rf'\{{"{method}",\s+"(/[^"]*)"', api)))
     metrics = re.findall(r'"(\w+)",\s+"(counter|gauge|histogram|summary)"', api)
-    compare("metrics", {(row[0].strip("`"), row[1]) for row in rows(section("doc/api.md", "Metrics"))},
+    compare("metrics", {(name, row[1]) for row in rows(section("doc/api.md", "Metrics")) for name in spans(row[0])},
             {(f"actord_{name}", kind) for name, kind in metrics})
 
 

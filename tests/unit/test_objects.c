@@ -545,24 +545,30 @@ START_TEST(the_table_tells_how_to_call)
 }
 END_TEST
 
-// doc/objects.md has each row as it is here.
+// doc/objects.md has each row as it is here, and lists the read-only operations.
 START_TEST(the_document_has_the_table)
 {
     static char document[64 * 1024];
     const char *source = getenv("srcdir");
     const struct objects_operation *row;
-    char path[600], usage[200], line[600];
+    char path[600], usage[200], line[600], read_only[300];
     snprintf(path, sizeof path, "%s/doc/objects.md", source != NULL ? source : ".");
     FILE *file = fopen(path, "r");
     ck_assert_msg(file != NULL, "%s is not there", path);
     document[fread(document, 1, sizeof document - 1, file)] = '\0';
     fclose(file);
+    const char *list = strstr(document, "read-only operations:");
+    ck_assert_ptr_nonnull(list);
+    snprintf(read_only, sizeof read_only, "%.*s", (int)strcspn(list, "."), list);
     for (size_t i = 0; (row = objects_operation_at(i)) != NULL; i++) {
         objects_usage(row, usage, sizeof usage);
-        snprintf(line, sizeof line, "| `%s%s%s` |%s | %s |\n", row->name, *usage != '\0' ? " " : "",
-                 usage, row->reads ? " reads" : "", row->what);
+        snprintf(line, sizeof line, "| `%s%s%s` | %s |\n", row->name, *usage != '\0' ? " " : "",
+                 usage, row->what);
         ck_assert_msg(strstr(document, line) != NULL, "%s lacks, under %s: %s", path, row->type,
                       line);
+        snprintf(line, sizeof line, "`%s`", row->name);
+        ck_assert_msg((strstr(read_only, line) != NULL) == row->reads,
+                      "%s is wrong about whether %s is read-only", path, line);
     }
 }
 END_TEST
