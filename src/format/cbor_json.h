@@ -9,14 +9,16 @@
 #include <stdint.h>
 
 enum cbor_json_style {
-    // For the value that a node publishes. The
+    // The style for a node's value, which breaks ties in leader elections. The
     // output has no spaces, and maps are rejected. A byte string becomes "h'0a1b'", and an integer
     // beyond 64 signed bits becomes a double.
     CBOR_JSON_VALUE,
-    // An untrusted packet of at most 8 levels. A byte string becomes "0a1b", and an integer beyond
+    // The style for an untrusted packet, nested at most 8 levels deep. A byte string becomes
+    // "0a1b", and an integer beyond
     // 64 signed bits wraps around. Keys must be strings.
     CBOR_JSON_PACKET,
-    // The value of a shared object. Integers stay exact, and a byte string becomes "h'0a1b'". Keys
+    // The style for the value of a replicated object. Integers stay exact, and a byte string
+    // becomes "h'0a1b'". Keys
     // of any type become strings. A tagged item, `undefined` and empty input become null.
     CBOR_JSON_OBJECT
 };

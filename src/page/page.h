@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The web page page.html, compiled into the program by the `embed` script. The daemon serves the
-// page, and the simulator uses it to display a run.
+// The status page (page.html), which the script `embed` compiles into the programs. Agents serve
+// it, and actor-sim embeds a simulation run in it.
 #ifndef PAGE_PAGE_H
 #define PAGE_PAGE_H
 

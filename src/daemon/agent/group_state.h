@@ -11,25 +11,25 @@
 
 struct steady_leader {
     char name[65];     // "": none is known
-    char previous[65]; // the leader before that; "": none
+    char previous[65]; // the leader before `name`; "": none
     char cause[48];    // why `previous` no longer leads
     bool has_changed;  // the last event has changed `name`
 };
 
-// Times are readings of CLOCK_BOOTTIME.
+// What this node knows about a group's leaders and members. Times are readings of CLOCK_BOOTTIME.
 struct group_state {
     int64_t cycle_ns, gap_ns;
-    bool has_turn;           // this node holds the turn
-    int64_t lease_until_ns;  // when this node's lease on the turn expires
-    int64_t turn_ends_ns;    // the planned end of this node's turn
-    char leader[65];         // the last other node that held the turn
-    int64_t leader_until_ns; // the end of that node's turn; 0: ended or unknown
-    bool has_lost_leader;    // that node has left, and no turn has begun since
-    bool has_holder_left;    // the last event was the `leave` of another node during its turn
-    bool is_disconnected;    // from `link-down` until `link-up`
+    bool has_turn;           // this node is the rotating leader (holds the turn)
+    int64_t lease_until_ns;  // when this node's lease as rotating leader expires
+    int64_t turn_ends_ns;    // when this node plans to pass the rotating leadership on
+    char leader[65];         // the last other node that was the rotating leader
+    int64_t leader_until_ns; // when `leader` stops leading; 0: it has stopped, or unknown
+    bool has_lost_leader;    // `leader` has left the group, and no node has led since
+    bool has_holder_left;    // the last event reported that the current rotating leader left
+    bool is_disconnected;    // this node has lost its connection to the group
     int others;              // the number of other members
-    bool knows_members;      // connected for long enough to know the members
-    int64_t vacant_ns;       // when the group counts as leaderless, unless a new turn begins
+    bool knows_members;      // this node has been connected long enough to know the members
+    int64_t vacant_ns;       // when the group counts as leaderless, unless a new leader appears
     struct steady_leader steady;
 };
 
@@ -40,14 +40,15 @@ void group_state_event(struct group_state *state, const struct actor_event *even
 // was stalled.
 void group_state_restart_timeout(struct group_state *state, int64_t now_ns);
 
-// Call when `vacant_ns` is reached. Turns that timeout off until the next turn or reconnect.
+// Records that the group has no leader; call when `vacant_ns` is reached. Turns that timeout off
+// until a leader appears or this node reconnects.
 void group_state_mark_vacant(struct group_state *state);
 
 // Whether this node must clear the retained MQTT topic of the current leader when it leaves. That
 // is the case if the topic names this node, or a node that has left.
 bool group_state_must_clear_leader(const struct group_state *state, int64_t now_ns);
 
-// Returns the name of the other node that holds the turn, or NULL if the holder is unknown or is
+// Returns the name of the rotating leader, or NULL if that node is unknown or is
 // this node. A node counts as the holder for about a cycle plus 1.5 gaps after the `ping` event
 // that announced its turn.
 const char *group_state_leader(const struct group_state *state, int64_t now_ns);

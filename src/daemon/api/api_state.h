@@ -8,10 +8,10 @@
 struct json_t;
 
 struct api_state {
-    uint64_t own_epoch;     // epoch of this node's last steady event
-    char *slot;             // the last slot event as JSON, or NULL
-    char *setup;            // the last setup event as JSON, or NULL
-    char *settled;          // the last settled event; NULL while the member list changes
+    uint64_t own_epoch;     // fencing token of this node's last term as steady leader
+    char *slot;             // the last `slot` event (a leader rotation) as JSON, or NULL
+    char *setup;            // the last `setup` event (protocol parameters) as JSON, or NULL
+    char *settled;          // the event with the agreed member list; NULL while it changes
     struct json_t *members; // maps each other member's name to its join time
     bool is_silent;         // this node is silenced because another uses its name
 };
@@ -22,7 +22,7 @@ void api_state_free(struct api_state *state);
 
 void api_state_event(struct api_state *state, const struct actor_event *event, const char *json);
 
-// Returns the node that is known to have the turn, or NULL.
+// Returns the name of the group's rotating leader, or NULL if it is unknown.
 const char *api_state_leader(const struct agent_group *group);
 
 // Returns the name of the steady leader, or NULL if none is known.
@@ -31,7 +31,8 @@ const char *api_state_steady(const struct agent_group *group);
 // Returns the group object of doc/api.md as a new reference.
 struct json_t *api_state_json(const struct api_state *state, const struct agent_group *group);
 
-// Returns the status of a strict group as a new reference, or JSON null for any other group.
+// Returns the Raft status of a group as a new reference, or JSON null if the group does not use
+// Raft.
 struct json_t *api_state_strict_json(const struct agent_group *group);
 
 #endif

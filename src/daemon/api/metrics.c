@@ -75,8 +75,8 @@ struct sample {
     double value;
 };
 
-// Returns sample `i` of a group. Past the last sample the name is NULL. A NULL `group` gives the
-// name, type and help only.
+// Returns Prometheus metric number `i` of a group. Past the last metric the name is NULL. A NULL
+// `group` gives the name, type and help only.
 static struct sample sample_of(size_t i, const struct agent_group *group,
                                const struct metrics *metrics)
 {

@@ -15,7 +15,7 @@ struct metrics {
     uint64_t events[METRIC_EVENTS];
     uint32_t index, total;
     int64_t lost_ns;                          // when the leader left; 0: a leader exists
-    uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // times without a leader; last bucket: +Inf
+    uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // histogram of leaderless periods; last: +Inf
     double takeover_sum_s;
 };
 
