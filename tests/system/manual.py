@@ -36,7 +36,8 @@ def all_blocks() -> list[Block]:
         text = page.read_text()
         for fence in FENCED.finditer(text):
             language, *marks = fence[2].split() or [""]
-            found.append(Block(page, text.count("\n", 0, fence.start()) + 1, language, marks, textwrap.dedent(fence[3])))
+            line = text.count("\n", 0, fence.start()) + 1
+            found.append(Block(page, line, language, marks, textwrap.dedent(fence[3])))
     return found
 
 
