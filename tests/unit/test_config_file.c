@@ -147,7 +147,7 @@ static const struct {
     {"node = \"a/b\"\n", "x.conf:1: node a/b: a node's name must be 1 to 64 bytes"},
     {"prefix = /a\n", "x.conf:1: prefix /a: a prefix must be 1 to 128 bytes"},
     {"transport = smtp://host\n",
-     "x.conf:1: transport: URL smtp: this build has no such transport"},
+     "x.conf:1: transport: URL smtp: this build has no such transport; check the spelling"},
     {"transport = mqtt://me:secret@\n", "x.conf:1: transport: URL mqtt: the host is missing"},
     {"gap = 0\n", "x.conf:1: gap 0: gap must be 0.01 to 3600 s"},
     {"gap = 1e400\n", "x.conf:1: gap 1e400: must be a number of seconds"},

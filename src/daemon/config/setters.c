@@ -149,14 +149,15 @@ static const char *link_error(const struct settings *settings, int error)
 // message, or NULL.
 static const char *note_url(struct settings *settings, const char *url, int error)
 {
-    static char message[80];
+    static char message[96];
     char scheme[16];
     if (error != ACTOR_OK) {
         return actor_link_config_why(settings->link);
     }
     snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
     settings->lacks_crash_detection |= strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
-    snprintf(message, sizeof message, "URL %s: this build has no such transport", scheme);
+    snprintf(message, sizeof message,
+             "URL %s: this build has no such transport; check the spelling", scheme);
     return actor_transport_find(scheme) != NULL ? NULL : message;
 }
 

@@ -424,7 +424,8 @@ static int check_transport(struct actor_link_config *config, unsigned index)
     const struct actor_transport_ops *ops = link_config_transport(config, index);
     const struct url *url = &config->transports[index].url;
     if (ops == NULL) {
-        return config_error(&config->errors, NULL, "URL %s: this build has no such transport",
+        return config_error(&config->errors, NULL,
+                            "URL %s: this build has no such transport; check the spelling",
                             url->scheme);
     }
     if (config->transport_count > 1 && ops->encoding != ACTOR_TRANSPORT_CBOR) {
