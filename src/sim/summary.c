@@ -44,11 +44,11 @@ void summary_print_table(const struct summary *result, FILE *out)
     fprintf(out, "%-28s %.0f\n", "bytes per node per day", f->bytes_per_day);
     fprintf(out, "%-28s min / median / 99 %% / max (count)\n", "");
     print_spread(out, "first turn leader", &f->first_tag_s, " s");
-    print_spread(out, "take-over", &f->takeover_s, " s");
+    print_spread(out, "turn failover", &f->takeover_s, " s");
     fprintf(out, "%-28s %.3f / %.3f / %.3f %%\n", "0 / 1 / more steady leaders",
             100 * f->steady_share[0], 100 * f->steady_share[1], 100 * f->steady_share[2]);
     print_spread(out, "first steady leader", &f->first_steady_s, " s");
-    print_spread(out, "steady leader take-over", &f->steady_takeover_s, " s");
+    print_spread(out, "steady leader failover", &f->steady_takeover_s, " s");
     print_spread(out, "recovery from a partition", &f->heal_s, " s");
     print_spread(out, "all nodes have a shard index", &f->settled_s, " s");
     print_spread(out, "turns per node", &f->turns, "");

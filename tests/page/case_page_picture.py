@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Takes the README's screenshot. `make pictures` copies it from BUILD/pictures to doc/pictures."""
+"""Takes the README's screenshot. Copy BUILD/pictures/page.png to doc/pictures to update it."""
 
 from case_page import SIGHT, Shown
 from cases import case
@@ -14,7 +14,7 @@ def page_picture(world: World) -> None:
     shown = Shown(world, names)
     leader = world.await_event("steady", 20).node
     shown.open(next(name for name in names if name != leader.name))
-    shown.browser.resize(1100, 800, "light")
+    shown.browser.resize(1100, 825, "light")
     shown.browser.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
     world.await_turns(5)
     killed_at = leader.kill()

@@ -27,7 +27,7 @@ struct row {
     unsigned waived;             // promises that are not made, a bit for each
 };
 
-// Prints the table in Markdown, as it stands in doc/simulator.md: a column for I1, I10, and each
+// Prints the table in Markdown: a column for I1, I10, and each
 // promise that was broken.
 void campaign_tell(const struct row *rows, int count, FILE *out);
 

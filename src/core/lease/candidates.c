@@ -57,8 +57,9 @@ uint32_t candidate_rank(const struct engine *e)
     return rank;
 }
 
-// A leader's failure to publish the member list is remembered for at least this many turns. If a
-// network fault blocks the lists of half the group, four such failures occur in that time.
+// A member's missed member lists count towards the group's total until it has been silent for at
+// least this many rotation periods. That is long enough for the total to exceed VIEWLESS_MAX when
+// a network fault blocks the lists of half the group.
 enum { TOTAL_PERIODS_MIN = 6 };
 
 static bool is_active(const struct engine *e, const struct node *node, int64_t periods)
