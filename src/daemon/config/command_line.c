@@ -171,10 +171,10 @@ void command_line_print_help(void)
     const char *other_heading = "\nOther options:\n";
     char name[48];
     int len;
-    printf(
-        "Usage: actord [OPTION]...\n"
-        "Leader election, membership and failover for a small group of hosts.\n"
-        "Defaults are in brackets. A time S is in seconds, or has a unit: 500ms, 20s, 5m, 1h.\n");
+    printf("Usage: actord [OPTION]...\n"
+           "Leader election, membership and failover for a small group of hosts.\n"
+           "Defaults are in parentheses. A time S is in seconds, or has a unit: 500ms, 20s, 5m, "
+           "1h.\n");
     for (size_t i = 0; i < sizeof headings / sizeof *headings; i++) {
         printf("\n%s:\n", headings[i].title);
         for (const char *at = headings[i].names; sscanf(at, "%47s%n", name, &len) == 1; at += len) {

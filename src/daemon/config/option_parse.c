@@ -70,7 +70,7 @@ struct option_help option_help(const struct option_def *setting)
     struct option_help message;
     char bounds[80] = "", default_value[120] = "";
     if (setting->maximum > 0) {
-        snprintf(bounds, sizeof bounds, ", %g to %.7g%s", setting->minimum, setting->maximum,
+        snprintf(bounds, sizeof bounds, ", %g to %.10g%s", setting->minimum, setting->maximum,
                  setting->type == SECONDS ? " s" : "");
     }
     if (setting->default_value != NULL) {
@@ -161,7 +161,7 @@ static const char *bounds_error(const struct option_def *setting, const struct o
         (seconds >= setting->minimum && seconds <= setting->maximum)) {
         return NULL;
     }
-    snprintf(message, sizeof message, "must be %g to %.7g s", setting->minimum, setting->maximum);
+    snprintf(message, sizeof message, "must be %g to %.10g s", setting->minimum, setting->maximum);
     return message;
 }
 

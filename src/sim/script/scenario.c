@@ -609,7 +609,7 @@ static const struct verb {
     {"enable", "enable NAME...", read_nodes, ACTION_ENABLE, 0, FROZEN, 0, 0},
     {"disable", "disable NAME...", read_nodes, ACTION_DISABLE, 0, FROZEN, 0, 0},
     {"param", "param NAME cycle|gap|nodes N", read_param, ACTION_PARAM, RUNNING, FROZEN, 0, 0},
-    {"give", "give NAME HEIR", read_hand_over, ACTION_HAND_OVER, RUNNING, FROZEN, 0, 0},
+    {"give", "give NAME SUCCESSOR", read_hand_over, ACTION_HAND_OVER, RUNNING, FROZEN, 0, 0},
     {"away", "away NAME S", read_away, ACTION_AWAY, RUNNING, FROZEN, 0, 0},
     {"drained", "drained NAME...", read_nodes, ACTION_DRAINED, RUNNING, FROZEN, 0, 0},
     {"hint", "hint gone|here ABOUT TO...", read_presence, ACTION_NOTIFY_GONE, RUNNING, UNLINKED, 0,
