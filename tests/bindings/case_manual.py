@@ -6,7 +6,7 @@ import secrets
 import manual
 from case_recipes import end_group
 from cases import case
-from clock import check
+from clock import check, deadline
 from processes import free_port
 from programs import VENV, Program
 from world import World, side_by_side
@@ -16,8 +16,8 @@ BROKER = "mqtt://broker.example"
 
 def shell(world: World, directory: pathlib.Path, commands: str) -> Program:
     """Runs the commands in a process group of their own, with the package's Python as python3."""
-    program = Program(world, directory.name, "env", "-C", directory, f"PATH={VENV / 'bin'}:/usr/bin:/bin",
-                      "setsid", "sh", "-c", commands + "wait")
+    program = Program(world, directory.name, "env", "-C", directory, "-u", "PYTHONUNBUFFERED",
+                      f"PATH={VENV / 'bin'}:/usr/bin:/bin", "setsid", "sh", "-c", commands + "wait")
     world.stack.callback(end_group, program)
     return program
 
@@ -65,7 +65,9 @@ def count(world: World, commands: str) -> list[int]:
     nodes = shell(world, world.dir, commands)
     world.wait("nine counts", 30, lambda: len(nodes.lines) >= 9)
     end_group(nodes)
-    nodes.process.wait()
+    # The output ends when the last node has exited, which also frees its port and its store.
+    for reader in nodes.readers:
+        reader.join(deadline(10))
     return [int(line) for line in list(nodes.lines)]
 
 
