@@ -5,7 +5,22 @@
 // A transport is a table of functions, none of which may block. The host calls them in the link's
 // thread, and the transport must call the host in that thread only; a transport with its own
 // threads hands over through uv_async_t. The built-in transports use this same interface.
-// doc/transports.md explains how to write and test a transport. Rule numbers refer to PROTOCOL.md.
+// Rule numbers refer to PROTOCOL.md. examples/peers.c is a complete transport, and
+// tests/transport/conformance.h tests this contract. A transport must also:
+//
+// - call up() only when this node can receive. If a server can confirm a subscription and still
+//   deliver nothing, wait for the echo of a greeting().
+// - call proof() with the time just before the packet was sent, and only after the packet's echo if
+//   the server guarantees echoes. Leases depend on it, so leave `proves` unset rather than guess.
+// - filter this node's own packets if it can. The host recognizes its own beacons, but cannot tell
+//   its own `init` message from that of another process with the same name.
+// - bound every queue, so that a frozen reader cannot delay the others. Drop the excess, and report
+//   it with overrun() or in the log, at most once a minute.
+// - validate all framing, and bound its memory whatever length a frame claims. Pass payloads on
+//   unchanged; the host validates them, and tolerates reordering and duplicates.
+// - isolate groups and prefixes, and escape names instead of rejecting them. "..", "%", spaces and
+//   non-ASCII text must all work.
+// - close only its own handles, because the loop is shared, and free its memory after the last one.
 #ifndef ASYNCACTOR_TRANSPORT_H
 #define ASYNCACTOR_TRANSPORT_H
 
