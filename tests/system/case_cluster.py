@@ -126,6 +126,25 @@ def cluster_copy_stops(world: World) -> None:
     check(add(nodes[2]) == 2, "the original works")
 
 
+@case(seconds=6)
+def cluster_refused_rename(world: World) -> None:
+    """A copy that is stopped as a duplicate keeps its owner, although it was started as a renamed node."""
+    nodes = members(world, "abc", store=True, election=LONG_ELECTION)
+    add(nodes[2])
+    nodes[2].freeze()
+    copy_store(world, "c", "d")
+    nodes[2].thaw()
+    store = ["--strict", str(world.dir / "d.db"), "--election", str(LONG_ELECTION)]
+    for options, error in (
+        (["--strict-renamed-from", "c"], "another process already runs as member"),
+        ([], "belongs to node c, not to d"),
+    ):
+        copy = world.node("d", *store, *options)
+        copy.may_end = True
+        check(copy.wait(10) != 0, copy.log)
+        world.await_word(copy, error)
+
+
 @case(seconds=12)
 def cluster_rejoins(world: World) -> None:
     """A replaced voter rejoins by itself. A member that an operator has removed stays out."""

@@ -25,6 +25,7 @@ bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
                  r->config.file, owner, node, owner);
         return false;
     }
+    r->is_renamed = owner != NULL && strcmp(owner, node) != 0;
     replica_set_meta(r, "node", node, strlen(node));
     return true;
 }
@@ -45,6 +46,16 @@ void identity_store_port(struct replica *r)
     replica_set_meta(r, "port", is_chosen ? port : NULL, strlen(port));
 }
 
+// Gives a renamed store back to its former owner. Otherwise a copy that was started as a renamed
+// node would pass the check of the owner at its next start.
+static void undo_rename(const struct replica *r)
+{
+    const char *former = r->config.former_node;
+    const struct store_value owner = {
+        .name = "node", .data = (const uint8_t *)former, .len = strlen(former)};
+    store_write_at_close(r->store, &owner);
+}
+
 void identity_on_duplicate(void *replica, const char *witness)
 {
     struct replica *r = replica;
@@ -53,5 +64,8 @@ void identity_on_duplicate(void *replica, const char *witness)
              "another process already runs as member %016" PRIx64 ", as %.60s reports; if this "
              "store is a copy, delete it so that this node joins as a new member",
              r->me.id, witness);
+    if (r->is_renamed && !r->is_closing) {
+        undo_rename(r);
+    }
     replica_fail(r, errmsg);
 }

@@ -45,6 +45,7 @@ struct store {
     uint64_t needed_bytes, step_needed_bytes;
     // For the BACKUP job: the backup in progress.
     struct backup *backup;
+    struct store_value last_value; // written when the store closes, unless its name is empty
     void (*on_closed)(void *context);
     void *close_context;
 };
@@ -98,6 +99,10 @@ static void close_database(uv_work_t *request)
 {
     struct store *s = request->data;
     backup_free(s->backup);
+    if (s->last_value.name[0] != '\0') {
+        const struct store_batch batch = {.values = &s->last_value, .value_count = 1};
+        (void)database_write(s->database, &batch);
+    }
     database_close(s->database);
 }
 
@@ -378,6 +383,12 @@ void store_backup(struct store *s, const char *file, store_stored_fn *on_complet
 const char *store_error(const struct store *s)
 {
     return s->errmsg;
+}
+
+void store_write_at_close(struct store *s, const struct store_value *value)
+{
+    assert(!s->is_closing);
+    s->last_value = *value;
 }
 
 void store_close(struct store *s, void (*on_closed)(void *context), void *context)

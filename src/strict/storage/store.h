@@ -124,6 +124,10 @@ void store_backup(struct store *store, const char *file, store_stored_fn *on_com
 // Returns the last error message, which includes SQLite's own text.
 const char *store_error(const struct store *store);
 
+// Sets one named value that store_close() writes after all other transactions. `value->data` must
+// stay valid until the store is closed. A failure of that write is not reported.
+void store_write_at_close(struct store *store, const struct store_value *value);
+
 // Closes the store. A running transaction still completes. The only later callback is `on_closed`,
 // after which the store no longer uses the caller's buffers.
 void store_close(struct store *store, void (*on_closed)(void *context), void *context);

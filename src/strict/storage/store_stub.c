@@ -112,6 +112,13 @@ const char *store_error(const struct store *store)
     abort();
 }
 
+void store_write_at_close(struct store *store, const struct store_value *value)
+{
+    (void)store;
+    (void)value;
+    abort();
+}
+
 void store_close(struct store *store, void (*on_closed)(void *context), void *context)
 {
     (void)store;
