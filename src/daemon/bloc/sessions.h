@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The sessions of bloc clients and their indexes, replicated among the agents of a group. Each
-// agent announces its own clients. The leader, the agent with index 1 (the "coordinator" in the
-// manual), builds the index table, and all agents respond from that table. Does no I/O: the time is
-// an argument, and packets go to a callback. doc/directory.md explains why no two clients hold the
-// same index.
+// agent announces its own clients. The leader, the agent with index 1, builds the index table, and
+// all agents respond from that table. Does no I/O: the time is an argument, and packets go to a
+// callback.
+//
+// No two clients hold the same index. An agent serves a table only for a limited time after the
+// leader's last broadcast of it. That time, the broadcast's delay and a client's timeout add up to
+// the settle time, so all old indexes have expired when a new table takes effect.
 #ifndef DAEMON_SESSIONS_H
 #define DAEMON_SESSIONS_H
 
