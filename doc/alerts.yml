@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# Rules for Prometheus, for agents whose /metrics it reads (doc/api.md). `promtool check rules` passes.
+# Rules for Prometheus, for agents whose /metrics it scrapes (doc/api.md). `promtool check rules` passes.
 groups:
   - name: actord
     rules:
@@ -17,7 +17,7 @@ groups:
         expr: sum by (group) (actord_steady_leader) > 1
         for: 1m
         annotations:
-          summary: "Group {{ $labels.group }} has several steady leaders: its network is split, or its gap is too short."
+          summary: "Group {{ $labels.group }} has several steady leaders: its network is partitioned, or its gap is too short."
       - alert: LinkDown
         expr: actord_link_up == 0
         for: 1m

@@ -266,7 +266,7 @@ struct spec {
 static const struct spec specs[] = {
     {"nodes", "N", set_nodes, "number of nodes, 1 to 10000 (5)", true},
     {"cycles", "N", set_cycles, "duration in cycles (500)", true},
-    {"cycle", "S", set_cycle, "period of the turn, 0.1 to 86400 s, at least 3 times --gap (10)",
+    {"cycle", "S", set_cycle, "a turn plus one gap, 0.1 to 86400 s, at least 3 times --gap (10)",
      true},
     {"gap", "S", set_gap, "maximum message latency, 0.01 to 3600 s (1.5)", true},
     {"ring", "N", set_ring, "number of nodes that take turns, 1 to 64 (5)", true},

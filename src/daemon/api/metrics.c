@@ -119,7 +119,8 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 
 static void print_events(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    print_header(out, "events_total", "counter", "Number of events, by event name; see actord(8).");
+    print_header(out, "events_total", "counter",
+                 "Number of events, by event name; see doc/events.md.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         for (int type = 0; type < METRIC_EVENTS; type++) {
