@@ -254,7 +254,7 @@ def profiles(site: Site) -> None:
 def backup_and_restore(site: Site) -> None:
     """a backup appears in the caller's /tmp and home, and is restored as doc/strict.md says"""
     guest = site.guests[0]
-    store = 'group kept { strict = "/var/lib/actord/kept.db" strict-expect = %d }'
+    store = 'group jobs { strict = "/var/lib/actord/kept.db" strict-expect = %d }'
     guest.write("/etc/actord/actord.conf", store % 1)
     guest.run("systemctl restart actord")
     wait("a strict leader", 30, lambda: guest.succeeds("actorctl call dict/d set k 7"))
