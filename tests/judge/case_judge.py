@@ -72,7 +72,7 @@ def play_faults(world: World, judge: pathlib.Path, troubles: Troubles, seconds: 
     said, _ = players.communicate(timeout=deadline(100))
     world.note(said.strip())
     check(players.returncode == 0, f"the players have not finished: {said}")
-    world.note(f"{sum('over' in line for line in troubles.diary)} troubles")
+    world.note(f"{sum(line.split()[1] == 'over' for line in troubles.diary)} troubles")
     judged = subprocess.run([judge, "check", history, RESULTS], capture_output=True, text=True, check=False,
                             timeout=deadline(CHECKING))
     said = (judged.stdout + judged.stderr).splitlines()
