@@ -73,6 +73,19 @@ def waiters_leave_room(world: World) -> None:
 
 
 @case(seconds=2)
+def waiters_connect_at_once(world: World) -> None:
+    """As many clients as may wait can connect while the agent is too busy to accept them."""
+    node = members(world, "a", expect=1)[0]
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(contextlib.closing(api.connect(node.socket))) for _ in range(WAITERS_MAX)]
+        node.freeze()
+        for client in clients:
+            client.request("GET", "/live")
+        node.thaw()
+        check(all(client.getresponse().status == 200 for client in clients), "a request has failed")
+
+
+@case(seconds=2)
 def refusals_are_explained(world: World) -> None:
     """actorctl names the object, the cause and the remedy."""
     node = members(world, "a", expect=1)[0]

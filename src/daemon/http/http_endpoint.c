@@ -13,7 +13,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { BACKLOG = 128, TEXT_MAX = 256 };
+// The listen backlog exceeds the API's connection limit, because a non-blocking connect to a Unix
+// socket fails at once when the backlog is full.
+enum { BACKLOG = 512, TEXT_MAX = 256 };
 
 static int listen_error(int error, char *message, size_t message_size)
 {
