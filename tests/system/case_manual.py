@@ -68,7 +68,7 @@ def manual_commands_exist(world: World) -> None:
                 known = OPTION.findall(helps.get(first, "\n".join(helps.values())))
                 is_known = set(OPTION.findall(span)) <= set(known)
             if first == "actorctl" and rest and rest[0].islower() and not rest[0].startswith("-"):
-                is_known = is_known and re.search(rf"^ +(actorctl )?{rest[0]}\b", helps[first], re.MULTILINE) is not None
+                is_known &= re.search(rf"^ +(actorctl )?{rest[0]}\b", helps[first], re.MULTILINE) is not None
             elif first == "./check":
                 is_known = all(word in stages or word.isupper() for word in rest)
             elif re.fullmatch(r"(tests|examples|src|include)/[\w./-]+", first):
@@ -82,8 +82,7 @@ def manual_commands_exist(world: World) -> None:
 def manual_simulator(world: World) -> None:
     """The example of doc/simulator.md reports the failovers and draws the run."""
     environment = {**os.environ, "PATH": f"{ACTORD.parent}:{os.environ['PATH']}"}
-    done = subprocess.run(
-        ["sh", "-e", "-c", manual.block("simulator")], cwd=world.dir, env=environment, text=True, capture_output=True, check=False
-    )
+    command = ["sh", "-e", "-c", manual.block("simulator")]
+    done = subprocess.run(command, cwd=world.dir, env=environment, text=True, capture_output=True, check=False)
     check(done.returncode == 0 and "failover" in done.stdout, done.stdout + done.stderr)
     check("<svg" in (world.dir / "run.html").read_text(), "run.html has no picture")
