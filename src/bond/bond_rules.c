@@ -38,7 +38,7 @@ void bond_rules_sent(struct bond_rules *rules, int64_t now_ns)
 // Decides whether to pass a transport's acknowledgement on to the election engine. The engine
 // assumes that an acknowledgement covers all earlier packets, which is wrong for packets sent
 // before this transport connected. Unless another transport has acknowledged those packets, the
-// result warns of a possible loss, so that the node does not lead on a claim that nobody has
+// result warns of a possible loss, so that the node does not lead on a claim that no peer has
 // received.
 enum bond_ack bond_rules_acked(struct bond_rules *rules, unsigned index, int64_t sent_ns)
 {

@@ -190,7 +190,7 @@ static bool is_worse_python(const struct engine *e, const struct received_turn *
 }
 
 // Whether to ignore a leadership announcement from a node that is unable to lead (rule F1). Such an
-// announcement is accepted in two cases: nobody leads; or it names the current leader as its
+// announcement is accepted in two cases: no node leads; or it names the current leader as its
 // predecessor, and this node has no announcement of its own pending.
 static bool is_ignored(const struct engine *e, const struct received_turn *h)
 {
