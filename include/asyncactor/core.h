@@ -2,7 +2,7 @@
 // The protocol core for one node in one group, for firmware and for programs with their own
 // transport and clock. The core allocates no memory, reads no clock and sends only through a
 // callback. It interoperates with actord, libasyncactor and Python nodes over MQTT. It provides
-// turns (rotating leadership), but no index. The caller must serialize all calls on a core.
+// turns, but no index. The caller must serialize all calls on a core.
 //
 //     time and packets in -> one step -> packets, events and the next deadline out
 //

@@ -158,7 +158,7 @@ void beacon_recv_adopt_ring(struct engine *e, const struct message *m, struct ef
     conflict_read_history(e, m, &h);
     if (!h.by_beacon) {
         // Another node, not the leader, has answered this node's join message. The peers will not
-        // let this node join the rotating leaders before the next turn.
+        // let this node join the ring before the next turn.
         order_self_joined(e, e->turn.slot + 1);
     }
     replace_ring(e, &h, fx);

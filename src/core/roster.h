@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Builds, sends and receives the numbered member lists (`view` messages) that the rotating leader
+// Builds, sends and receives the numbered member lists (`view` messages) that the turn holder
 // publishes (rule S1).
 #ifndef CORE_ROSTER_H
 #define CORE_ROSTER_H
@@ -15,8 +15,8 @@ void roster_init_or_vers_received(struct engine *e, const struct message *m);
 // reassigned sooner (rule S4).
 void roster_drained(struct engine *e);
 
-// Publishes the member list early if it must name a new long-term leader for older releases. Call
-// after this node has announced itself as rotating leader.
+// Publishes the member list early if it must name a new steady leader for older releases. Call
+// after this node has announced itself as turn holder.
 void roster_beacon_sent(struct engine *e, struct effects *fx);
 
 // Publishes the member list if that is due.

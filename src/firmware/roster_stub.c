@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Stubs for firmware that needs only the rotating leader: no member lists, sharding of work or
-// long-term leader. They make the core a third smaller, by replacing roster.c, lease_query.c,
-// lease/ and most of membership/ in src/core.
+// Stubs for firmware that needs only the turn holder: no member lists, sharding of work or steady
+// leader. They make the core a third smaller, by replacing roster.c, lease_query.c, lease/ and most
+// of membership/ in src/core.
 #include "core/base/lease_query.h"
 #include "core/lease/steady.h"
 #include "core/membership/absence.h"

@@ -29,8 +29,8 @@ void strict_emit(struct actor_strict *s, struct actor_event event)
 // --- This member's role --------------------------------------------------------------------------
 
 // Tells the application that this member is the leader until `until_ns`. The public API has events
-// for two kinds of leader: TAG and RENEW for a rotating leader, and STEADY for a long-term leader.
-// The Raft leader fills both roles, so one event of each kind is emitted.
+// for two kinds of leader: TAG and RENEW for a turn holder, and STEADY for a steady leader. The
+// Raft leader fills both roles, so one event of each kind is emitted.
 static void emit_tag(struct actor_strict *s, bool is_new, int64_t until_ns)
 {
     strict_emit(s, (struct actor_event){.type = is_new ? ACTOR_EVENT_TAG : ACTOR_EVENT_RENEW,

@@ -123,8 +123,8 @@ struct reported_events {
 
 // --- Turns ---------------------------------------------------------------------------------------
 
-// What this node knows about the current rotating leader, whose id is the first entry in the list
-// of recent leaders.
+// What this node knows about the current turn holder, whose id is the first entry in the list of
+// recent leaders.
 struct head {
     int64_t heard_ns;
     bool by_beacon; // the leader announced this turn itself; false if another node reported it
@@ -166,9 +166,8 @@ struct election_order {
     node_id expected; // the node that joins the leader rotation next, or NODE_ABSENT
     bool is_certain;  // `expected` is based on observation, not on a guess
     int64_t expected_by_ns;
-    // This node was due to join the rotating leaders, but has randomly decided to wait. It does
-    // that only in groups with peers that run the Python implementation, which join at random
-    // (rule X1).
+    // This node was due to join the ring, but has randomly decided to wait. It does that only in
+    // groups with peers that run the Python implementation, which join at random (rule X1).
     bool lost_random_entry;
 };
 
@@ -200,7 +199,7 @@ struct holdoff {
     } last, before;
 };
 
-// State for replacing a rotating leader early, because it has stopped or is gone (rule H2).
+// State for replacing a turn holder early, because it has stopped or is gone (rule H2).
 struct handover {
     int64_t since_ns;  // when the hand-over may start; NEVER: no hand-over
     node_id successor; // the successor that the current leader has chosen, or NODE_ABSENT
@@ -384,8 +383,8 @@ struct epoch {
     int64_t clock_offset_us;
 };
 
-// State for compatibility with older releases, which have no leases. There the rotating leader
-// nominates the long-term ("steady") leader in the member lists that it publishes (rules O1 to O3).
+// State for compatibility with older releases, which have no leases. There the turn holder
+// nominates the steady leader in the member lists that it publishes (rules O1 to O3).
 struct legacy_steady {
     bool all_use_lease; // all members run a release that supports leases
     int64_t vers_ns;    // when a status message last arrived from a node that runs an older release

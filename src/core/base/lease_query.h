@@ -23,7 +23,7 @@ bool lease_refers_to(const struct engine *e, node_id id);
 // times out first (rule J3).
 int64_t lease_until_ns(const struct engine *e);
 
-// Returns when this node's lease as long-term leader ends, or 0 if this node is not that leader.
+// Returns when this node's lease as steady leader ends, or 0 if this node is not that leader.
 int64_t steady_until_ns(const struct engine *e);
 
 // The length of this node's lease under the parameters in force.

@@ -28,7 +28,7 @@
 #define CORE_EFFECTS_MAX 26
 #endif
 #ifndef CORE_HAS_LEASE
-// Define as 0 to build without the long-term leader, which is elected by lease.
+// Define as 0 to build without the steady leader, which is elected by lease.
 #define CORE_HAS_LEASE 1
 #endif
 #ifndef CORE_HAS_PRESENCE

@@ -53,8 +53,8 @@ static inline bool message_is_lease_type(enum message_type type)
 // The highest epoch and sequence number: a double holds all integers up to it.
 #define EPOCH_MAX (INT64_C(1) << 53)
 
-// The longest lease duration that a message may contain: twice the longest allowed turn of a
-// rotating leader plus three times the longest allowed latency, rounded up.
+// The longest lease duration that a message may contain: twice the longest allowed turn of a turn
+// holder plus three times the longest allowed latency, rounded up.
 enum { LEASE_MAX_MS = 200000000 };
 
 // Fields that only the lease messages have (`claim`, `beat`, `release` and `wait`).
@@ -75,8 +75,8 @@ struct history {
     struct name names[HISTORY_MAX]; // newest first
 };
 
-// A node's configured priority for becoming the long-term (non-rotating) leader and for being first
-// in the member list (rule S3). `never` overrides the other fields.
+// A node's configured priority for becoming the steady leader and for being first in the member
+// list (rule S3). `never` overrides the other fields.
 struct preference {
     uint8_t prefer; // 0 to PREFER_MAX
     bool never;
@@ -135,9 +135,9 @@ struct message {
     // reply (rule J1).
     bool asks;
     bool left;    // the sender leaves the group
-    bool resigns; // the sender has stepped down as the long-term leader (rule O2)
-    // The sender's chosen successor, if any: as rotating leader in a status message (rule H2), or
-    // as lease holder in a `release` message (rule L5).
+    bool resigns; // the sender has stepped down as the steady leader (rule O2)
+    // The sender's chosen successor, if any: as turn holder in a status message (rule H2), or as
+    // lease holder in a `release` message (rule L5).
     struct name successor;
     struct name follows; // the leader that the sender is about to replace early, if any (rule W2)
     struct preference preference; // the sender's leadership preference
@@ -156,9 +156,9 @@ struct message {
     // An earlier message declared this member list stable, although this message does not. Members
     // may therefore still be working on the shards that the list assigned (rule S4).
     bool shared;
-    // Position in the member list of the sender, if it is currently the rotating leader; else 0.
+    // Position in the member list of the sender, if it is currently the turn holder; else 0.
     uint32_t turn;
-    uint32_t steady;        // the long-term leader's position in the member list, or 0 (rule O1)
+    uint32_t steady;        // the steady leader's position in the member list, or 0 (rule O1)
     struct members members; // the member list's nodes, at least one
     const uint8_t *data;    // payload of an application (`tell`) message
     size_t data_len;

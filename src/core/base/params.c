@@ -123,16 +123,16 @@ int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns)
     return params->cycle_ns + params->gap_ns / 10 * 37 + latency_ns + 2 * params_slack_ns(params);
 }
 
-// Returns the longest failover time of the rotating leader if its death is reported at once: two
+// Returns the longest failover time of the turn holder if its death is reported at once: two
 // network latencies until the successor announces itself, and one more until it leads.
 int64_t failover_bound_notified_turn_ns(const struct params *params)
 {
     return 3 * params->gap_ns + params_slack_ns(params);
 }
 
-// Returns the longest failover time of the long-term leader if its death is reported at once. The
-// best candidate then claims leadership immediately. One more round trip is allowed in case another
-// node claims it at the same time.
+// Returns the longest failover time of the steady leader if its death is reported at once. The best
+// candidate then claims leadership immediately. One more round trip is allowed in case another node
+// claims it at the same time.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns)
 {
     int64_t claim_ns = latency_ns + params->gap_ns / 4;
@@ -140,7 +140,7 @@ int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns
     return claim_ns + settle_ns + latency_ns + params_slack_ns(params);
 }
 
-// Returns the longest failover time if the long-term leader falls silent. In the worst case it has
+// Returns the longest failover time if the steady leader falls silent. In the worst case it has
 // named no backup leader, and all candidates wait until its lease has expired.
 int64_t failover_bound_silent_ns(const struct params *params, int64_t lease_ns, int64_t latency_ns)
 {

@@ -56,11 +56,11 @@ int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns);
 // `latency_ns` (invariant I2).
 int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns);
 
-// The longest time from the death of the rotating leader until the next one leads, if the other
-// nodes are notified of the death at once (invariant I15).
+// The longest time from the death of the turn holder until the next one leads, if the other nodes
+// are notified of the death at once (invariant I15).
 int64_t failover_bound_notified_turn_ns(const struct params *params);
 
-// These functions return the longest failover time of the long-term leader (invariant I19).
+// These functions return the longest failover time of the steady leader (invariant I19).
 // failover_bound_killed_ns() applies if the leader steps down or its death is reported at once,
 // failover_bound_silent_ns() if the leader only stops sending.
 int64_t failover_bound_killed_ns(const struct params *params, int64_t latency_ns);

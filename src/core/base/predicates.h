@@ -40,8 +40,8 @@ bool link_is_slow(const struct engine *e);
 // Whether the keepalive has timed out: the transport has acknowledged no recent packet (rule J3).
 bool ack_is_stale(const struct engine *e);
 
-// Returns the value with which the current rotating leader breaks ties in elections; null if that
-// node is unable to lead (rule P1). The list of recent leaders must not be empty.
+// Returns the value with which the current turn holder breaks ties in elections; null if that node
+// is unable to lead (rule P1). The list of recent leaders must not be empty.
 struct value head_value(const struct engine *e);
 
 // Returns the longest normal interval between two leadership announcements: one turn length plus

@@ -116,9 +116,8 @@ static bool wins_random_entry(const struct engine *e)
     return e->config.get_random(e->config.random_context) % (uint32_t)candidates < tickets;
 }
 
-// Returns for how many turns a new node has been allowed to join the rotating leaders. If their
-// number is at its limit, one node may join per full round, and the result is negative until the
-// round is over.
+// Returns for how many turns a new node has been allowed to join the ring. If their number is at
+// its limit, one node may join per full round, and the result is negative until the round is over.
 static int64_t turns_open(const struct engine *e)
 {
     int64_t turns = (int64_t)e->order.entry.turns_since;
@@ -194,8 +193,8 @@ void order_expect_nobody(struct engine *e)
     e->order.expected = NODE_ABSENT;
 }
 
-// Skips an unresponsive node in the queue of nodes that wait to join the rotating leaders, by
-// treating it as if it had joined (rule E1). All nodes then agree on who is next.
+// Skips an unresponsive node in the queue of nodes that wait to join the ring, by treating it as if
+// it had joined (rule E1). All nodes then agree on who is next.
 static void skip_silent(struct engine *e, node_id silent)
 {
     bool entered_now = e->order.entry.turns_since == 0;
@@ -240,8 +239,8 @@ static bool two_live_on_ring(const struct engine *e)
     return live >= 2;
 }
 
-// Returns this node's place in the queue of nodes that wait to join the rotating leaders, with 0
-// for the second place. Returns -1 if this node is not near the front of the queue.
+// Returns this node's place in the queue of nodes that wait to join the ring, with 0 for the second
+// place. Returns -1 if this node is not near the front of the queue.
 static int count_behind_expected(const struct engine *e)
 {
     int64_t turns = turns_open(e);
@@ -260,8 +259,8 @@ static bool expects_leader(const struct engine *e)
 }
 
 // Counts the candidates for next leader that come before `id`; all of them if `id` is not a recent
-// leader. The order is: the node that is due to join the rotating leaders, then the earlier
-// leaders, oldest first. Nodes that are unable to lead are skipped, unless all are.
+// leader. The order is: the node that is due to join the ring, then the earlier leaders, oldest
+// first. Nodes that are unable to lead are skipped, unless all are.
 static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 {
     int position = expects_leader(e);
@@ -275,8 +274,8 @@ static int count_ahead(const struct engine *e, node_id id, bool *is_on_ring)
 }
 
 // Returns this node's place among the candidates for next leader, or -1. The node that is due to
-// join the rotating leaders comes first, then the earlier leaders. Set `last_turn` if all of those
-// may be dead; further nodes that wait to join then count as candidates too.
+// join the ring comes first, then the earlier leaders. Set `last_turn` if all of those may be dead;
+// further nodes that wait to join then count as candidates too.
 static int position_in_order(const struct engine *e, bool last_turn)
 {
     if (e->order.expected == SELF) {
@@ -325,7 +324,7 @@ int order_handover_position(const struct engine *e, int *positions)
 {
     node_id successor = e->handover.successor;
     bool has_successor = successor != NODE_ABSENT && order_can_lead(e, successor);
-    // The candidates also include the first few nodes that wait to join the rotating leaders.
+    // The candidates also include the first few nodes that wait to join the ring.
     *positions = count_ring_positions(e) + has_successor + ORDER_POSITIONS - 1;
     if (has_successor && successor == SELF) {
         return 0;

@@ -22,7 +22,7 @@ void order_self_sent(struct engine *e);
 void order_self_joined(struct engine *e, uint64_t slot);
 
 // --- Updates at each turn ---
-// Records which node most recently joined the rotating leaders. Call for each new leader `id`. If
+// Records which node most recently joined the ring. Call for each new leader `id`. If
 // `was_on_ring`, it was already one of them, and only the count of turns since the last join grows.
 void order_note_entry(struct engine *e, node_id id, bool was_on_ring);
 
@@ -30,16 +30,16 @@ void order_note_entry(struct engine *e, node_id id, bool was_on_ring);
 // is copied from another node.
 void order_assume_entry(struct engine *e, node_id id);
 
-// Saves which node most recently joined the rotating leaders, so that this can be restored if the
-// new leader loses a conflict.
+// Saves which node most recently joined the ring, so that this can be restored if the new leader
+// loses a conflict.
 void order_save_entry(struct engine *e);
 
 // Restores the state saved by order_save_entry(). Call when the new leader has lost against a node
 // that claimed leadership at the same time.
 void order_restore_entry(struct engine *e);
 
-// Marks this node's prediction of the next node to join the rotating leaders as unreliable, because
-// this node has missed some changes of leader.
+// Marks this node's prediction of the next node to join the ring as unreliable, because this node
+// has missed some changes of leader.
 void order_missed_turns(struct engine *e);
 
 // Call when a new leader starts. If it started late, the node that was expected to lead instead is
@@ -47,8 +47,8 @@ void order_missed_turns(struct engine *e);
 // NODE_ABSENT.
 node_id order_count_miss(struct engine *e);
 
-// Computes which node joins the rotating leaders next. Call after adding a new leader to the list
-// of recent leaders.
+// Computes which node joins the ring next. Call after adding a new leader to the list of recent
+// leaders.
 void order_begin_turn(struct engine *e);
 
 void order_expect_nobody(struct engine *e);

@@ -37,7 +37,7 @@ static bool beacon_is_acked(const struct engine *e)
 }
 
 // Whether this node needs no further keepalive acknowledgement, because its turn as leader ends
-// before the keepalive would time out. Never true while it holds the long-term leader's lease.
+// before the keepalive would time out. Never true while it holds the steady leader's lease.
 static bool keepalive_suffices(const struct engine *e)
 {
     return e->turn_lease.state == TURN_LEASE_TAGGED && !holds_lease(e) &&
@@ -98,7 +98,7 @@ static void probe_slow_link(struct engine *e, struct effects *fx)
     }
 }
 
-// Requests keepalive acknowledgements while this node is the rotating or the long-term leader, to
+// Requests keepalive acknowledgements while this node is the turn holder or the steady leader, to
 // check that its messages still get through (rule J3).
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {

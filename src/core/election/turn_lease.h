@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The state machine of this node's turn as rotating leader. The node announces itself as leader,
-// waits for competing announcements ("pending"), and then leads. A leader can also announce its
-// next turn while it still leads ("renewing").
+// The state machine of this node's turn as turn holder. The node announces itself as leader, waits
+// for competing announcements ("pending"), and then leads. A leader can also announce its next turn
+// while it still leads ("renewing").
 #ifndef CORE_ELECTION_TURN_LEASE_H
 #define CORE_ELECTION_TURN_LEASE_H
 

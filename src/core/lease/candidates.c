@@ -68,9 +68,9 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
            e->now_ns - node->last_message_ns <= periods * cycle_max_ns(e);
 }
 
-// Whether so many member lists failed to arrive that their channel seems blocked. Each rotating
-// leader must publish one per turn. The result is true if one live member missed `turns` lists in a
-// row, or all members together missed more than VIEWLESS_MAX. One miss is enough for a member whose
+// Whether so many member lists failed to arrive that their channel seems blocked. Each turn holder
+// must publish one per turn. The result is true if one live member missed `turns` lists in a row,
+// or all members together missed more than VIEWLESS_MAX. One miss is enough for a member whose
 // heartbeats, which use the same channel, have timed out too.
 //
 // A member that no longer leads cannot reset its count, so the count expires: after one full round

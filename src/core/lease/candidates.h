@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Decides which members may become the long-term (non-rotating) leader, and in which order
-// (rule L2).
+// Decides which members may become the steady leader, and in which order (rule L2).
 #ifndef CORE_LEASE_CANDIDATES_H
 #define CORE_LEASE_CANDIDATES_H
 

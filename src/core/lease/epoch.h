@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The epoch (rule L8): a fencing token that grows with each new long-term leader.
+// The epoch (rule L8): a fencing token that grows with each new steady leader.
 #ifndef CORE_LEASE_EPOCH_H
 #define CORE_LEASE_EPOCH_H
 

@@ -340,9 +340,9 @@ static node_id member_at(const struct engine *e, const struct message *view, uin
     return rank > 0 ? nodes_find(&e->nodes, view->members.names[rank - 1]) : NODE_UNKNOWN;
 }
 
-// Processes the leader that a received member list names. A list that does not come from the
-// rotating leader is a hand-over between nodes of older releases; this node then only records that
-// the named node may be leading.
+// Processes the leader that a received member list names. A list that does not come from the turn
+// holder is a hand-over between nodes of older releases; this node then only records that the named
+// node may be leading.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,
                                  struct effects *fx)
 {

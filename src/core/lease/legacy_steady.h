@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Compatibility with older releases (protocol version 3 and earlier), which have no leases. In
-// those releases the rotating leader nominates the long-term ("steady") leader in the member lists
-// that it publishes (rules O1 to O3). Remove this file when they are no longer supported.
+// those releases the turn holder nominates the steady leader in the member lists that it publishes
+// (rules O1 to O3). Remove this file when they are no longer supported.
 #ifndef CORE_LEASE_LEGACY_STEADY_H
 #define CORE_LEASE_LEGACY_STEADY_H
 
@@ -9,7 +9,7 @@
 
 void legacy_steady_init(struct engine *e);
 void legacy_steady_link_down(struct engine *e);
-// Call when a message arrives that says which node is the rotating leader.
+// Call when a message arrives that says which node is the turn holder.
 void legacy_steady_turn_received(struct engine *e);
 
 // Updates what is known about the sender's lease support, from a join, status or lease message.
@@ -24,12 +24,12 @@ void legacy_steady_view_received(struct engine *e, const struct message *view, b
 // with the protocol version that all candidates support.
 void legacy_steady_complete_view(struct engine *e, struct message *view);
 
-// Records that a node may be acting as long-term leader, even if this node has seen no member list
+// Records that a node may be acting as steady leader, even if this node has seen no member list
 // that names it. Does nothing for NODE_ABSENT and NODE_UNKNOWN.
 void legacy_steady_may_lead(struct engine *e, node_id id);
 
-// Whether the next member list should name a different long-term leader than the last one did.
-// Always false unless the group includes older releases, which learn their leader from that list.
+// Whether the next member list should name a different steady leader than the last one did. Always
+// false unless the group includes older releases, which learn their leader from that list.
 bool legacy_steady_name_is_outdated(const struct engine *e);
 
 // Returns when to resend the member list that names a new leader, or NEVER. The named node ignores
@@ -49,8 +49,8 @@ int64_t legacy_steady_limit_ns(const struct engine *e);
 // (rule O3).
 int64_t legacy_steady_wait_end_ns(const struct engine *e);
 
-// Tells the application that a node of an older release is the long-term leader, one maximum
-// latency after a member list has named that node.
+// Tells the application that a node of an older release is the steady leader, one maximum latency
+// after a member list has named that node.
 void legacy_steady_due(struct engine *e, struct effects *fx);
 
 #endif

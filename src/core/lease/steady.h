@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Entry points for electing the long-term ("steady") leader. They forward the engine's inputs to
-// the modules for this node's lease (lease.h), other nodes' leases (lease_waits.h) and follower
-// duties (standby.h).
+// Entry points for electing the steady leader. They forward the engine's inputs to the modules for
+// this node's lease (lease.h), other nodes' leases (lease_waits.h) and follower duties (standby.h).
 #ifndef CORE_LEASE_STEADY_H
 #define CORE_LEASE_STEADY_H
 
@@ -18,10 +17,10 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
 // disabled, loses its tie-breaking value or shuts down.
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
-// Passes a received message to the election of the long-term leader. Call after all other handlers.
+// Passes a received message to the election of the steady leader. Call after all other handlers.
 void steady_received(struct engine *e, const struct message *m, struct effects *fx);
 
-// Handles INPUT_PEER_GONE and the inputs that concern only the long-term leader.
+// Handles INPUT_PEER_GONE and the inputs that concern only the steady leader.
 void steady_input(struct engine *e, const struct input *input, struct effects *fx);
 
 // Call when the group's parameters have changed (rule V1).
@@ -31,12 +30,12 @@ void steady_params_changed(struct engine *e);
 // timed out. Call before each input.
 void steady_expire(struct engine *e, struct effects *fx);
 
-// Runs the due timers of the long-term leader's election and lease. Called after each input.
+// Runs the due timers of the steady leader's election and lease. Called after each input.
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 
-// Whether this node could hand long-term leadership over to `successor` now. NAME_NONE stands for
-// any candidate.
+// Whether this node could hand the steady role over to `successor` now. NAME_NONE stands for any
+// candidate.
 bool steady_may_hand_over(const struct engine *e, struct name successor);
 
 #endif

@@ -233,9 +233,9 @@ static void mark_expired(struct engine *e, node_id id, struct effects *fx)
     nodes_get(&e->nodes, id)->gone_ns = e->now_ns - e->params.gap_ns;
 }
 
-// Marks the long-term leader as gone because its lease has timed out, but lets it keep its turns as
-// rotating leader. It may only be frozen, with applications that still rely on its current turn.
-// Also, members that have not seen the timeout would otherwise disagree on who leads next.
+// Marks the steady leader as gone because its lease has timed out, but lets it keep its turns as
+// turn holder. It may only be frozen, with applications that still rely on its current turn. Also,
+// members that have not seen the timeout would otherwise disagree on who leads next.
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);

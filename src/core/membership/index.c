@@ -100,10 +100,10 @@ void index_expire(struct engine *e, struct effects *fx)
 }
 
 // --- The member list expected from each turn -----------------------------------------------------
-// Each rotating leader must publish a member list, and a missing list is treated as a network
-// fault. Receiving the leader's other messages does not prove full connectivity: a network path may
-// drop only large packets, and a bridge may forward only one channel. Each side of such a fault
-// would then assign shards by its own member list.
+// Each turn holder must publish a member list, and a missing list is treated as a network fault.
+// Receiving the leader's other messages does not prove full connectivity: a network path may drop
+// only large packets, and a bridge may forward only one channel. Each side of such a fault would
+// then assign shards by its own member list.
 
 // Returns how long after a new leader's announcement its member list must arrive. The list is sent
 // when the node starts to lead, which in older releases can be three maximum latencies later.

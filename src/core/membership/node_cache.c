@@ -6,8 +6,8 @@
 #include "ranks.h"
 
 // Upper limit on how long a silent node is remembered, in leadership turns (rule H4). The usual
-// period is about 2 * (known nodes) * (rotating leaders) turns, in which every live node gets to
-// lead once (invariant I11).
+// period is about 2 * (known nodes) * (ring size) turns, in which every live node gets to lead once
+// (invariant I11).
 enum { FORGET_TURNS_MAX = 1000000 };
 
 void node_cache_init(struct engine *e, void *memory, uint32_t allocated, struct name self)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// `actorctl handover --steady`: asks for the long-term (steady) leadership to move to another node,
-// and polls the group until it has moved.
+// `actorctl handover --steady`: asks for the steady role to move to another node, and polls the
+// group until it has moved.
 #include "handlers.h"
 #include "rest.h"
 
@@ -22,8 +22,8 @@ static double number_of(const json_t *object, const char *key)
     return json_number_value(json_object_get(object, key));
 }
 
-// Returns whether the group's status names `target` as the long-term leader. If `target` is empty,
-// any node other than the agent's own will do.
+// Returns whether the group's status names `target` as the steady leader. If `target` is empty, any
+// node other than the agent's own will do.
 static bool has_moved(const json_t *group, const char *target)
 {
     const char *leader = text_of(group, "steady");

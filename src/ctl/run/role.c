@@ -192,8 +192,8 @@ static struct deadline deadline_of(const struct role_control *control, const str
                                 .gap_ns = role_gap_ns(role),
                                 .grace_ns =
                                     control->grace_ns >= 0 ? control->grace_ns : role->gap_ns};
-    // A rotating leader leads for a fixed time. Send SIGTERM one grace period before the planned
-    // end of that time, or halfway through if the grace period does not fit.
+    // A turn holder leads for a fixed time. Send SIGTERM one grace period before the planned end of
+    // that time, or halfway through if the grace period does not fit.
     if (role->kind == ROLE_TURN && !role->is_strict) {
         bool fits = role->turn_ns == 0 || deadline.grace_ns < role->turn_ns - deadline.gap_ns / 4;
         int64_t notice_ns = fits ? deadline.grace_ns : role->turn_ns / 2;

@@ -23,12 +23,12 @@ struct role {
     int64_t until_ns; // the command must be dead by this time; kept after the role has ended
     int64_t gap_ns;   // the group's maximum message latency (--gap)
     int64_t span_ns;  // longest remaining lease time seen in any event; 0: no event yet
-    int64_t ends_ns;  // planned end of the rotating leadership; may be later than `until_ns`
+    int64_t ends_ns;  // planned end of the turn; may be later than `until_ns`
     int64_t turn_ns;  // longest time until `ends_ns` seen in any event
     int64_t slot;     // sequence number of the latest leader rotation; 0: none
     int64_t view;     // identifies the member list; 0 while membership is changing
     int64_t fence;    // fencing token: the Raft term or the lock's token; 0: none
-    int64_t epoch;    // fencing token of the long-term leader; 0: none
+    int64_t epoch;    // fencing token of the steady leader; 0: none
 };
 
 // Updates the role from one of the agent's events (doc/api.md), received at `now_ns`. A malformed

@@ -20,7 +20,7 @@ struct agent_group *agent_next_group_or_drained(struct agent *agent,
 struct agent_group *agent_find_group(struct agent *agent, const char *group_name);
 
 // Sets or clears one reason to disable the node. While any reason is set, the node cannot lead, and
-// it immediately steps down as both rotating and long-term leader. May be called before the group
+// it immediately steps down as both turn holder and steady leader. May be called before the group
 // is joined.
 void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set);
 bool agent_group_is_enabled(const struct agent_group *group);
@@ -29,15 +29,14 @@ bool agent_group_is_enabled(const struct agent_group *group);
 // Health checks are not considered.
 enum participation agent_group_participation(const struct agent_group *group);
 
-// From now on, when this node steps down as the long-term leader, it keeps the lease until its
-// hooks and commands have stopped the service. May be called before the group is joined.
+// From now on, when this node steps down as the steady leader, it keeps the lease until its hooks
+// and commands have stopped the service. May be called before the group is joined.
 void agent_group_retain_lease(struct agent_group *group);
 // Whether this node must stop its service before it leaves the group. Otherwise the next leader
 // could start the service while it still runs here.
 bool agent_group_must_stop_first(const struct agent_group *group);
 
-// Whether this node is currently the group's rotating leader, and whether it is the long-term
-// leader.
+// Whether this node is currently the group's turn holder, and whether it is the steady leader.
 bool agent_group_has_turn(const struct agent_group *group);
 bool agent_group_is_steady(const struct agent_group *group);
 

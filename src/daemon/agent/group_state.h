@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tracks a group's rotating leader (the node that holds the turn), its steady leader and its member
+// Tracks a group's turn holder (the node that holds the turn), its steady leader and its member
 // count, from this node's events. groups.c updates the state before the modules receive the event.
 // Reads no clock.
 #ifndef DAEMON_AGENT_GROUP_STATE_H
@@ -19,13 +19,13 @@ struct steady_leader {
 // What this node knows about a group's leaders and members. Times are readings of CLOCK_BOOTTIME.
 struct group_state {
     int64_t cycle_ns, gap_ns;
-    bool has_turn;           // this node is the rotating leader (holds the turn)
-    int64_t lease_until_ns;  // when this node's lease as rotating leader expires
-    int64_t turn_ends_ns;    // when this node plans to pass the rotating leadership on
-    char leader[65];         // the last other node that was the rotating leader
+    bool has_turn;           // this node is the turn holder (holds the turn)
+    int64_t lease_until_ns;  // when this node's lease as turn holder expires
+    int64_t turn_ends_ns;    // when this node plans to pass the turn on
+    char leader[65];         // the last other node that was the turn holder
     int64_t leader_until_ns; // when `leader` stops leading; 0: it has stopped, or unknown
     bool has_lost_leader;    // `leader` has left the group, and no node has led since
-    bool has_holder_left;    // the last event reported that the current rotating leader left
+    bool has_holder_left;    // the last event reported that the current turn holder left
     bool is_disconnected;    // this node has lost its connection to the group
     int others;              // the number of other members
     bool knows_members;      // this node has been connected long enough to know the members
@@ -48,9 +48,9 @@ void group_state_mark_vacant(struct group_state *state);
 // is the case if the topic names this node, or a node that has left.
 bool group_state_must_clear_leader(const struct group_state *state, int64_t now_ns);
 
-// Returns the name of the rotating leader, or NULL if that node is unknown or is
-// this node. A node counts as the holder for about a cycle plus 1.5 gaps after the `ping` event
-// that announced its turn.
+// Returns the name of the turn holder, or NULL if that node is unknown or is this node. A node
+// counts as the holder for about a cycle plus 1.5 gaps after the `ping` event that announced its
+// turn.
 const char *group_state_leader(const struct group_state *state, int64_t now_ns);
 
 // Whether this node is known to be the only member.

@@ -27,10 +27,10 @@ struct agent_group {
     unsigned disable_reasons;    // a bit mask of enum disable_reason
     struct directory *directory; // members and their addresses; NULL while not joined
     struct group_state state;    // all zero while not joined
-    // When this node stops being the long-term leader, it keeps the lease until its service has
+    // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
     bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
-    bool is_steady;     // this node is the long-term leader, according to the last event
+    bool is_steady;     // this node is the steady leader, according to the last event
     bool is_stopping;   // the leadership has ended, but the lease is not released yet
     bool wants_drain;   // the operator's request to leave the group waits for the lease's release
 };
@@ -86,8 +86,8 @@ struct module {
     // Delivers an event of a group; `json` is the encoded event.
     void (*event)(void *self, struct agent_group *group, const struct actor_event *event,
                   const char *json);
-    // Called when this node is no longer the long-term leader, but keeps the lease while its
-    // service stops. No other node becomes the leader before `until_ns`.
+    // Called when this node is no longer the steady leader, but keeps the lease while its service
+    // stops. No other node becomes the leader before `until_ns`.
     void (*retained)(void *self, struct agent_group *group, int64_t until_ns);
     // Whether the module is still stopping the service that this node ran as the leader. The module
     // enforces its own timeout.

@@ -22,7 +22,7 @@ void api_state_free(struct api_state *state);
 
 void api_state_event(struct api_state *state, const struct actor_event *event, const char *json);
 
-// Returns the name of the group's rotating leader, or NULL if it is unknown.
+// Returns the name of the group's turn holder, or NULL if it is unknown.
 const char *api_state_leader(const struct agent_group *group);
 
 // Returns the name of the steady leader, or NULL if none is known.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Decides when the long-term leader should hand the leadership to another member that is better
-// able to run the service (PROTOCOL.md L10). A "runner" is an `actorctl run` process, which runs a
+// Decides when the steady leader should hand the leadership to another member that is better able
+// to run the service (PROTOCOL.md L10). A "runner" is an `actorctl run` process, which runs a
 // command while its node leads. Reads no clock; times are CLOCK_BOOTTIME.
 #ifndef DAEMON_FAILOVER_PLACEMENT_H
 #define DAEMON_FAILOVER_PLACEMENT_H

@@ -50,7 +50,7 @@ struct runner {
 
 struct group_runners {
     struct placement placement;
-    int64_t until_ns;    // end of this node's lease as the long-term leader
+    int64_t until_ns;    // end of this node's lease as the steady leader
     uint64_t epoch;      // fencing token of the last leader seen; a change means a new leader
     int64_t move_ns;     // a hand-over is in progress until then
     int announced;       // number of local `actorctl run` processes, as last broadcast

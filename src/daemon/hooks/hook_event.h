@@ -9,8 +9,8 @@
 bool hook_event_matches(uint64_t events, enum actor_event_type type);
 
 // Returns the event's JSON text for a hook that subscribes to `events`. A hook that subscribes only
-// to `untag` (this node's rotating leadership has ended) receives `detag` (another node has taken
-// it over) as `untag` with the reason "detag". The caller frees the text. NULL: out of memory.
+// to `untag` (this node's turn has ended) receives `detag` (another node has taken it over) as
+// `untag` with the reason "detag". The caller frees the text. NULL: out of memory.
 char *hook_event_json(uint64_t events, enum actor_event_type type, const char *json);
 
 // Returns the environment of a hook program: the agent's variables except ACTOR_*, plus ACTOR_KEY

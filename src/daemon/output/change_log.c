@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Logs one line when the group's long-term leader changes, or a member joins or leaves. Changes of
-// the connection are logged by the library.
+// Logs one line when the group's steady leader changes, or a member joins or leaves. Changes of the
+// connection are logged by the library.
 #include "daemon/agent/module.h"
 
 #include "daemon/base/log.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// MQTT discovery topics for Home Assistant. Each group is a device with sensors for its long-term
-// leader and its rotating leader, and each node is a device with a connectivity sensor.
+// MQTT discovery topics for Home Assistant. Each group is a device with sensors for its steady
+// leader and its turn holder, and each node is a device with a connectivity sensor.
 #include "daemon/agent/module.h"
 #include "events_link.h"
 

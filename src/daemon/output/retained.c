@@ -70,9 +70,9 @@ static void clear(struct retained_topics *topics, const char *topic)
 
 // --- Leaders -------------------------------------------------------------------------------------
 
-// Publishes this node as the rotating leader, with a lifetime of at most one rotation period plus
-// the maximum latency. The broker rounds the expiry to whole seconds; if the message would then
-// expire while this node still leads, another renewal is scheduled.
+// Publishes this node as the turn holder, with a lifetime of at most one rotation period plus the
+// maximum latency. The broker rounds the expiry to whole seconds; if the message would then expire
+// while this node still leads, another renewal is scheduled.
 void retained_renew(struct retained_topics *topics, struct retained_now now)
 {
     int64_t ttl_ms = (topics->cycle_ns + topics->gap_ns) / NS_PER_MS;
@@ -101,7 +101,7 @@ static void on_turn(struct retained_topics *topics, const struct actor_event *ev
     retained_renew(topics, time_of(event));
 }
 
-// Publishes this node as the long-term leader. This is repeated with every heartbeat, because the
+// Publishes this node as the steady leader. This is repeated with every heartbeat, because the
 // message's end time ("until") must stay in the future while the leader lives, but must not lie
 // beyond the end of the lease.
 static void publish_steady(struct retained_topics *topics, const struct actor_event *event)
@@ -148,7 +148,7 @@ static void publish_roster(struct retained_topics *topics, const struct actor_ev
             seconds_within(event->time_ms, ttl_ns / NS_PER_MS));
 }
 
-// Republishes the member list. The latest rotating leader does this, because it has the most recent
+// Republishes the member list. The latest turn holder does this, because it has the most recent
 // list.
 static void renew_roster(struct retained_topics *topics, const struct actor_event *event)
 {
@@ -176,8 +176,8 @@ static void on_own_end(struct retained_topics *topics, const struct actor_event 
     }
 }
 
-// After a reconnect, the rotating leader republishes its topics, because a restarted broker may
-// have lost the retained messages.
+// After a reconnect, the turn holder republishes its topics, because a restarted broker may have
+// lost the retained messages.
 static void on_link_up(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->leads_since_ms != 0 && event->mono_ns < topics->leads_until_ns) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The retained MQTT topics of a group, which give new subscribers the current state: the rotating
-// leader, the long-term leader and the member list. Each message includes its expiry time, because
-// the publisher may die.
+// The retained MQTT topics of a group, which give new subscribers the current state: the turn
+// holder, the steady leader and the member list. Each message includes its expiry time, because the
+// publisher may die.
 #ifndef DAEMON_OUTPUT_RETAINED_H
 #define DAEMON_OUTPUT_RETAINED_H
 
@@ -20,11 +20,11 @@ struct retained_topics {
     struct actor_link *link;
     int64_t cycle_ns, gap_ns; // leader rotation period, and maximum message latency
     int64_t drain_ns;         // --drain: how long a new member list may wait to take effect
-    int64_t leads_since_ms;   // when this node became the rotating leader; 0: it is not
+    int64_t leads_since_ms;   // when this node became the turn holder; 0: it is not
     int64_t leads_until_ns;
     int64_t renew_ns; // when retained_renew() is due; INT64_MAX: never
     uint64_t slot;
-    int64_t steady_since_ms; // when this node became the long-term leader; 0: it is not
+    int64_t steady_since_ms; // when this node became the steady leader; 0: it is not
     struct json_t *roster;   // the member list in force; NULL while it is changing
     char leader_topic[TOPIC_MAX];
     char roster_topic[TOPIC_MAX];
@@ -39,17 +39,16 @@ void retained_forget_roster(struct retained_topics *topics);
 // Publishes the state that an event changes, and renews state that would expire.
 void retained_event(struct retained_topics *topics, const struct actor_event *event);
 
-// Republishes the message that names this node as the rotating leader, before the broker expires
-// it.
+// Republishes the message that names this node as the turn holder, before the broker expires it.
 void retained_renew(struct retained_topics *topics, struct retained_now now);
 
-// retained_clear_leader() clears the topic that names the rotating leader. retained_clear() clears
-// both leader topics and the member list, for an empty group.
+// retained_clear_leader() clears the topic that names the turn holder. retained_clear() clears both
+// leader topics and the member list, for an empty group.
 void retained_clear_leader(struct retained_topics *topics);
 void retained_clear(struct retained_topics *topics);
 
-// Call when this node leaves the group. Stops republishing, and clears the long-term leader's topic
-// if it names this node.
+// Call when this node leaves the group. Stops republishing, and clears the steady leader's topic if
+// it names this node.
 void retained_leave(struct retained_topics *topics);
 
 #endif

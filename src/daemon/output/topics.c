@@ -62,9 +62,9 @@ static void set_timer(struct publisher *publisher)
     }
 }
 
-// Clears the retained topics when the group has had no rotating leader for too long, since they
-// then name nodes that have left. If the timer is late by more than the maximum message latency,
-// this process was stalled and may have unread messages, so the timeout restarts instead.
+// Clears the retained topics when the group has had no turn holder for too long, since they then
+// name nodes that have left. If the timer is late by more than the maximum message latency, this
+// process was stalled and may have unread messages, so the timeout restarts instead.
 static void on_vacant(struct publisher *publisher, int64_t late_ns)
 {
     if (late_ns > publisher->state->gap_ns) {
@@ -98,7 +98,7 @@ static void forget_pending(struct publisher *publisher)
     }
 }
 
-// Stores a membership event that occurred while the group had no rotating leader to publish it. The
+// Stores a membership event that occurred while the group had no turn holder to publish it. The
 // node that becomes the next leader publishes its stored events.
 static void add_pending(struct publisher *publisher, const char *json)
 {
@@ -129,7 +129,7 @@ static void publish_membership(struct publisher *publisher, const struct actor_e
 // --- Events --------------------------------------------------------------------------------------
 
 // Returns whether to skip a repeated `steady` event, which the library emits with every heartbeat
-// of the long-term leader. To limit traffic, a repeat is published only once per --cycle, or if the
+// of the steady leader. To limit traffic, a repeat is published only once per --cycle, or if the
 // epoch (fencing token) has changed. Raft groups emit no such repeats, so nothing is skipped there.
 static bool skips_repeat(struct publisher *publisher, const struct actor_event *event)
 {
@@ -148,7 +148,7 @@ static bool skips_repeat(struct publisher *publisher, const struct actor_event *
     return false;
 }
 
-// Publishes an event to the group's topic or to this node's topic. Only the current rotating leader
+// Publishes an event to the group's topic or to this node's topic. Only the current turn holder
 // publishes group-wide events, so that a subscriber sees each event once.
 static void publish_event(struct publisher *publisher, const struct actor_event *event,
                           const char *json)

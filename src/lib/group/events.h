@@ -15,13 +15,13 @@ struct event_listener {
     const char *group, *node;
     actor_event_fn *on_event; // NULL: events are discarded
     void *context;
-    // When this node's three roles expire: rotating leader, long-term leader and member rank.
+    // When this node's three roles expire: turn holder, steady leader and member rank.
     const _Atomic int64_t *until_ns;
 };
 
 // Delivers an event of the election engine to the application. `members` is the current number of
-// members, including this node. `was_steady` is true if this node was the long-term leader before
-// the event.
+// members, including this node. `was_steady` is true if this node was the steady leader before the
+// event.
 void events_emit(const struct event_listener *to, const struct event *event, uint32_t members,
                  bool was_steady);
 

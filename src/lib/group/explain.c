@@ -117,7 +117,7 @@ static void record_leave(const struct recording *recording, const struct event *
               had_turn ? takeover_text(takeover) : "it is no longer a member");
 }
 
-// Records which node is the long-term leader, but only if that has changed: the event repeats with
+// Records which node is the steady leader, but only if that has changed: the event repeats with
 // each heartbeat.
 static void record_steady(const struct recording *recording, struct name node, bool is_self)
 {

@@ -29,9 +29,9 @@ struct explain_entry {
 struct explain_log {
     enum takeover takeover; // a copy of the group's failover policy
     uint64_t count;
-    // The other node that last became the rotating leader; "": none.
+    // The other node that last became the turn holder; "": none.
     char leader[NAME_MAX_BYTES + 1];
-    char steady[NAME_MAX_BYTES + 1]; // the long-term leader; ".": this node; "": none
+    char steady[NAME_MAX_BYTES + 1]; // the steady leader; ".": this node; "": none
     uint32_t counts[EXPLAIN_TOPIC_COUNT];
     struct explain_entry
         *entries[EXPLAIN_TOPIC_COUNT]

@@ -114,8 +114,8 @@ struct actor {
     int64_t last_send_ns; // when the last packet that needs an acknowledgement was sent
     // The send time of the latest acknowledged packet, exactly as the transport reported it.
     int64_t acknowledged_ns;
-    // When this node last sent a claim to the rotating leadership (`beacon`), and a claim or
-    // heartbeat for the long-term leadership (`renewal`).
+    // When this node last sent a claim to the turn (`beacon`), and a claim or heartbeat for the
+    // steady role (`renewal`).
     struct send_window beacon, renewal;
     uint8_t pending[REQUEST_COUNT], pending_count; // pending requests, oldest first
     struct request_args *args;                     // their arguments; NULL if there are none
@@ -128,7 +128,7 @@ struct actor {
     // they were not connected yet. When one connects, the messages are sent again (PROTOCOL.md B1).
     // Cleared when this node takes a role or learns of a leader.
     unsigned unjoined;
-    // The names of the rotating and of the long-term leader, as last reported in events.
+    // The names of the turn holder and of the steady leader, as last reported in events.
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];
     // This node's rank among the members and the number of members, as last reported in events.
     uint32_t index, total;

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
-// Tells the application whenever the expiry time of this node's rotating leadership changes. The
-// election engine reports only the planned end, but the leadership expires earlier if no packet is
-// acknowledged for one keepalive interval (PROTOCOL.md J3).
+// Tells the application whenever the expiry time of this node's turn changes. The election engine
+// reports only the planned end, but the leadership expires earlier if no packet is acknowledged for
+// one keepalive interval (PROTOCOL.md J3).
 #ifndef LIB_GROUP_TURN_REPORT_H
 #define LIB_GROUP_TURN_REPORT_H
 
 #include "events.h"
 
-// This node's current period as the rotating leader, as last reported to the application. All zero
-// if the node does not lead.
+// This node's current period as the turn holder, as last reported to the application. All zero if
+// the node does not lead.
 struct turn_report {
     uint64_t slot;
     int64_t until_ns, ends_ns;
 };
 
-// Updates `report` from an event that starts, renews or ends this node's rotating leadership.
+// Updates `report` from an event that starts, renews or ends this node's turn.
 void turn_report_event(struct turn_report *report, const struct event_listener *to,
                        const struct event *event);
 

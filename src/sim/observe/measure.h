@@ -8,17 +8,16 @@
 
 struct run_stats {
     // The numbers of leadership turns, of broadcasts that claim a turn, and of turns that were
-    // claimed more than once. Counting starts once every node knows all rotating leaders.
+    // claimed more than once. Counting starts once every node knows the whole ring.
     uint64_t slots, beacons, collided;
-    // Fractions of the time with zero, one and several rotating leaders, counted from the first
-    // leader.
+    // Fractions of the time with zero, one and several turn holders, counted from the first leader.
     double tagged_share[3];
     struct distribution first_tag_s; // time from the first node's start to the first leader
     // Number of leadership turns until every node knew the full leader rotation, in the slowest
     // run; 0 if some run never got there.
     uint64_t ring_full_slots;
     struct distribution takeover_s; // time from the leader's exit until the next node leads
-    // Fractions of the time with zero, one and several steady (non-rotating) leaders.
+    // Fractions of the time with zero, one and several steady leaders.
     double steady_share[3];
     struct distribution first_steady_s, steady_takeover_s;
     // Time from the end of a network partition until all nodes agree on the leader.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Draws an ASCII chart of the times at which each node was the rotating leader.
+// Draws an ASCII chart of the times at which each node was the turn holder.
 #ifndef SIM_OBSERVE_PLOT_H
 #define SIM_OBSERVE_PLOT_H
 

@@ -8,8 +8,8 @@
 #include "sim/world/world.h"
 
 enum invariant {
-    INVARIANT_I1, // two nodes in one network partition are the rotating leader at once
-    INVARIANT_I2, // the group has had no rotating leader for longer than allowed
+    INVARIANT_I1, // two nodes in one network partition are the turn holder at once
+    INVARIANT_I2, // the group has had no turn holder for longer than allowed
     INVARIANT_I3, // several nodes claim the same leadership turn although the group is stable
     INVARIANT_I4, // after a network partition ends, the nodes do not agree on a leader in time
     // A node's events are inconsistent: the starts and ends of its leadership do not alternate, an
@@ -18,7 +18,7 @@ enum invariant {
     // A leader that was frozen or cut off from the network steps down too late, or reports another
     // event first.
     INVARIANT_I6,
-    INVARIANT_I7,  // the node table or a list of rotating leaders exceeds its size limit
+    INVARIANT_I7,  // the node table or a ring exceeds its size limit
     INVARIANT_I8,  // on a lossy network, two nodes are both leader for longer than one turn
     INVARIANT_I10, // two nodes have the same shard index
     INVARIANT_I11, // a node waits too long for its turn as leader
@@ -31,10 +31,10 @@ enum invariant {
     INVARIANT_I15, // no successor in time after the leader died or ended its turn
     // A newly started node overrides the group's parameters, or the nodes fail to agree on them.
     INVARIANT_I16,
-    INVARIANT_I17, // two steady (non-rotating) leaders in one network partition
+    INVARIANT_I17, // two steady leaders in one network partition
     INVARIANT_I18, // no leader after many nodes started at once on a slow broker
-    INVARIANT_I19, // the group has had no steady (non-rotating) leader for too long
-    // A new long-term leader's epoch (fencing token) is not higher than all earlier ones.
+    INVARIANT_I19, // the group has had no steady leader for too long
+    // A new steady leader's epoch (fencing token) is not higher than all earlier ones.
     INVARIANT_I20,
     INVARIANTS
 };
@@ -46,7 +46,7 @@ struct referee_config {
     int64_t latency_max_ns;
     int64_t late_ns; // the most by which a node's timer may fire late
     int64_t lease_ns;
-    // Lease duration of the steady (non-rotating) leader; 0 selects the shortest allowed (rule L1).
+    // Lease duration of the steady leader; 0 selects the shortest allowed (rule L1).
     int64_t steady_lease_ns;
     // Nodes publish member lists, so shard indexes are checked for duplicates (invariant I10).
     bool has_roster;
@@ -64,8 +64,8 @@ struct referee_config {
     // are then skipped; the weaker invariant I8 limits how long two leaders may overlap.
     bool lossy;
     unsigned waived; // bit mask of invariants to skip
-    // For how many cycles two steady (non-rotating) leaders may coexist, in runs where messages
-    // reach only some nodes (invariant I17). 0 allows no overlap.
+    // For how many cycles two steady leaders may coexist, in runs where messages reach only some
+    // nodes (invariant I17). 0 allows no overlap.
     int tolerated_overlap_turns;
 };
 

@@ -42,7 +42,7 @@ struct node_state {
     int at, side;        // the node's current and previous network partition
     // since its last change of partition, the node has reported that partitions merged
     bool recovered;
-    // when the node's lease as steady (non-rotating) leader ends; 0 if it has none
+    // when the node's lease as steady leader ends; 0 if it has none
     int64_t steady_ns;
     // Until when this node's earlier processes were still catching up after a network change (their
     // `met_ns`). Their lease may outlive them.
@@ -77,7 +77,7 @@ struct handover {
 
 // A network partition: a set of nodes that can reach each other.
 struct partition {
-    int64_t turn_ns;      // when a node last became or was renewed as rotating leader, or NEVER
+    int64_t turn_ns;      // when a node last became or was renewed as turn holder, or NEVER
     int64_t disturbed_ns; // when the simulation last injected a fault or an action on a node here
     // When to check next that the partition has not been leaderless too long (invariant I2).
     int64_t check_ns;
@@ -101,12 +101,12 @@ struct partition {
     bool is_late;
     int64_t settles_ns;     // deadline for all nodes to have a shard index (invariant I12)
     int64_t converge_by_ns; // deadline for all nodes to have the same parameters (invariant I16)
-    // The time since which there are two steady (non-rotating) leaders, or NEVER (invariant I17).
+    // The time since which there are two steady leaders, or NEVER (invariant I17).
     int64_t steady_overlap_ns;
-    // When a node last reported gaining, renewing or losing its lease as steady (non-rotating)
-    // leader (invariant I19).
+    // When a node last reported gaining, renewing or losing its lease as steady leader (invariant
+    // I19).
     int64_t led_ns;
-    int64_t failover_by_ns; // deadline for the next long-term leader, or NEVER (invariant I19)
+    int64_t failover_by_ns; // deadline for the next steady leader, or NEVER (invariant I19)
 };
 
 struct referee {
@@ -118,10 +118,10 @@ struct referee {
     int partition_count;
     int64_t index_check_ns; // time of the next check for duplicate shard indexes (invariant I10)
     struct views *views;
-    // A node has become the long-term leader, so check that there is no second one (invariant I17).
+    // A node has become the steady leader, so check that there is no second one (invariant I17).
     bool steady_check_is_due;
     int *holders; // scratch array: the owner of each shard index
-    int *tagged;  // the nodes that are the rotating leader now
+    int *tagged;  // the nodes that are the turn holder now
     int tagged_count;
     int64_t begin_ns, now_ns;
     uint64_t violations;
@@ -188,8 +188,8 @@ void observe_settling(struct referee *r, int node);
 // --- referee_steady.c ---
 void observe_steady(struct referee *r, int node, int64_t until_ns, int64_t epoch);
 void observe_unsteady(struct referee *r, int node);
-// Sets the deadline for a new steady (non-rotating) leader after a fault or action on the node.
-// Call it before the partition's `disturbed_ns` is updated for that fault.
+// Sets the deadline for a new steady leader after a fault or action on the node. Call it before the
+// partition's `disturbed_ns` is updated for that fault.
 void expect_failover(struct referee *r, int node);
 void check_failover(struct referee *r, struct partition *partition);
 void check_steady_leaders(struct referee *r);

@@ -15,7 +15,7 @@ static int64_t lease_ns(const struct referee *r)
 }
 
 // Returns whether this run delivers every message to every node. The invariants of the steady
-// (non-rotating) leader hold only in such runs.
+// leader hold only in such runs.
 static bool is_reliable(const struct referee *r)
 {
     return !r->config.lossy && r->config.tolerated_overlap_turns == 0;
@@ -73,7 +73,7 @@ static void check_until(struct referee *r, int successor)
     }
 }
 
-// Returns the first node numbered above `after` that is a long-term leader in the partition, or
+// Returns the first node numbered above `after` that is a steady leader in the partition, or
 // NOBODY.
 static int find_leader(const struct referee *r, const struct partition *partition, int after)
 {
@@ -163,7 +163,7 @@ static int64_t failover_ns(const struct referee *r, bool has_absent)
            (has_absent ? gaps_ns(r, 23) : 0) + tolerance_ns(r);
 }
 
-// Returns the time allowed for electing a long-term leader while the group's membership is still
+// Returns the time allowed for electing a steady leader while the group's membership is still
 // changing. It includes time for a candidate to become known to its peers and to appear in the
 // member list.
 static int64_t election_ns(const struct referee *r)
@@ -171,9 +171,9 @@ static int64_t election_ns(const struct referee *r)
     return leaderless_bound_ns(r, 3) + merge_bound_ns(r) + failover_ns(r, true);
 }
 
-// Sets the deadline for replacing the long-term leader after a fault on `node`. There is none
-// unless `node` is that leader, no other fault was recent, and another node can take over. The
-// deadline is later if other candidates may have failed unnoticed.
+// Sets the deadline for replacing the steady leader after a fault on `node`. There is none unless
+// `node` is that leader, no other fault was recent, and another node can take over. The deadline is
+// later if other candidates may have failed unnoticed.
 void expect_failover(struct referee *r, int node)
 {
     struct partition *partition = partition_of(r, node);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the rotating leadership: which node leads, when, and for how long (invariants I1 to I6,
-// I8, I11).
+// Checks the turn: which node leads, when, and for how long (invariants I1 to I6, I8, I11).
 #include "referee_state.h"
 
 // Minimum number of leadership turns for computing the percentage that several nodes claimed.

@@ -24,7 +24,7 @@ struct plan {
     bool has_roster;
     int64_t settle_ns, drain_ns;
     uint64_t kill_every; // kill the leader once in this many cycles; 0 means never
-    bool kill_steady;    // kill the steady (non-rotating) leader instead of the rotating leader
+    bool kill_steady;    // kill the steady leader instead of the turn holder
     // Start and length of a network partition, in cycles; 0 means none.
     uint64_t split_at, split_for;
 };

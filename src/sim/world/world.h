@@ -82,8 +82,7 @@ struct world_config {
     int64_t late_ns;   // the most by which a node's timer may fire late
     // Keepalive period; 0 means that the network sends no acknowledgements (rule J3).
     int64_t lease_ns;
-    // Lease duration of the steady (non-rotating) leader; 0 selects the shortest allowed, as in
-    // actord (rule L1).
+    // Lease duration of the steady leader; 0 selects the shortest allowed, as in actord (rule L1).
     int64_t steady_lease_ns;
     // Number of redundant network links per node: 2 to 4, for at most 64 nodes; 0 means a single
     // link (rule B1). With several links, latency is always uniform, faults are injected only with
@@ -150,9 +149,9 @@ void world_enable(struct world *world, int node, bool enabled);
 void world_away(struct world *world, int node, int64_t span_ns);
 // Tells the node that its application has stopped working on its old shard (rule S4).
 void world_drained(struct world *world, int node);
-// Makes the node hand its turn as rotating leader over to `successor` (rule H2).
+// Makes the node hand its turn as turn holder over to `successor` (rule H2).
 void world_hand_over_turn(struct world *world, int node, int successor);
-// Makes the node hand long-term leadership over to `successor` (rule L5).
+// Makes the node hand the steady role over to `successor` (rule L5).
 void world_hand_over_steady(struct world *world, int node, int successor);
 // Tells node `to` that node `about` is present (`here`) or gone, whether or not that is true.
 void world_notify_presence(struct world *world, int about, int to, bool here);
@@ -174,10 +173,10 @@ bool world_is_send_only(const struct world *world, int node);
 bool world_is_up(const struct world *world, int node); // running, with its link up
 bool world_is_ready(const struct world *world, int node);
 struct preference world_preference(const struct world *world, int node);
-// Returns when the node's turn as rotating leader ends, on the simulation's clock, or 0 if the node
-// is not that leader.
+// Returns when the node's turn as turn holder ends, on the simulation's clock, or 0 if the node is
+// not that leader.
 int64_t world_tagged_until_ns(const struct world *world, int node);
-// Returns when the node's lease as long-term leader ends, or 0 if it has none.
+// Returns when the node's lease as steady leader ends, or 0 if it has none.
 int64_t world_steady_until_ns(const struct world *world, int node);
 // Converts a time on the node's own, drifting clock to simulation time.
 int64_t world_time_of(const struct world *world, int node, int64_t local_ns);
