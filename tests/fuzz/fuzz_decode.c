@@ -3,7 +3,7 @@
 // lengths stand in its first two bytes.
 #include "format/cbor_json.h"
 #include "lib/config/value_json.h"
-#include "same.h"
+#include "message_checks.h"
 #include "wire/codec.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "conformance.h"
-#include "ends.h"
+#include "endpoints.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The suite: more than can be taken at once, and readers that do not come (M3).
-#include "ends.h"
+#include "endpoints.h"
 
 enum {
     STALL_MS = 500, // nothing blocks; a busy machine may do so

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The suite: the end, orderly or at any moment, and what is left after it.
-#include "ends.h"
+#include "endpoints.h"
 
 enum {
     CLOSED_MS = 1600, // an orderly one, which may take a second

@@ -3,7 +3,7 @@
 // process nor memory; the link works after them, or comes up again and then works.
 //
 // A seed decides what is sent; CONFORMANCE_SEED=n in the environment sets another one.
-#include "ends.h"
+#include "endpoints.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The suite: up and down, in time and in words.
-#include "ends.h"
+#include "endpoints.h"
 
 #include <errno.h>
 #include <string.h>

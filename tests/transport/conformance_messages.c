@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The suite: what is sent reaches whom it is for, and only them.
-#include "ends.h"
+#include "endpoints.h"
 
 #include <errno.h>
 #include <string.h>

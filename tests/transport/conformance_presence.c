@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The suite: who is there, for transports that can tell.
-#include "ends.h"
+#include "endpoints.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes packets that come as MessagePack (M2, I7): the input is turned into CBOR; what the decoder
 // then accepts says the same after it was written as MessagePack and read again.
-#include "same.h"
+#include "message_checks.h"
 #include "wire/codec.h"
 #include "wire/transcode.h"
 

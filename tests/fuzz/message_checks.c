@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "same.h"
+#include "message_checks.h"
 
 #include "wire/codec.h"
 

@@ -385,7 +385,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("pump");
+    Suite *suite = suite_create("link_timer");
     TCase *tests = tcase_create("pump");
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, a_packet_that_is_there_comes_before_the_timer);

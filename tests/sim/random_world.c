@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "lot.h"
+#include "random_world.h"
 
 #include <stdlib.h>
 

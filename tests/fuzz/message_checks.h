@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The tools that the fuzz targets share: they read, compare and check messages.
-#ifndef FUZZ_SAME_H
-#define FUZZ_SAME_H
+#ifndef FUZZ_MESSAGE_CHECKS_H
+#define FUZZ_MESSAGE_CHECKS_H
 
 #include "core/base/message.h"
 

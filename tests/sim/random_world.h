@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // A world drawn by lot: its parameters, its nodes, and what happens to them, all from one seed.
-#ifndef TESTS_LOT_H
-#define TESTS_LOT_H
+#ifndef TESTS_RANDOM_WORLD_H
+#define TESTS_RANDOM_WORLD_H
 
 #include "sim/world/world.h"
 

@@ -613,7 +613,7 @@ static void add_the_trace(Suite *suite)
 
 int main(void)
 {
-    Suite *suite = suite_create("parts");
+    Suite *suite = suite_create("sim_components");
     add_chance_queue_and_slots(suite);
     add_the_measure(suite);
     add_the_trace(suite);

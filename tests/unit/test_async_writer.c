@@ -96,7 +96,7 @@ END_TEST
 
 int main(void)
 {
-    Suite *suite = suite_create("lines");
+    Suite *suite = suite_create("async_writer");
     TCase *tests = tcase_create("lines");
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, lines_come_out_as_they_went_in);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "ends.h"
+#include "endpoints.h"
 
 #include <stdlib.h>
 #include <string.h>
