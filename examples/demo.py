@@ -21,7 +21,7 @@ import tempfile
 import threading
 import time
 
-ACTORD = pathlib.Path(__file__).resolve().parent.parent / "build" / "actord"
+ACTORD = pathlib.Path(__file__).resolve().parent.parent / os.environ.get("BUILD", "build") / "actord"
 NAMES = ("alpha", "beta", "gamma")
 CYCLE_S, GAP_S = 2.0, 0.3
 SERF_GAP_S = 0.5  # gossip takes its time

@@ -13,9 +13,9 @@ import time
 from typing import Callable, Sequence
 
 from cases import CASES, Case
-from clock import Failure, Skip, check, deadline, now, wait_until
+from clock import ALLOWANCE, Failure, Skip, check, check_duration, deadline, now, wait_until
 from processes import ROOT, Node, Process, free_port
-from world import NAMED, Timing, Took, World
+from world import NAMED, Timing, World
 
 HERE = pathlib.Path(__file__).resolve().parent
 FOLDER = ROOT / "build" / "brokers"
@@ -283,22 +283,22 @@ def await_kept(world: World, broker: Foreign) -> None:
                sorted(one["node"] for one in broker.kept("actor/g/roster").get("members", ())) == names)
 
 
-def replace_holder(world: World, end: Callable[[Node], float]) -> Took:
+def replace_holder(world: World, end: Callable[[Node], float]) -> float:
     """Ends the holder a while into its turn, and starts another node. Returns the time to the next tag."""
     tag = world.next_tag()
     wait_until(tag.mono + 2 * world.timing.gap)
     at = end(tag.node)
     followed = world.await_event("tag", world.timing.rescue_max, after=at, but=tag.node).mono
-    took = Took(followed - at, world.excuse(at, followed))
+    took = followed - at
     world.node(f"n{len(world.nodes)}")
     await_settled(world, at)
     return took
 
 
-def check_followed(world: World, what: str, trials: Sequence[Took]) -> None:
-    world.note(f"followed {statistics.median(one.seconds for one in trials):.2f} s after {what}")
-    median = statistics.median(one.seconds - one.excuse for one in trials)
-    check(median <= 1.3 * world.timing.gap + 0.1, f"followed too late after {what}: {trials}")
+def check_followed(world: World, what: str, trials: Sequence[float]) -> None:
+    median = statistics.median(trials)
+    world.note(f"followed {median:.2f} s after {what}")
+    check_duration(median, 1.3 * world.timing.gap + ALLOWANCE, f"followed too late after {what}: {trials}")
 
 
 def check_freeze(world: World) -> None:

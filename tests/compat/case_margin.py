@@ -5,7 +5,7 @@ import pathlib
 import re
 
 from cases import case
-from clock import check, check_time
+from clock import check, check_duration
 from release import LIBRARY, compile_c
 from world import Timing, World
 
@@ -29,7 +29,7 @@ def library_keeps_margin(world: World) -> None:
         return world.wait(pattern, seconds, lambda: re.search(pattern, output.read_text()))
 
     seconds = float(await_line(r"leads (\S+)\n", 20)[1])
-    check_time(seconds <= 7 * DEFAULTS.gap, f"the first steady leader took {seconds} s")
+    check_duration(seconds, 7 * DEFAULTS.gap, f"the first steady leader took {seconds} s")
     for agent in world.group("ab"):
         check(world.await_event("steady-ping", 20, node=agent)["leader"] == "program", "another node leads")
     result = await_line(r"refused (\d+) of (\d+)\n", SAMPLE_SECONDS + 10)

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: MIT
-"""The programs under test: the current build, release 0.2.0, and copies with a planted fault."""
+"""The programs under test: the current build, releases, and copies with a planted fault."""
 
 import dataclasses
 import fcntl
 import os
 import pathlib
-import shutil
 import subprocess
 import tempfile
 
 from clock import Failure, Skip
-from processes import ROOT
+from processes import ACTORD, ROOT, copy_program
+from relink import relink
 
-RELEASE = "9246cc1"  # 0.2.0
+PREVIOUS_RELEASE = "cc6c0e12"  # 0.3.0
 PROGRAMS = ("actord", "actorctl")
 CONFIGURE = (
     "--quiet",
@@ -28,6 +28,7 @@ class Mutant:
     """A planted fault: a sed script for one file, and the cells of which one must fail."""
 
     name: str
+    program: str
     path: str
     script: str
     cells: str
@@ -36,12 +37,14 @@ class Mutant:
 MUTANTS = (
     Mutant(
         "short-wait",
+        "actord",
         "src/core/lease/lease_waits.c",
         r"s/e->now_ns + length_ns + (is_deputy/e->now_ns + length_ns \/ 2 + (is_deputy/",
         r"^(udp|mqtt)/[23]/frozen$",
     ),
     Mutant(
         "late-kill",
+        "actorctl",
         "src/ctl/run/deadline.c",
         r"s/until_ns - kill_margin_ns/until_ns + 100 * kill_margin_ns/",
         r"^(udp|mqtt)/3/frozen$",
@@ -66,19 +69,17 @@ def compile_programs(source: pathlib.Path, target: pathlib.Path) -> None:
         (target / f"{program}.new").replace(target / program)
 
 
-def release() -> pathlib.Path:
-    """The directory with release 0.2.0: $OLD_BUILD, or one that is built once from the history."""
-    if "OLD_BUILD" in os.environ:
-        return ROOT / os.environ["OLD_BUILD"]
-    target = ROOT / "build" / f"older-{RELEASE}"
+def release(commit: str) -> pathlib.Path:
+    """The directory with the programs of a release, which are built once from the history."""
+    target = ROOT / "build" / f"release-{commit}"
     target.mkdir(parents=True, exist_ok=True)
     with open(target / "lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not all((target / program).exists() for program in PROGRAMS):
             try:
-                archive = step(ROOT, *GIT, "archive", RELEASE)
+                archive = step(ROOT, *GIT, "archive", commit)
             except (Failure, FileNotFoundError) as error:
-                raise Skip(f"no history to build 0.2.0 from: {error}") from None
+                raise Skip(f"no history to build the release {commit} from: {error}") from None
             with tempfile.TemporaryDirectory() as source:
                 step(pathlib.Path(source), "tar", "-x", given=archive)
                 compile_programs(pathlib.Path(source), target)
@@ -86,15 +87,13 @@ def release() -> pathlib.Path:
 
 
 def mutated(mutant: Mutant, target: pathlib.Path) -> pathlib.Path:
-    """Builds the work tree with the planted fault into target."""
-    source = target / "source"
-    for name in step(ROOT, *GIT, "ls-files").decode().splitlines():
-        (source / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy2(ROOT / name, source / name, follow_symlinks=False)
-    step(source, "sed", "-i", "-e", mutant.script, mutant.path)
-    if (source / mutant.path).read_bytes() == (ROOT / mutant.path).read_bytes():
-        raise Failure(f"the sed script no longer changes {mutant.path}")
-    compile_programs(source, target)
+    """Puts the programs of the build into target, one of them with the planted fault."""
+    target.mkdir()
+    for program in PROGRAMS:
+        if program == mutant.program:
+            relink(program, mutant.path, step(ROOT, "sed", mutant.script, mutant.path).decode(), target / program)
+        else:
+            copy_program(ACTORD.with_name(program), target / program)
     return target
 
 

@@ -21,6 +21,7 @@ class Outcome:
     overlap: float  # seconds on two hosts, apart from what a partition allows
     outage: float  # seconds on no host
     bound: float  # for the outage
+    start: float  # when the measurement began
     note: str = ""
     delay: float = math.inf  # from the fault to the next start of the job
 
@@ -42,7 +43,7 @@ def measure(fleet: Fleet, start: float, bound: float) -> Outcome:
     note = "" if any(run.last > end for run in runs) else "the job runs nowhere"
     outage = math.inf if note else timeline.outage(runs, start, end)
     delay = min((run.first - start for run in runs if run.first > start), default=math.inf)
-    return Outcome(timeline.overlap(runs, 0, end), outage, bound, note, delay)
+    return Outcome(timeline.overlap(runs, 0, end), outage, bound, start, note, delay)
 
 
 def failover(fleet: Fleet, leader: Member, start: float, label: str) -> Outcome:

@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 
 import serf
 import timeline
-from clock import Failure, Skip, now
+from clock import FACTOR, Failure, Skip, now, overdue
 from lan import PATH, Host, Lan
 from processes import copy_program
 
@@ -89,7 +89,7 @@ class Promise:
     bounds: dict[str, float]  # by label: process killed, host silent, orderly stop
 
 
-def read_promise(text: str, row: Row) -> Promise:
+def read_promise(text: str) -> Promise:
     """From the output of actord --check."""
 
     def number(pattern: str) -> float | None:
@@ -99,13 +99,8 @@ def read_promise(text: str, row: Row) -> Promise:
     cycle, gap = number("cycle # s") or 10.0, number("gap # s") or 1.5
     lines = re.findall(r"failover, ([a-z ]+): at most ([\d.]+) s", text)
     bounds = {label: float(seconds) for label, seconds in lines}
-    if not bounds:  # release 0.2.0
-        old = re.search(r"steady leader within ([\d.]+) s, and within ([\d.]+) s", text)
-        if old is None:
-            raise Failure(f"actord --check prints no failover bounds: {text}")
-        told, silent = map(float, old.groups())
-        has_hints = row.transport != "udp" and "--key-file" not in row.options
-        bounds = {"process killed": told if has_hints else silent, "host silent": silent, "orderly stop": told}
+    if not bounds:
+        raise Failure(f"actord --check prints no failover bounds: {text}")
     return Promise(cycle, gap, number("lease # s") or 2 * gap, bounds)
 
 
@@ -305,7 +300,7 @@ class Fleet:
         (self.directory / "key").write_text(os.urandom(32).hex() + "\n")
         self.start_transport()
         check = [*self.agent_command(self.members[0], build), "--check"]
-        self.promise = read_promise(self.members[0].host.run(*check), self.row)
+        self.promise = read_promise(self.members[0].host.run(*check))
         for member in self.members:
             self.start_agent(member, build)
             if not self.row.hooks:
@@ -336,7 +331,7 @@ class Fleet:
     def expect(self, what: str, seconds: float, test: Callable[[], T], poll: float = POLL) -> T:
         result = self.wait(seconds, test, poll)
         if not result:
-            raise Failure(f"not within {seconds:.1f} s: {what}")
+            raise overdue(f"not within {seconds:.1f} s: {what}", seconds, seconds / FACTOR)
         return result
 
     def leader(self) -> Member:

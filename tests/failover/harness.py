@@ -18,7 +18,7 @@ import builds
 import role_ends
 import targets
 import trials
-from clock import Failure, Skip
+from clock import INCONCLUSIVE_MAX, Failure, Skip
 from faults import Outcome
 from fleet import Setup
 from processes import ACTORD
@@ -39,7 +39,6 @@ SAMPLE = (
 )
 SAMPLE_PHASES = 4  # the sample stays in the first quarter of a turn, to end sooner
 STAGGER = 0.3  # seconds between the starts of two fleets; only the start needs the CPU
-RERUNS_MAX = 8  # more misses than this are not caused by a busy machine
 
 
 def run_side_by_side(setup: Setup, cells: list[Cell], count: int, phases: int, width: int) -> list[Result]:
@@ -60,16 +59,14 @@ def run_side_by_side(setup: Setup, cells: list[Cell], count: int, phases: int, w
         pool.shutdown(cancel_futures=True)
 
 
-def rerun_misses(setup: Setup, results: list[Result], phases: int) -> None:
-    """A busy machine can cause a missed bound, so that trial gets one run alone. An overlap never does."""
-    misses = [i for i, r in enumerate(results) if r.problem and r.overlap == 0 and r.cell.kind != "soak"]
-    if len(misses) > RERUNS_MAX:
-        print(f"# {len(misses)} misses: too many to rerun")
-        return
-    for index in misses:
-        miss = results[index]
-        print(f"# rerun alone: {miss.cell.name}: {miss.problem}", flush=True)
-        results[index] = trials.run_trial(setup, miss.cell, miss.number, phases)
+def rerun_inconclusive(setup: Setup, results: list[Result], phases: int) -> None:
+    """Reruns a trial only if a measured stall of the machine explains its result."""
+    indexes = [i for i, r in enumerate(results) if r.is_inconclusive and r.cell.kind != "soak"]
+    for index in indexes:
+        old = results[index]
+        print(f"inconclusive {old.cell.name} # {old.problem}", flush=True)
+        if len(indexes) <= INCONCLUSIVE_MAX:
+            results[index] = trials.run_trial(setup, old.cell, old.number, phases)
 
 
 def describe(results: list[Result]) -> str:
@@ -116,13 +113,13 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
         raise Failure(f"no cell of the mode {options.mode} matches {options.k}")
     if any(cell.kind == "upgrade" for cell in cells):
         try:
-            builds.release()  # now, so that the compiler does not disturb the fleets
+            builds.release(builds.PREVIOUS_RELEASE)  # now, so that the compiler does not disturb the fleets
         except Skip:
             pass  # the cells report it
     count = options.trials or (12 if options.mode == "long" else 1)
     phases = max(count, SAMPLE_PHASES) if options.mode == "sample" else count
     results = run_side_by_side(setup, cells, count, phases, options.jobs)
-    rerun_misses(setup, results, phases)
+    rerun_inconclusive(setup, results, phases)
     passed = report(cells, results)
     if options.mode == "long":
         for target in (*targets.judge(results), *address.judge(results)):
@@ -142,7 +139,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
             caught = [
                 f"{r.cell.name}: {r.problem.partition(' (files')[0]}"
                 for r in results
-                if r.problem and (r.outcome is not None or r.overlap > 0)
+                if r.problem and not r.is_inconclusive and (r.outcome is not None or r.overlap > 0)
             ]
             if results and all(r.skipped for r in results):
                 print(f"skip mutant/{mutant.name} # {results[0].skipped}")

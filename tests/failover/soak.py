@@ -62,4 +62,4 @@ def play(fleet: Fleet, number: int, _count: int) -> Outcome:
             break
     runs, end = fleet.runs(), now()
     note = f"{step} disturbances and {len(runs)} starts of the job in {end - start:.0f} s"
-    return Outcome(timeline.overlap(runs, 0, end), timeline.outage(runs, start, end), math.inf, note)
+    return Outcome(timeline.overlap(runs, 0, end), timeline.outage(runs, start, end), math.inf, start, note)

@@ -13,7 +13,7 @@ from collections.abc import Callable
 import builds
 import soak
 import timeline
-from clock import Failure, Skip, now
+from clock import Failure, Inconclusive, Skip, longest_stall, now, verdict
 from faults import FAULTS, Fault, Outcome, measure
 from fleet import FORMING, Fleet, KeepalivedFleet, Row, Setup
 from service_faults import SERVICE_FAULTS
@@ -82,6 +82,7 @@ class Result:
     overlap: float = 0.0
     problem: str = ""
     skipped: str = ""
+    is_inconclusive: bool = False  # a measured stall of the machine explains the problem
 
 
 def fault_cell(row: Row, size: int, fault: Fault) -> Cell:
@@ -106,8 +107,8 @@ def fault_cell(row: Row, size: int, fault: Fault) -> Cell:
 
 
 def play_upgrade(fleet: Fleet, _number: int, _count: int) -> Outcome:
-    """Replaces 0.2.0 host by host, the job's host first, and then goes back."""
-    old = builds.release()
+    """Replaces the previous release host by host, the job's host first, and then goes back."""
+    old = builds.release(builds.PREVIOUS_RELEASE)
     fleet.start(old)
     start, steps = now(), 2 * len(fleet.members)
     for build in (fleet.setup.build, old):
@@ -201,14 +202,17 @@ def run_trial(setup: Setup, cell: Cell, number: int, count: int) -> Result:
     except Skip as skip:
         result.skipped = str(skip)
     except Failure as failure:
-        result.problem = str(failure)
+        result.problem, result.is_inconclusive = str(failure), isinstance(failure, Inconclusive)
         result.overlap = timeline.overlap(timeline.read_runs(directory), 0, math.inf)
     if isinstance(outcome := result.outcome, Outcome):
         result.overlap = outcome.overlap if kind is Fleet else 0.0
         if outcome.outage > outcome.bound:
-            result.problem = f"outage {outcome.outage:.2f} s, bound {outcome.bound:g} s"
+            why = f"outage {outcome.outage:.2f} s, bound {outcome.bound:g} s"
+            failure = verdict(why, longest_stall(outcome.start), outcome.outage - outcome.bound)
+            result.problem, result.is_inconclusive = str(failure), isinstance(failure, Inconclusive)
     if result.overlap > 0:
         result.problem = f"overlap {result.overlap:.3f} s {result.problem}".strip()
+        result.is_inconclusive = False
     if result.problem:
         result.problem += f" (files: {directory})"
     else:

@@ -6,7 +6,7 @@ from typing import Optional, Sequence
 
 from bloc import Balancer
 from cases import case
-from clock import Skip, allowance, check, check_time, late, now, wait_until
+from clock import ALLOWANCE, Skip, check, check_duration, now, wait_until
 from mixed import HERE, need
 from processes import ROOT, Event, Node, free_port
 from world import Timing, World
@@ -116,7 +116,7 @@ def bloc_client(world: World) -> None:
     ours.await_doubt(killed, timeout)
     took = ours.await_right(timeout + settle) - killed
     world.note(f"right {took:.1f} s after an actord was killed")
-    check_time(took <= timeout + settle + late(killed), f"it took {took:.2f} s")
+    check_duration(took, timeout + settle, f"it took {took:.2f} s")
     killed = ours.kill_client()
     ours.await_doubt(killed, 2 * timeout)
     took = ours.await_right(2 * timeout + settle) - killed
@@ -126,7 +126,7 @@ def bloc_client(world: World) -> None:
     leaver.wait(2)
     leaver.ended_at = now()
     took = ours.await_right(settle + 2) - left
-    check_time(took < settle + 2 + late(left), f"who has left is waited for: {took:.1f} s")
+    check_duration(took, settle + 2, f"who has left is waited for: {took:.1f} s")
     check_exclusive(world, clients)
 
 
@@ -155,7 +155,7 @@ def bloc_many(world: World) -> None:
     world.wait("places of all", timeout + settle + 3, are_right)
     took = now() - begun
     world.note(f"all have places {took:.1f} s after the last has come, {server.resident_kb()} KB")
-    check_time(took <= timeout + settle + 3 + allowance(), f"it took {took:.2f} s")
+    check_duration(took, timeout + settle + 3 + ALLOWANCE, f"it took {took:.2f} s")
 
 
 @case(seconds=45)

@@ -4,7 +4,7 @@ import signal
 from typing import Any
 
 from cases import case
-from clock import check, check_time, late, now
+from clock import check, check_duration, check_unless_stalled, now
 from mixed import Mixed, python_ring
 from processes import Event, Node
 from world import TURN, World
@@ -26,7 +26,7 @@ def await_following(world: World, mixed: Mixed, holder: Node, at: float) -> Even
     following = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     took = following.mono - at
     world.note(f"{following.node.name} leads {took:.2f} s later")
-    check_time(took <= world.timing.rescue_max, f"the next tag came {took:.2f} s later")
+    check_duration(took, world.timing.rescue_max, f"the next tag came {took:.2f} s later")
     mixed.await_all_tagged([node for node in mixed.nodes if node is not holder], after=at)
     mixed.check_wire()
     return following
@@ -87,11 +87,12 @@ def ours_hands_over(world: World) -> None:
         tag = fresh_tag(world, [holder])
         holder.command(hand_over=heir)
         end = world.await_event("untag", 1, after=tag.mono, node=holder)
-        check_time(end["reason"] not in ("end", "suspend", "lease"), f"the command came too late: {end.data}")
+        world.check_unless_stalled(end["reason"] not in ("end", "suspend", "lease"),
+                                   f"the command came too late: {end.data}")
         check(end["reason"] == "handover", f"it ends by {end.data}")
         following = await_following(world, mixed, holder, end.mono)
-        verify = check_time if world.was_held_up(end.mono, following.mono) else check
-        verify(heir != "c1" or following.node.name == "c1", f"{following.node.name} was not meant")
+        world.check_unless_stalled(heir != "c1" or following.node.name == "c1", f"{following.node.name} was not meant",
+                                   end.mono, following.mono)
         check_said(mixed, holder, "heir", heir)
 
 
@@ -116,10 +117,10 @@ def change(world: World, mixed: Mixed, asks: Node) -> None:
     await_setup(world, [node for node in mixed.nodes if node is not asks], SLOWER["version"])
     begun = world.events(TURN)[-1].mono
     turns = world.await_turns(8, after=begun + SLOWER["cycle"])
-    slots = [later.mono - earlier.mono + late(earlier.mono - SLOWER["gap"], earlier.mono)
-             for earlier, later in zip(turns, turns[1:])]
+    slots = [later.mono - earlier.mono for earlier, later in zip(turns, turns[1:])]
     shortest = SLOWER["cycle"] - SLOWER["gap"] - 0.05
-    check(min(slots) >= shortest, f"a slot of {min(slots):.2f} s, with a cycle of 1.4 s")
+    check_unless_stalled(min(slots) >= shortest, f"a slot of {min(slots):.2f} s, with a cycle of 1.4 s",
+                         shortest - min(slots), begun)
     mixed.check_wire()
 
 

@@ -2,7 +2,7 @@
 """Groups of both kinds that are left in peace, and newcomers of either kind."""
 import referee
 from cases import case
-from clock import check, check_time, late, now
+from clock import check, check_unless_stalled, now
 from mixed import Mixed, python_ring, ring
 from world import TURN, World
 
@@ -28,8 +28,8 @@ def take_turns(world: World, pythons: int, ours: int, distinct: bool, cycles: in
             break
     world.note(f"{beacons} beacons in {slots} slots")
     # Nodes that wake too late for their stagger delay collide more often.
-    verify = check_time if world.was_held_up(turns[0].mono, turns[-1].mono) else check
-    verify(cycles < LONG or beacons <= BEACONS_A_SLOT * slots, f"{beacons} beacons in {slots} slots")
+    world.check_unless_stalled(cycles < LONG or beacons <= BEACONS_A_SLOT * slots,
+                               f"{beacons} beacons in {slots} slots", turns[0].mono, turns[-1].mono)
     mixed.check_wire()
 
 
@@ -122,12 +122,12 @@ def newcomer_of_ours(world: World) -> None:
     mixed.await_all_tagged([newcomer])
     came, spoke = (first_said(mixed, kind) for kind in ("init", "ping"))
     # Stamps that are later than LATE make a whole turn look cut.
-    verify = check_time if late(came - world.timing.cycle, spoke) > LATE else check
     cut = [term for term in referee.terms(mixed.pythons)
            if came < term.end < spoke - LATE and term.end < term.until - LATE]
-    verify(not cut, f"a turn was cut before it spoke: {cut[:1]}")
+    check_unless_stalled(not cut, f"a turn was cut before it spoke: {cut[:1]}", LATE, came - world.timing.cycle, spoke)
     spoken_into = [term for term in referee.terms(mixed.pythons)
                    if term.start < spoke < term.until - 2 * world.timing.gap]
-    verify(not spoken_into, f"it spoke in the middle of {spoken_into[:1]}")
+    check_unless_stalled(not spoken_into, f"it spoke in the middle of {spoken_into[:1]}", LATE,
+                         came - world.timing.cycle, spoke)
     mixed.await_all_tagged(after=world.events(TURN, node=newcomer)[0].mono)
     mixed.check_wire()

@@ -4,7 +4,7 @@ import dataclasses
 
 import referee
 from cases import case
-from clock import check, check_time, late, now
+from clock import check_unless_stalled, now
 from mixed import Mixed, python_ring, ring
 from mqtt import Heard, Tap
 from processes import Broker
@@ -76,15 +76,14 @@ def start_sides(world: World, mixed: Mixed, sides: Sides) -> list[Tap]:
 
 
 def check_one_holder(world: World, mixed: Mixed, after: float, when: str) -> None:
-    """I1 holds while the latency is below the gap (I8). A run in which it was not is repeated."""
+    """I1 holds while the latency is below the gap (I8)."""
     gap = world.timing.gap
-    both = list(referee.overlaps(mixed.nodes, after))
-    prompt = [(first, second) for first, second in both if late(first.start - gap, second.start) <= gap]
-    check(not prompt, f"two are tagged {when}: {prompt[:1]}")
-    check_time(not both, f"two are tagged {when}, with a latency above the gap: {both[:1]}")
+    for first, second in referee.overlaps(mixed.nodes, after):
+        check_unless_stalled(False, f"two turn holders {when}: {first} and {second}", gap,
+                             first.start - gap, second.start)
 
 
-@case(seconds=90)
+@case(seconds=90, partitioned=True)
 def healed_split(world: World) -> None:
     """Python nodes here, ours there, cut for 8 turns and mended: each side leads by itself, and
     then they share one rotation again, with one holder at a time."""

@@ -9,8 +9,9 @@ from typing import Any
 
 import referee
 from cases import case
-from clock import Late, Skip, check, check_time, deadline
+from clock import Failure, Skip, check, deadline
 from processes import ACTORD, ROOT
+from relink import relink
 from troubles import NAMES, Group, Troubles
 from world import World
 
@@ -85,8 +86,7 @@ def play_faults(world: World, judge: pathlib.Path, troubles: Troubles, seconds: 
 def judge_troubles(world: World) -> None:
     """Agents are killed, stopped and cut off, members change; 36 clients call and read, 12 lock."""
     wrong = play(world, SECONDS, SEED)
-    check(all("were not judged within" in line for line in wrong), "\n".join(wrong))
-    check_time(not wrong, "\n".join(wrong))
+    check(not wrong, "\n".join(wrong))
     world.note(f"{len(referee.terms(world.nodes))} leaders")
 
 
@@ -95,21 +95,14 @@ def judge_troubles(world: World) -> None:
 
 def plant(world: World, file: str, right: str, wrong: str) -> pathlib.Path:
     """An actord with one line changed; the build stays as it is."""
-    source = (ROOT / file).read_text()
-    check(source.count(right) == 1, f"{file} has no longer one {right}")
-    changed, part = world.dir / "planted.c", world.dir / "planted.o"
-    changed.write_text(source.replace(right, wrong))
-    name = f"actord-{world.name}"
-    for command in (["gcc", "-std=c11", "-D_GNU_SOURCE", "-O2", f"-I{ROOT}/include", f"-I{ROOT}/src", f"-I{ROOT}",
-                     "-iquote", str((ROOT / file).parent), "-c", changed, "-o", part],
-                    ["make", "-s", "-C", ACTORD.parent, f"EXEEXT=-{world.name}", f"LDFLAGS={part}", name]):
-        done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=deadline(100))
-        check(done.returncode == 0, f"it is not built: {done.stderr}")
-    return pathlib.Path(shutil.move(ACTORD.with_name(name), world.dir / name))
+    return relink("actord", file, (ROOT / file).read_text().replace(right, wrong), world.dir / "actord")
 
 
 def find_planted(world: World, expected: str, file: str, right: str, wrong: str) -> None:
-    """Within three tries at the latest."""
+    """Within three tries at the latest. With APPLY_ONLY in the environment, only checks that the fault applies."""
+    check((ROOT / file).read_text().count(right) == 1, f"{file} has no longer one {right}")
+    if "APPLY_ONLY" in os.environ:
+        return
     require_go()
     program = plant(world, file, right, wrong)
     for seed in range(3):
@@ -121,7 +114,7 @@ def find_planted(world: World, expected: str, file: str, right: str, wrong: str)
         if found:
             world.note(found[0][:200])
             return
-    raise Late("it was not found within three tries")
+    raise Failure("it was not found within three tries")
 
 
 @case(seconds=30)

@@ -5,7 +5,7 @@ import os
 
 from case_judge import SECONDS, SEED, build_judge, play_faults
 from cases import case
-from clock import check, check_time
+from clock import check
 from processes import ROOT
 from site_faults import Site, SiteFaults
 from troubles import NAMES, Group, Troubles
@@ -13,8 +13,7 @@ from world import World
 
 
 def check_history(violations: list[str]) -> None:
-    check(all("were not judged within" in line for line in violations), "\n".join(violations))
-    check_time(not violations, "\n".join(violations))
+    check(not violations, "\n".join(violations))
 
 
 @case(seconds=SECONDS + 30)

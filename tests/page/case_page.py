@@ -13,12 +13,12 @@ from typing import Any, Callable
 from api import Reader, ask
 from browser import Browser
 from cases import case
-from clock import allowance, check, check_time, deadline, now
+from clock import ALLOWANCE, check, check_duration, deadline, now
 from lan import Lan
 from mqtt import Tap
 from processes import ACTORD, ROOT, Node, free_port
 from proxy import Proxy
-from world import NAMED, World
+from world import NAMED, STEADY, World
 
 AWAY = float(os.environ.get("AWAY", "4"))
 SECONDS = float(os.environ.get("SECONDS", "10"))
@@ -98,15 +98,14 @@ def page_turns(world: World) -> None:
     world.wait("last leader", SIGHT, lambda: shown.browser.text("leader") == tags[-1].node.name)
     led, told = shown.browser.run("return led"), [tag.node.name for tag in tags]
     # A browser that stalls for a turn does not draw that turn.
-    check_time("".join(told) in "".join(led), f"the page has shown {led}, the agents led as {told}")
+    world.check_unless_stalled("".join(told) in "".join(led), f"the page has shown {led}, the agents led as {told}")
     shown.browser.picture("turns")
     shown.check_quiet()
 
 
-@case(seconds=20, long_lease=True)
+@case(seconds=30, timing=STEADY)
 def page_takeover(world: World) -> None:
     """A steady leader that is killed is shown lost within a second; its successor heads the page."""
-    world.timing = NAMED
     shown = Shown(world)
     leader = world.await_event("steady", 20).node
     viewer = shown.open(next(name for name in "abc" if name != leader.name))
@@ -116,7 +115,7 @@ def page_takeover(world: World) -> None:
     killed_at = leader.kill()
     world.wait("loss on the page", SIGHT, lambda: shown.state(leader.name).startswith("lost"))
     seen = now() - killed_at
-    check_time(seen < SIGHT + allowance(), f"{leader.name} was shown lost only after {seen:.2f} s")
+    check_duration(seen, SIGHT + ALLOWANCE, f"{leader.name} was shown lost only after {seen:.2f} s")
     lost = world.await_event("leave", 1, after=killed_at, node=viewer)
     successor = world.await_event("steady", 10, after=killed_at, but=leader).node
     took = world.await_event(("steady", "steady-ping"), 10, after=lost.mono, node=viewer).mono - lost.mono
@@ -154,7 +153,7 @@ def page_troubles(world: World) -> None:
     shown.put("b", "handover", "c")
     world.wait("heir", 2, lambda: browser.text("leader") == "c")
     browser.picture("hand-over")
-    check_time(now() < tag["until"] + world.timing.cycle, "the heir leads by a turn of its own")
+    world.check_unless_stalled(now() < tag["until"] + world.timing.cycle, "the heir leads by a turn of its own")
 
     shown.nodes["d"].freeze()
     world.wait("loss of who is frozen", 5, lambda: shown.state("d").startswith("lost"))
@@ -205,7 +204,8 @@ def page_stopped(world: World) -> None:
     world.wait("leader", SIGHT, lambda: browser.text("leader") == tag.node.name)
     browser.picture("answers-again")
     share = float(browser.facts("health")["Nobody led"][0].split()[0])
-    check_time(share < 15, f"{share} % without a leader: the time in which the page knew nothing is counted")
+    world.check_unless_stalled(share < 15,
+                               f"{share} % without a leader: the time in which the page knew nothing is counted")
 
     shown.nodes["a"].freeze()
     world.wait("word that it is frozen", 6, is_stale)
@@ -395,7 +395,7 @@ def ask_for_token(world: World, place: str) -> None:
     check(not asks(), "it was asked for once more")
 
 
-@case(seconds=25, long_lease=True)
+@case(seconds=25, long_lease=True, partitioned=True)
 def page_deaf(world: World) -> None:
     """On a LAN, one that speaks and does not hear is shown as deaf."""
     world.overlap_allowed = math.inf  # it leads beside the others
@@ -467,16 +467,18 @@ def check_hands(browser: Browser) -> None:
 
     browser.run("document.querySelector('#spans button').click()")  # a minute, of which there are fewer
     browser.run("agent.shown.timeline.choose(10)")
-    check_time(moved(lambda: browser.press(".timeline", "ARROW_LEFT")), "a key does not move the window")
-    check_time(moved(lambda: browser.drag(".timeline", 200)), "a drag does not move the window")
-    check_time(moved(lambda: browser.press(".timeline", "END")), "a key does not move the window to its end")
+    check(moved(lambda: browser.press(".timeline", "ARROW_LEFT")),
+                               "a key does not move the window")
+    check(moved(lambda: browser.drag(".timeline", 200)), "a drag does not move the window")
+    check(moved(lambda: browser.press(".timeline", "END")),
+                               "a key does not move the window to its end")
     browser.press("body", "ESCAPE")
     check(browser.run("return document.getElementById('detail').hidden"), "Escape closes what was explained")
     browser.click(".timeline .turn:last-child")
     check('"event": "tag"' in browser.text("detail"), browser.text("detail"))
 
 
-@case(seconds=10, long_lease=True)
+@case(seconds=10)
 def page_run(world: World) -> None:
     """A run of the simulator is a page that needs nobody, with the turns that its trace has."""
     path = world.dir / "run.html"

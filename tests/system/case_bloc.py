@@ -14,7 +14,7 @@ from typing import Optional, Sequence
 from bloc import HEADER, Balancer, Client, ask, check_exclusive, right_indexes
 from case_roster import place, settled_max
 from cases import case
-from clock import ALLOWANCE, Skip, allowance, check, check_time, late, now, wait_until
+from clock import ALLOWANCE, Skip, check, check_duration, now, wait_until
 from processes import Node, free_port
 from proxy import Proxy
 from serf import Cluster
@@ -88,10 +88,7 @@ class Service:
         self.await_doubt(doubts)
         took = self.await_right(allowed) - since
         self.world.note(f"{what} {took:.1f} s")
-        allowed += self.world.excuse(since, now())
-        if self.world.was_held_up(since, now()):
-            allowed += SETTLE  # an actord that has lost its index begins that time anew
-        check_time(took <= allowed, f"{what}: right {took:.2f} s later; allowed are {allowed:.2f}")
+        check_duration(took, allowed, f"{what}: right {took:.2f} s later; allowed are {allowed:.2f}")
 
     def doubts(self) -> list[int]:
         return [client.doubts for client in self.clients]
@@ -364,8 +361,8 @@ def bloc_crowd(world: World) -> None:
         for thread in threads:
             thread.join()
     world.note(f"all after {took:.1f} s, {service.nodes[0].resident_kb()} KB")
-    allowed = TIMEOUT + SETTLE + 3 * max(rounds) + allowance()
-    check_time(took <= allowed, f"it took {took:.2f} s; allowed are {allowed:.2f}")
+    allowed = TIMEOUT + SETTLE + 3 * max(rounds) + ALLOWANCE
+    check_duration(took, allowed, f"it took {took:.2f} s; allowed are {allowed:.2f}")
 
 
 @case(seconds=4, long_lease=True)
@@ -429,8 +426,8 @@ def bloc_slow(world: World) -> None:
     left = [one for one in slow if not is_ended(one)]
     for one in slow:
         one.close()
-    check_time(not left, f"{len(left)} slow ones are still there after {now() - begun:.0f} s")
-    check_time(longest <= 0.5 + ALLOWANCE + late(world.start), f"another was answered after {longest:.2f} s")
+    world.check_unless_stalled(not left, f"{len(left)} slow ones are still there after {now() - begun:.0f} s")
+    check_duration(longest, 0.5 + ALLOWANCE, f"another was answered after {longest:.2f} s")
 
 
 BALANCER = """

@@ -7,10 +7,10 @@ import subprocess
 
 from cases import case
 from clock import Skip, check
-from world import World
+from world import STEADY, World
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def log_of_failover(world: World) -> None:
     """The survivor logs each change of member and leader once, with the reason."""
     leader = world.node("a")

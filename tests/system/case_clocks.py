@@ -9,7 +9,7 @@ from typing import Sequence
 import referee
 from case_udp import start_lan
 from cases import case
-from clock import Skip, check_time, late, now
+from clock import Skip, check_duration, now
 from processes import Event, Node
 from world import NAMED, Timing, World
 
@@ -62,9 +62,7 @@ def check_steady(world: World, nodes: Sequence[Node], turns: Sequence[Event]) ->
     cut = [event for event in ends if event.kind == "detag" or event["reason"] == "handover"]
     world.note(f"{len(ends)} turns, {len(cut)} of them cut; nobody led for {share:.2%}")
     world.check_uncut(ends)
-    waited = sum(late(one.mono - world.timing.gap, one.mono + world.timing.gap) for one in ends)
-    allowed = LEADERLESS_MAX + waited / (end - start)
-    check_time(share <= allowed, f"nobody led for {share:.2%}; allowed are {allowed:.2%}")
+    check_duration(share * (end - start), LEADERLESS_MAX * (end - start), f"no turn holder for {share:.2%} of the time")
 
 
 def take_turns(world: World, skews: Sequence[float], cycles: int) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 from case_strict import ELECTION, KEY, LONG_ELECTION, add, await_ready, leader, members
 from cases import case
-from clock import Late, check, now
+from clock import Failure, check, now
 from ctl import ask, await_socket, ctl, start_agent
 from lan import Lan
 from processes import ACTORD, ROOT, Node, free_port
@@ -261,7 +261,7 @@ def old_actord() -> pathlib.Path:
 def count_stuck(world: World, names: str) -> int:
     """Runs release 0.2.0, and returns how many stores have voted without joining a cluster."""
     nodes = start_together(world, names, old_actord())
-    with contextlib.suppress(Late):  # a stuck bootstrap shows only as the absence of a cluster
+    with contextlib.suppress(Failure):  # a stuck bootstrap shows only as the absence of a cluster
         world.wait("cluster", 1, lambda: len(world.events("strict-ready")) == len(names))
     stuck = 0
     for node in nodes:

@@ -4,12 +4,10 @@ import contextlib
 import json
 import os
 import subprocess
-import threading
-import time
 from typing import Optional
 
 from cases import case
-from clock import now
+from clock import longest_stall, now
 from processes import ACTORD
 from world import World
 
@@ -19,25 +17,6 @@ BOUNDS = {150: (10.0, 30.0), 400: (15.0, 45.0), 1000: (25.0, 90.0)}
 LEADS_AGAIN = 15.0  # seconds after the broker is back
 MEMBERS_MAX = 512  # of a view: in a larger group nobody has an index
 PRIORITY = -15  # of a broker that has a host of its own
-
-
-class Lateness:
-    """Tells how late a sleep of 10 ms ends: what the machine has left for anybody."""
-
-    def __init__(self) -> None:
-        self.late: list[float] = []
-        threading.Thread(target=self.measure, daemon=True).start()
-
-    def measure(self) -> None:
-        while True:
-            due = now() + 0.01
-            time.sleep(0.01)
-            self.late.append(now() - due)
-
-    def __str__(self) -> str:
-        late = sorted(self.late) or [0.0]
-        return (f"timers were {1000 * late[len(late) // 2]:.0f} ms late at median, "
-                f"{1000 * late[-1]:.0f} at most")
 
 
 class Crowd:
@@ -86,7 +65,6 @@ def crowd(world: World) -> None:
     """Agents that start at once have a leader, and an index each; when their broker has been
     restarted there is a leader again."""
     leads, settles = next(bounds for most, bounds in BOUNDS.items() if AGENTS <= most)
-    lateness = Lateness()
     # By default a mosquitto drops what is more than 1,000 messages for one client.
     broker = world.start_broker("allow_anonymous true", "max_queued_messages 0")
     prefer_broker(world)
@@ -103,4 +81,4 @@ def crowd(world: World) -> None:
     again_at = world.wait("leader after a restart", LEADS_AGAIN, group.led_at)
     world.note(f"{AGENTS} agents had a leader after {led_at - begin:.1f} s, and "
                f"{again_at - back_at:.1f} s after a restart of the broker")
-    world.note(str(lateness))
+    world.note(f"the longest stall was {longest_stall(begin):.3f} s")

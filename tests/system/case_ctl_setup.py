@@ -9,7 +9,7 @@ from cases import case
 from clock import Skip, check, deadline
 from ctl import ACTORCTL, await_socket, require_ctl
 from processes import Node
-from world import World
+from world import STEADY, World
 
 
 def actorctl(*arguments: object, prefix: tuple[str, ...] = (), **variables: str) -> subprocess.CompletedProcess:
@@ -33,7 +33,7 @@ def ctl_keygen(world: World) -> None:
     check(accepted.returncode == 0, f"{accepted}")
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def ctl_finds_by_group(world: World) -> None:
     """Two agents of one name get a socket each, and -g selects the right one, also after its socket has changed."""
     require_ctl()

@@ -9,7 +9,7 @@ import subprocess
 from typing import Iterable
 
 from cases import case
-from clock import Skip, allowance, check, check_time, late, now
+from clock import ALLOWANCE, Skip, check, check_duration, now
 from mqtt import Tap
 from processes import ACTORD, Broker, Event, Node, copy_program
 from world import NAMED, TURN, World
@@ -97,8 +97,7 @@ def no_broker(world: World) -> None:
     check(len(node.log) - lines < 5, f"it complains over and over: {node.log}")
     returned = broker.start()
     up = world.await_event("link-up", 2, node=node)
-    check_time(up.mono - returned < 2 + late(returned, up.mono),
-               f"link-up {up.mono - returned:.2f} s after the broker's start")
+    check_duration(up.mono - returned, 2, f"link-up {up.mono - returned:.2f} s after the broker's start")
     check(up["url"] == broker.url, f"not its URL: {up.data}")
     world.await_event("tag", world.timing.rescue_max, node=node)
 
@@ -192,7 +191,7 @@ def check_stop(node: Node, number: int) -> None:
     status = node.wait(2)
     took = now() - asked
     check(status == 0, f"{node.name} ended with status {status}")
-    check_time(took < 2 + allowance(), f"{node.name} took {took:.2f} s to end")
+    check_duration(took, 2 + ALLOWANCE, f"{node.name} took {took:.2f} s to end")
     last = [event for event in node.events if event.kind in ("tag", "renew", "untag", "detag")][-1]
     check(last.kind in ("untag", "detag"), f"{node.name} ended without a word: {last.data}")
 
@@ -201,8 +200,7 @@ def check_last_word(world: World, tap: Tap, turn: Event) -> None:
     """The untag of a node that stops in this turn is on its topic too."""
     node = turn.node
     last = [event.data for event in node.events if event.kind == "untag"][-1]
-    verify = check_time if last["mono"] >= turn["until"] else check  # the signal came after the turn
-    verify(last["reason"] == "stop", f"{node.name} was tagged and ended by {last}")
+    world.check_unless_stalled(last["reason"] == "stop", f"{node.name} was tagged and ended by {last}", turn.mono)
     world.wait(f"{last} on its topic", 2, lambda: any(
         json.loads(heard.payload) == last for heard in tap.on(f"actor/g/event/{node.name}")))
 
@@ -236,7 +234,7 @@ def stop_offline(world: World) -> None:
     asked = node.terminate()
     status = node.wait(2)
     check(status == 0, f"status {status}")
-    check_time(now() - asked < 2 + allowance(), f"it ended after {now() - asked:.2f} s")
+    check_duration(now() - asked, 2 + ALLOWANCE, f"it ended after {now() - asked:.2f} s")
 
 
 @case(seconds=15)
@@ -269,7 +267,7 @@ def check_clean(world: World, nodes: Iterable[Node]) -> None:
         status = node.wait(10)
         report = "\n".join(line for line in node.log if line.startswith("=="))
         check(status == 0, f"{node.name}: status {status}\n{report}")
-        check_time(not report or world.was_held_up(ended, now()), f"{node.name}: a thread ended late\n{report}")
+        world.check_unless_stalled(not report, f"{node.name}: a thread ended late\n{report}", ended)
 
 
 @case(seconds=40)

@@ -6,7 +6,7 @@ import math
 import referee
 from cases import case
 from case_udp import IPV4, start_lan
-from clock import allowance, check, check_time, now
+from clock import ALLOWANCE, check, check_duration, now
 from lan import Lan
 from processes import Event, Node
 from world import World
@@ -42,8 +42,8 @@ def check_found_out(world: World, good: list[Node], deaf: Node, since: float) ->
     found = [world.await_event("deaf", 8 * timing.turn_max, since, node) for node in good]
     check(all(event["member"] == deaf.name for event in found), f"not about {deaf.name}: {found}")
     tag = world.await_event("tag", timing.turn_max, min(event.mono for event in found), but=deaf)
-    check_time(tag.mono - since <= 3 * timing.cycle + 6 * timing.gap + allowance(),
-               f"they lead only {tag.mono - since:.2f} s after the deaf one")
+    check_duration(tag.mono - since, 3 * timing.cycle + 6 * timing.gap + ALLOWANCE,
+                   f"they lead only {tag.mono - since:.2f} s after the deaf one")
     shares = [await_settled(world, node, len(good), min(event.mono for event in found))
               for node in good]
     world.note(f"lead after {tag.mono - since:.2f} s, settled {len(good)} of {len(good)} after "
@@ -54,12 +54,10 @@ def check_found_out(world: World, good: list[Node], deaf: Node, since: float) ->
     for node, first in zip(good, found):
         words = [line for line in list(node.log) if "deaf" in line]
         # One late beacon makes the deaf node a member again, which is then found out anew (F6).
-        returned = [event for event in world.events("join", first.mono, node) if event["member"] == deaf.name]
-        verify = check_time if returned else check
-        verify(len(words) == 1, f"{node.name} says it {len(words)} times: {words}")
-        check_time(not world.events("settling", since, node) or world.was_held_up(since, now()),
-                   f"{node.name} has lost its index")
-    referee.check_one_holder(good, 0.0)
+        world.check_unless_stalled(len(words) == 1, f"{node.name} says it {len(words)} times: {words}", first.mono)
+        world.check_unless_stalled(not world.events("settling", since, node),
+                                   f"{node.name} has lost its index")
+    referee.check_one_holder(good, 0.0, timing.gap)
     check_indexes(good)
 
 
@@ -88,19 +86,19 @@ def deaf_beside_two(world: World, names: str) -> None:
     check_indexes(good)
 
 
-@case(seconds=22, long_lease=True)
+@case(seconds=22, long_lease=True, partitioned=True)
 def deaf_before_udp(world: World) -> None:
     """A firewall lets all out and nothing in; the deaf node leads when two others come."""
     deaf_beside_two(world, "d+ab")
 
 
-@case(seconds=22, long_lease=True)
+@case(seconds=22, long_lease=True, partitioned=True)
 def deaf_with_udp(world: World) -> None:
     """The same, and all start at once."""
     deaf_beside_two(world, "abd")
 
 
-@case(seconds=22, long_lease=True)
+@case(seconds=22, long_lease=True, partitioned=True)
 def deaf_after_udp(world: World) -> None:
     """The same, and the deaf node comes to two that lead."""
     deaf_beside_two(world, "ab+d")
@@ -110,7 +108,7 @@ SIX = [letter * 60 for letter in "abcdef"]  # of which a view has 450 bytes, and
 VIEW_MISSED = "no member list received"
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=40, long_lease=True, partitioned=True)
 def long_packets_lost_udp(world: World) -> None:
     """A path between two hosts loses what is longer than 460 bytes: all hear the beacons, and each host
     alone its views. No two have one index, and both sides say what they miss; then all is well again."""

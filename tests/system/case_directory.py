@@ -17,7 +17,7 @@ from typing import Any, Callable, Optional
 import cbor
 from api import ask
 from cases import case
-from clock import Failure, Skip, allowance, check, check_time, deadline, now, wait_until
+from clock import ALLOWANCE, Failure, Skip, check, check_duration, deadline, now, wait_until
 from lan import Host, Lan
 from processes import Node, Process, free_port
 from redis_server import Connection, Redis, read_peers
@@ -98,7 +98,7 @@ def await_all(world: World, what: str, scribes: list[Scribe], name: str,
     except Failure as failure:
         raise type(failure)(f"{failure}: {', '.join(lacking())} have not heard of it") from None
     took = now() - since
-    check_time(took <= within + allowance(), f"{what} took {took:.2f} s; allowed are {within}")
+    check_duration(took, within + ALLOWANCE, f"{what} took {took:.2f} s; allowed are {within}")
     return took
 
 
@@ -259,9 +259,9 @@ def directory_flaps(world: World) -> None:
     watcher.join()
     world.note(f"{len(written) - 1} writings of the file, {len(counts)} of the Redis")
     pause = max(end - start for (start, _), (_, end) in zip(spans, spans[1:]))
-    verify = check_time if pause >= QUIET else check  # each such pause allows one more announcement
-    verify(len(written) - 1 <= allowed, f"the file was written {len(written) - 1} times")
-    verify(len(counts) <= allowed, f"the Redis was written {len(counts)} times")
+    allowed += pause >= QUIET  # such a pause of the test allows one more announcement
+    check(len(written) - 1 <= allowed, f"the file was written {len(written) - 1} times")
+    check(len(counts) <= allowed, f"the Redis was written {len(counts)} times")
 
 
 # --- Who goes ----------------------------------------------------------------------------------
@@ -279,7 +279,7 @@ def kill_and_miss(world: World) -> None:
     world.wait("hosts file without c", MISSED,
                lambda: scribes[0].hosts.exists() and " c\n" not in scribes[0].read_hosts())
     took = now() - killed
-    check_time(took <= MISSED + allowance(), f"c was a host for {took:.2f} s; allowed are {MISSED}")
+    check_duration(took, MISSED + ALLOWANCE, f"c was a host for {took:.2f} s; allowed are {MISSED}")
 
 
 @case(seconds=6, long_lease=True)

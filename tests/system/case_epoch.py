@@ -8,10 +8,10 @@ import signal
 import time
 
 from cases import case
-from clock import check, check_time, deadline, now
+from clock import check, deadline, now
 from ctl import ask, ctl, start_agent
 from processes import Node
-from world import World
+from world import STEADY, World
 
 HIGH = 2**52  # an epoch far above the wall clock in microseconds
 
@@ -61,16 +61,15 @@ def await_leader(world: World, nodes: list[Node]) -> Node:
 def hand_over(node: Node, *target: str) -> dict:
     """The group after the hand-over. The leader keeps its role unless the successor confirms in two gaps (L5)."""
     done = ctl(node, "--json", "handover", "--steady", *target)
-    check_time("has not moved" not in done.stderr, done.stderr)
     check(done.returncode == 0, f"{done}")
     return json.loads(done.stdout)
 
 
-@case(seconds=10)
+@case(seconds=15, timing=STEADY)
 def steady_handover(world: World) -> None:
     """The command returns when the role has moved, and refuses what cannot be done."""
     world.start_broker()
-    nodes = [start_agent(world, name, "--lease", "longest") for name in "abc"]  # no stall moves the role
+    nodes = [start_agent(world, name) for name in "abc"]
     leader = await_leader(world, nodes)
     target = next(node for node in reversed(nodes) if node is not leader)
     for node, name, words in ((target, leader.name, "not the steady leader"), (leader, "nobody", "cannot take")):
@@ -99,7 +98,7 @@ def epoch_reported_and_stored(world: World) -> None:
     first = world.await_event("steady", 10)["epoch"]
     world.wait("12 heartbeats", 20, lambda: len(world.events("steady")) >= 12)
     published = [json.loads(one.payload)["event"] for one in tap.on("actor/g/event/a")].count("steady")
-    check_time(not world.events("unsteady"), "the lease has lapsed, so there is more than one epoch")
+    world.check_unless_stalled(not world.events("unsteady"), "the lease has lapsed, so there is more than one epoch")
     check(1 <= published <= 6, f"{published} of 12 steady events were published")
 
     for wrong in ("1.5", "-1", str(2**53)):

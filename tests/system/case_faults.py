@@ -3,7 +3,7 @@
 import pathlib
 
 from cases import case
-from clock import allowance, check, check_time, late, now, wait_until
+from clock import ALLOWANCE, check, check_duration, now, wait_until
 from processes import Node
 from world import NAMED, TURN, Timing, World
 
@@ -27,9 +27,8 @@ def kill_one_holder(world: World) -> float:
     at = holder.kill()
     heir = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     took = heir.mono - at
-    allowed = world.timing.cycle + 2.6 * world.timing.gap + world.excuse(at, heir.mono)
-    check_time(took <= allowed, f"{took:.3f} s until {heir.node.name} was tagged; "
-                                f"allowed are {allowed:.3f}")
+    allowed = world.timing.cycle + 2.6 * world.timing.gap
+    check_duration(took, allowed, f"{took:.3f} s until {heir.node.name} was tagged; allowed are {allowed:.3f}")
     back = world.node(holder.name)
     world.await_event("slot", 5 * world.timing.turn_max, node=back)
     return took
@@ -76,7 +75,7 @@ def freeze_holder_on(world: World) -> None:
     world.await_event("slot", 2, after=tag.mono, node=holder)
     await_idle(world, holder)
     frozen = holder.freeze()
-    check_time(frozen < tag["until"], "the holder was frozen after its turn")
+    world.check_unless_stalled(frozen < tag["until"], "the holder was frozen after its turn")
     world.await_event("tag", world.timing.rescue_max, after=frozen, but=holder)
     # Thawed in the other's turn; less than half a gap after its own end it would only be late.
     wait_until(tag["until"] + world.timing.gap)
@@ -87,7 +86,7 @@ def freeze_holder_on(world: World) -> None:
     world.note(f"first event {1000 * (first.mono - thawed):.1f} ms after the thaw")
     check(first.kind == "untag" and first["reason"] == "suspend",
           f"the first event after the thaw is {first.data}")
-    check_time(first.mono - thawed < allowance(), "that took too long")
+    check_duration(first.mono - thawed, ALLOWANCE, "that took too long")
     world.await_event("tag", 10 * world.timing.turn_max, after=thawed, node=holder)
 
 
@@ -121,17 +120,15 @@ def broker_restart(world: World) -> None:
     killed = broker.kill()
     for node in nodes:
         down = world.await_event("link-down", 2, after=killed, node=node)
-        check_time(down.mono - killed < 2 + late(killed, down.mono),
-                   f"{node.name} says so after {down.mono - killed:.2f} s")
+        check_duration(down.mono - killed, 2, f"{node.name} says so after {down.mono - killed:.2f} s")
     wait_until(killed + 3)
     returned = broker.start()
     tap = world.tap("actor/g")
     ups = [world.await_event("link-up", 2, after=returned - 1, node=node) for node in nodes]
     first, last = min(up.mono for up in ups), max(up.mono for up in ups)
-    check_time(last - returned < 2 + late(returned, last), f"{last - returned:.2f} s until all are back")
+    check_duration(last - returned, 2, f"{last - returned:.2f} s until all are back")
     tag = world.await_event("tag", 2 * world.timing.cycle, after=first)
-    check_time(tag.mono - last <= 2 * world.timing.cycle + world.excuse(first, tag.mono),
-               f"one leads only {tag.mono - last:.2f} s later")
+    check_duration(tag.mono - last, 2 * world.timing.cycle, f"one leads only {tag.mono - last:.2f} s later")
     world.await_all_tagged(nodes, after=first)
     ping = tap.pings("actor/g")[0]
     listened = ping.at - first
@@ -152,9 +149,9 @@ def broker_frozen(world: World) -> None:
     end = world.await_event(("untag", "detag"), keepalive, after=frozen, node=tag.node)
     took = end.mono - frozen
     world.note(f"untag after {took:.2f} s of keepalive {keepalive:.0f}")
-    verify = check_time if end["reason"] == "suspend" else check  # its timer was late (J4)
-    verify(end.kind == "untag" and end["reason"] in ("lease", "link"), f"it ended by {end.data}")
-    check_time(took < keepalive + allowance(), f"the tag was held for {took:.2f} s more")
+    world.check_unless_stalled(end.kind == "untag" and end["reason"] in ("lease", "link"),
+                               f"it ended by {end.data}", frozen)
+    check_duration(took, keepalive + ALLOWANCE, f"the tag was held for {took:.2f} s more")
     thawed = broker.thaw()
     world.await_event("tag", 2 * world.timing.rescue_max, after=thawed)
 
@@ -170,8 +167,7 @@ def start_second(world: World, nodes: list[Node]) -> None:
     second.may_end = nodes[0].may_end = True
     world.wait("end of one process", 5, lambda: any(one.process.poll() is not None for one in (second, nodes[0])))
     # J5: if the older process is stalled while the later one listens, their nonces decide.
-    verify = check_time if world.was_held_up(second.started_at, now()) else check
-    verify(nodes[0].process.poll() is None, "the older one has ended")
+    world.check_unless_stalled(nodes[0].process.poll() is None, "the older one has ended", second.started_at)
     nodes[0].may_end = False
     status = second.wait(5)
     check(status == 1, f"the later one ended with status {status}")

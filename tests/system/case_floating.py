@@ -12,7 +12,7 @@ from cases import case
 from clock import Skip, check, deadline, now, wait_until
 from ctl import ACTORCTL, require_ctl, start_agent
 from lan import Host
-from world import NAMED, World
+from world import STEADY, World
 
 V4, V6 = "10.77.0.99/24", "fd77::99/64"
 NO_CAPABILITIES = ("setpriv", "--bounding-set=-all", "--inh-caps=-all")
@@ -23,7 +23,6 @@ class Site:
 
     def __init__(self, world: World, prefix: str, device: str = "eth0") -> None:
         require_vip()
-        world.timing = NAMED
         self.world, self.address, self.device = world, prefix.split("/")[0], device
         self.lan = start_lan(world, "abc")
         self.hosts = dict(zip("ab", self.lan.hosts, strict=False))
@@ -103,7 +102,7 @@ def check_failover(world: World, prefix: str) -> Site:
     return site
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def vip_ipv4(world: World) -> None:
     """After a failover, SIGTERM removes the address, and the host's younger address in the subnet stays."""
     site = check_failover(world, V4)
@@ -115,7 +114,7 @@ def vip_ipv4(world: World) -> None:
     check(f" {host.address}/" in host.run("ip", "-o", "address", "show"), "the host has lost its own address")
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def vip_ipv6(world: World) -> None:
     """After a failover, the hosts keep their route and source address, and a router is announced as one."""
     site = check_failover(world, V6)
@@ -129,7 +128,7 @@ def vip_ipv6(world: World) -> None:
     world.wait("router flag", 3, lambda: "router" in site.client_entry())
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def vip_partition(world: World) -> None:
     """A client that was cut off long after the first announcements learns the holder when the network heals."""
     site = Site(world, V4)
@@ -141,7 +140,7 @@ def vip_partition(world: World) -> None:
     site.await_client_at(site.first)
 
 
-@case(seconds=5, long_lease=True)
+@case(seconds=10, timing=STEADY)
 def vip_expires(world: World) -> None:
     """The kernel removes the address when no process of actorctl can."""
     site = Site(world, V4)
@@ -156,7 +155,7 @@ def thaw(pid: int) -> None:
         os.kill(pid, signal.SIGCONT)
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def vip_device_down(world: World) -> None:
     """The address leaves a device that has no carrier or is down, and returns when the carrier does."""
     site = Site(world, "fd78::99/64", device="eth1")
@@ -169,7 +168,7 @@ def vip_device_down(world: World) -> None:
     site.await_holders(site.first, seconds=15)
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def vip_is_not_own_address(world: World) -> None:
     """The holder's own address is renewed, which makes the floating one the oldest of the subnet."""
     site = Site(world, V4)

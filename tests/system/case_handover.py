@@ -8,10 +8,10 @@ from typing import Callable, Optional, Sequence
 import referee
 from case_faults import await_idle
 from cases import case
-from clock import check, check_time, late, now, wait_until
+from clock import ALLOWANCE, check, check_duration, check_unless_stalled, now, wait_until
 from processes import Event, Node
 from proxy import Proxy
-from world import NAMED, TURN, Timing, Took, World, moves_until, side_by_side
+from world import NAMED, TURN, Timing, World, moves_until, side_by_side
 
 TRIALS = int(os.environ.get("TRIALS", "6"))
 GROUPS = 3  # that share them
@@ -37,13 +37,15 @@ def terminate(tag: Event, number: int) -> float:
     return tag.node.terminate()
 
 
-def follow_up(world: World, holder: Node, at: float) -> Took:
-    """How long after that time the next one is tagged; the holder is back in the group by then."""
-    heir = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
-    holder.wait(2)
-    back = world.node(holder.name)
+def follow_up(world: World, tag: Event, at: float) -> float:
+    """Returns the time from `at` to the next turn, when the turn holder that has ended is back in the group."""
+    successor = world.await_event("tag", world.timing.rescue_max, after=at, but=tag.node)
+    if at + 4 * world.timing.gap < tag["until"]:
+        world.check_unless_stalled(successor.mono < tag["until"], "the successor has waited for the turn's end", at)
+    tag.node.wait(2)
+    back = world.node(tag.node.name)
     world.await_event("slot", 5 * world.timing.turn_max, node=back)
-    return Took(heir.mono - at, world.excuse(at, heir.mono))
+    return successor.mono - at
 
 
 def check_left_alone(world: World) -> None:
@@ -53,9 +55,9 @@ def check_left_alone(world: World) -> None:
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono)
 
 
-def hand_over(world: World, end: Callable[[Event, int], float]) -> list[Took]:
+def hand_over(world: World, end: Callable[[Event, int], float]) -> list[float]:
     """How long each took, from the holder's end to the next tag."""
-    took: list[Took] = []
+    took: list[float] = []
 
     def one_group(inner: World) -> None:
         inner.start_broker()
@@ -63,22 +65,19 @@ def hand_over(world: World, end: Callable[[Event, int], float]) -> list[Took]:
         for number in trials_of_one():
             inner.next_tag()  # soon after another's beacon: no heir could lead at once after it (H2)
             tag = inner.next_tag()
-            took.append(follow_up(inner, tag.node, end(tag, number)))
+            took.append(follow_up(inner, tag, end(tag, number)))
         check_left_alone(inner)
 
     side_by_side(world, GROUPS, one_group)
     return took
 
 
-def check_times(world: World, took: Sequence[Took], median_max: float, longest_max: float) -> None:
+def check_times(world: World, took: Sequence[float], median_max: float, longest_max: float) -> None:
     """These bounds are given in gaps."""
-    gap, times = world.timing.gap, [one.seconds for one in took]
-    world.note(f"next tag after {statistics.median(times) / gap:.2f} gap, at most {max(times) / gap:.2f}, "
-               f"of {len(took)}")
-    judged = [one.seconds - one.excuse for one in took]
-    median, longest = statistics.median(judged), max(judged)
-    check_time(median <= median_max * gap, f"{median:.3f} s is more than {median_max} gap")
-    check_time(longest <= longest_max * gap, f"{longest:.3f} s is more than {longest_max} gap")
+    gap, median, longest = world.timing.gap, statistics.median(took), max(took)
+    world.note(f"next tag after {median / gap:.2f} gap, at most {longest / gap:.2f}, of {len(took)}")
+    check_duration(median, median_max * gap + ALLOWANCE, f"{median:.3f} s is more than {median_max} gap")
+    check_duration(longest, longest_max * gap + ALLOWANCE, f"{longest:.3f} s is more than {longest_max} gap")
 
 
 @case(seconds=20)
@@ -99,18 +98,18 @@ def handover_ended(world: World) -> None:
 def handover_default(world: World) -> None:
     """With the default cycle and gap: less than 2 s after a kill."""
     world.timing = Timing(10.0, 1.5)
-    took: list[Took] = []
+    took: list[float] = []
 
     def one_group(inner: World) -> None:
         inner.start_broker()
         inner.group(FIVE)
         tag = inner.await_turns(3)[-1]
-        took.append(follow_up(inner, tag.node, tag.node.kill()))
+        took.append(follow_up(inner, tag, tag.node.kill()))
 
     side_by_side(world, max(1, TRIALS // 4), one_group)
     longest = max(took)
-    world.note(f"next tag after at most {longest.seconds:.2f} s, of {len(took)}")
-    check_time(longest.seconds - longest.excuse < 2, f"{longest.seconds:.3f} s until the next tag")
+    world.note(f"next tag after at most {longest:.2f} s, of {len(took)}")
+    check_duration(longest, 2, f"{longest:.3f} s until the next tag")
 
 
 @case(seconds=12, long_lease=True)
@@ -161,9 +160,9 @@ class Group:
                   for node in self.proxies if node is not member]
         for event in events:
             # Any other member loses its connection when it is stalled for longer than the keepalive.
-            verify = check if event["member"] == member.name else check_time
-            verify((event["member"], event["reason"]) == (member.name, reason),
-                   f"{member.name} is {reason}, but there is: {event.data}")
+            check_unless_stalled((event["member"], event["reason"]) == (member.name, reason),
+                                 f"{member.name} is {reason}, but there is: {event.data}",
+                                 KEEPALIVE / 2, after - KEEPALIVE)
         return max(event.mono for event in events)
 
     def freeze(self, node: Node) -> float:
@@ -196,32 +195,26 @@ Silence = Callable[[Group, Node], float]  # begins it, and returns when
 Wake = Callable[[Group, Node], None]
 
 
-def follow_silent(group: Group, silence: Silence, wake: Wake) -> Optional[float]:
-    """How long the old holder has been untagged, by its own clock, when the next one is tagged. None: a busy
-    machine let the others be so late that it had the next turn as well."""
+def follow_silent(group: Group, silence: Silence, wake: Wake) -> float:
+    """How long the old holder has been untagged, by its own clock, when the next one is tagged."""
     world = group.world
     tag = world.wait("holder that all know of", 10, group.agreed)
     await_idle(world, tag.node)
     at = silence(group, tag.node)
     heir = world.await_event("tag", MISSED_MAX + 3, after=at)
     took = group.await_told("leave", tag.node, "lost", at) - at
-    check_time(took <= MISSED_MAX + late(at, at + took), f"only after {took:.2f} s it was missed")
+    check_duration(took, MISSED_MAX, f"only after {took:.2f} s it was missed")
     wake(group, tag.node)
+    term = next(term for term in referee.terms([tag.node]) if term.start == tag.mono)
     # It leads until then, and tells who is there, or hears who the steady leader is; or it was stopped in the
     # midst of that.
     first = world.wait("event of the old holder", 3, lambda: next(
-        (event for event in tag.node.events
-         if event.mono > at and event.kind not in UNHURRIED and not moves_until(event)), None))
-    term = next(term for term in referee.terms([tag.node]) if term.start == tag.mono)
-    has_lapsed = term.until <= at  # an acknowledgement was late before the silence began
-    is_backlog = first.kind in OF_MESSAGES and first.mono < term.until  # an earlier message was read late
-    verify = check_time if has_lapsed or is_backlog else check
-    verify(first.kind == "untag" and first["reason"] in ("lease", "suspend"),
-           f"it should report the end of its tag first, not {first.data}")
+        (event for event in tag.node.events if event.mono > at and event.kind not in UNHURRIED
+         and not moves_until(event) and not (event.kind in OF_MESSAGES and event.mono < term.end)), None))
+    world.check_unless_stalled(first.kind == "untag" and first["reason"] in ("lease", "suspend"),
+                               f"it should report the end of its tag first, not {first.data}", tag.mono)
     group.await_told("join", tag.node, "returned", at)
-    if heir.node is tag.node:
-        check_time(world.was_held_up(at, heir.mono), "nobody took over")
-        return None
+    world.check_unless_stalled(heir.node is not tag.node, "no other node took over", at, heir.mono)
     return heir.mono - term.end
 
 
@@ -234,9 +227,7 @@ def follow_all(world: World, silence: Silence, wake: Wake, *options: str,
         inner.overlap_allowed = overlap
         group = Group(inner, *options)
         for _ in trials_of_one():
-            margin = follow_silent(group, silence, wake)
-            if margin is not None:
-                margins.append(margin)
+            margins.append(follow_silent(group, silence, wake))
 
     side_by_side(world, GROUPS, one_group)
     world.note(f"untagged {min(margins):.2f} to {max(margins):.2f} s before the next tag, "
@@ -271,4 +262,4 @@ def handover_half_reset(world: World) -> None:
 def handover_half_reset_at_once(world: World) -> None:
     """The same with at-once is the one exception to J3: two are tagged, for a keepalive at most."""
     margins = follow_all(world, Group.reset, Group.leave_alone, overlap=KEEPALIVE)
-    check_time(min(margins) < 0, "nobody was tagged too early, so the case before this shows nothing")
+    world.check_unless_stalled(min(margins) < 0, "nobody was tagged too early, so the case before this shows nothing")

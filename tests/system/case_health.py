@@ -3,9 +3,9 @@
 import json
 
 from cases import case
-from clock import allowance, check, check_time, now
+from clock import ALLOWANCE, check, check_duration, now
 from http_servers import Server
-from world import NAMED, TURN, World
+from world import STEADY, TURN, Timing, World
 
 OFTEN = 0.1
 
@@ -14,10 +14,9 @@ def program(command: str, **more: float) -> tuple[str, str]:
     return "--health", json.dumps({"exec": ["/bin/sh", "-c", command], "interval": OFTEN, **more})
 
 
-@case(seconds=20, long_lease=True)
+@case(seconds=25, timing=STEADY)
 def health_fails(world: World) -> None:
     """A node gives up the turn and the steady role at once, is given neither, and comes back."""
-    world.timing = NAMED
     fit = world.dir / "fit"
     fit.touch()
     sick = world.node("a", *program(f"test -e {fit}"), "--value", "10")
@@ -28,11 +27,11 @@ def health_fails(world: World) -> None:
     at = now()
     fit.unlink()
     ends = [world.await_event(kind, 2, after=at, node=sick) for kind in ("untag", "unsteady")]
-    check_time(ends[0].mono < turn["until"], "the turn was over before the check failed")
+    world.check_unless_stalled(ends[0].mono < turn["until"], "the turn was over before the check failed")
     for end in ends:
         took = end.mono - at
         check(end["reason"] == "disabled", f"{end.data} after {took:.3f} s")
-        check_time(took <= 2 * OFTEN + allowance(), f"{end.data} after {took:.3f} s")
+        check_duration(took, 2 * OFTEN + ALLOWANCE, f"{end.data} after {took:.3f} s")
     heir = world.await_event("steady", 2, after=at, node=other)
     world.note(f"both given up after {(ends[-1].mono - at) * 1000:.0f} ms")
     check(heir.mono >= ends[-1].mono, "two were steady leaders")
@@ -44,7 +43,7 @@ def health_fails(world: World) -> None:
     world.await_event("tag", 6 * world.timing.turn_max, after=back, node=sick)
 
 
-@case(seconds=10, long_lease=True)
+@case(seconds=10, timing=Timing(2.0, 0.5))
 def health_that_never_was(world: World) -> None:
     """A check that cannot be run, or that hangs, keeps a node from leading from its start, and others need
     not wait for it."""
@@ -60,7 +59,7 @@ def health_that_never_was(world: World) -> None:
         check(len(reports) == 1 and "health: " in reports[0], f"{node.name} does not say why, once: {reports}")
 
 
-@case(seconds=12, long_lease=True)
+@case(seconds=12, timing=Timing(2.0, 0.5))
 def health_over_http(world: World) -> None:
     """A service is asked over HTTP: only a status of 2xx is good. A node that meets others at a broker, and is
     not fit at its start, leads as soon as it is."""
@@ -80,5 +79,5 @@ def health_over_http(world: World) -> None:
         service.status = 404
         end = world.await_event(("untag", "unsteady"), world.timing.turn_max, after=at, node=node)
         asked = len([one for one in service.told if at < one[0] < end.mono])
-        verify = check_time if end.mono >= tag["until"] and end["reason"] in ("end", "suspend") else check
-        verify(asked >= 2 and end["reason"] == "disabled", f"asked {asked} times; {end.data}")
+        world.check_unless_stalled(asked >= 2 and end["reason"] == "disabled", f"asked {asked} times; {end.data}",
+                                   tag.mono)

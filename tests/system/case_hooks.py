@@ -5,15 +5,14 @@ import pathlib
 import signal
 
 from cases import case
-from clock import allowance, check, check_time, deadline, now
+from clock import ALLOWANCE, check, check_duration, deadline, now
 from http_servers import Mute, Server
 from processes import ACTORD, Event, Node
-from world import World
+from world import Timing, World
 
 ROLES = ("tag", "untag", "steady", "unsteady")
 # Appends what it is told, whole lines at once.
 KEEP = 'printf "%s\\n" "$(cat)" >>{}'
-LAST_HOOKS = 1.6  # an agent that ends stops its hooks after this time
 
 
 def told(path: pathlib.Path) -> list[dict]:
@@ -39,12 +38,7 @@ def printed(node: Node) -> list[tuple]:
     return [(event.kind, event.mono) for event in changes]
 
 
-def has_lapsed(world: World, node: Node) -> bool:
-    """Whether a node that is alone has lost a turn because it renewed too late."""
-    return any(event["reason"] in ("end", "suspend") for event in world.events("untag", node=node))
-
-
-@case(seconds=12, long_lease=True)
+@case(seconds=12, timing=Timing(2.0, 0.5))
 def hooks_in_order(world: World) -> None:
     """Each role change is told to a slow program, in order, also the last ones, when the agent ends. At its
     start it is told what this node is."""
@@ -60,8 +54,9 @@ def hooks_in_order(world: World) -> None:
     at = hooked.terminate()
     check(hooked.wait(2) == 0, "it ended badly")
     took = now() - at
-    check_time(took <= 2 + allowance(), f"it took {took:.3f} s to end")
-    check_time(not hooked.said("timed out and was terminated"), "a hook was too slow for the end of its agent")
+    check_duration(took, 2 + ALLOWANCE, f"it took {took:.3f} s to end")
+    world.check_unless_stalled(not hooked.said("timed out and was terminated"),
+                               "a hook was too slow for the end of its agent")
     events = told(path)
     check([event["event"] for event in events[:2]] == ["untag", "unsteady"], f"the start: {events[:2]}")
     check(all(event["reason"] == "reassert" for event in events[:2]), f"the start: {events[:2]}")
@@ -100,11 +95,10 @@ def hooks_at_the_end(world: World) -> None:
         at = node.terminate(end)
         node.wait(2)
         took = now() - at
-        check_time(took <= 2 + allowance(), f"it took {took:.3f} s to end")
+        check_duration(took, 2 + ALLOWANCE, f"it took {took:.3f} s to end")
         world.wait("end of the hook", 2, lambda place=process: not place.exists())
         if end == signal.SIGTERM:
-            verify = check_time if took >= LAST_HOOKS or has_lapsed(world, node) else check
-            verify(told(path)[-1]["reason"] == "stop", f"told {told(path)}")
+            world.check_unless_stalled(told(path)[-1]["reason"] == "stop", f"told {told(path)}")
         pid.unlink()
 
 
@@ -128,9 +122,8 @@ def hooks_and_new_settings(world: World) -> None:
     node.process.send_signal(signal.SIGHUP)
     last = world.wait("last word", 5, lambda: [one for one in told(paths["gone"]) if one["mono"] > at])[0]
     again = world.wait("word again", 5, lambda: [one for one in told(paths["kept"]) if one["mono"] > at])[0]
-    verify = check_time if has_lapsed(world, node) else check
-    verify((last["event"], last["reason"]) == ("untag", "stop"), f"told {last}")
-    verify((again["event"], again["reason"]) == ("tag", "reassert"), f"told {again}")
+    world.check_unless_stalled((last["event"], last["reason"]) == ("untag", "stop"), f"told {last}")
+    world.check_unless_stalled((again["event"], again["reason"]) == ("tag", "reassert"), f"told {again}")
 
 
 @case(seconds=12, long_lease=True)
@@ -167,13 +160,13 @@ def receivers_beside_mute_ones(world: World) -> None:
 
         took = max(world.wait("word at all that answer", 5, all_told))
         world.note(f"{event.kind} told after {took * 1000:.0f} ms")
-        check_time(took <= 1 + allowance(), f"the last was told of {event.kind} after {took:.3f} s")
+        check_duration(took, 1 + ALLOWANCE, f"the last was told of {event.kind} after {took:.3f} s")
 
     await_told(world.await_event("tag", world.timing.rescue_max))
     at = node.terminate()
     await_told(world.await_event("untag", 2, after=at))
     node.wait(2)
-    check_time(now() - at <= 2 + allowance(), f"it took {now() - at:.3f} s to end")
+    check_duration(now() - at, 2 + ALLOWANCE, f"it took {now() - at:.3f} s to end")
 
 
 @case(seconds=10, long_lease=True)

@@ -40,7 +40,7 @@ class StoppedLoop:
         return at
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=15)
 def hung_loop(world: World) -> None:
     """Whose loop hangs is missed after a keepalive, though its connection would go on, and its place is given
     away; when it goes on it comes back."""

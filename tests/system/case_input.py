@@ -10,7 +10,7 @@ from typing import Any, Callable
 
 import cbor
 from cases import case
-from clock import check, check_time, now
+from clock import check, check_duration, now
 from mqtt import Tap
 from processes import Event, Node
 from world import World
@@ -165,8 +165,8 @@ def check_recovers(world: World, what: str, say: Callable[[], None]) -> float:
     said = now()
     tag = world.await_event("tag", world.timing.rescue_max, after=said)
     took = tag.mono - said
-    check_time(took <= world.timing.rescue_max,
-               f"{what}: one leads only after {took:.3f} s; allowed are {world.timing.rescue_max:.3f}")
+    check_duration(took, world.timing.rescue_max,
+                   f"{what}: one leads only after {took:.3f} s; allowed are {world.timing.rescue_max:.3f}")
     turns = world.await_turns(5, after=said)
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
     return took
@@ -237,8 +237,8 @@ def check_changes_nothing_but_recover(world: World, nodes: list[Node], tap: Tap)
     """A beacon that crosses another and loses against everybody's, with a key that nobody knows."""
     before = say_early(world, tap, ping("s0", -1, extra=[1, {"deep": None}]))
     read = world.await_event("recover", 2, after=before.mono, node=before.node)
-    check_time(read.mono < before["until"] - world.timing.cycle + 2.125 * world.timing.gap,
-               "the holder read the beacon too late for a collision (F2)")
+    world.check_unless_stalled(read.mono < before["until"] - world.timing.cycle + 2.125 * world.timing.gap,
+                               "the holder read the beacon too late for a collision (F2)")
     turns = world.await_turns(4, after=now())
     world.check_undisturbed(nodes, before.mono - 0.001, turns[-1].mono)
 
@@ -258,7 +258,7 @@ def odd_parameters(world: World) -> None:
             check(setup["by"] == "boss", f"it is not said who asked: {setup.data}")
             check(setup["version"] == version, f"not what was asked for: {setup.data}")
     tag = world.await_event("tag", world.timing.rescue_max, after=asked)
-    check_time(tag.mono - asked <= world.timing.rescue_max, "nobody leads in time")
+    check_duration(tag.mono - asked, world.timing.rescue_max, "nobody leads in time")
     turns = world.await_turns(4, after=asked)
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
 
@@ -280,7 +280,7 @@ def strangers(world: World) -> None:
     took = check_recovers(world, "5,000 strangers", flood)
     turns = world.await_turns(12, after=now())
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
-    check_time({turn.node for turn in turns} == set(nodes), "not everybody has a turn again")
+    world.check_unless_stalled({turn.node for turn in turns} == set(nodes), "not everybody has a turn again")
     growth = max(node.resident_kb() - before[node] for node in nodes)
     world.note(f"leads after {took:.2f} s, {growth} kB more")
     check(growth < GROWTH_KB, f"a node has grown by {growth} kB")

@@ -12,13 +12,13 @@ from typing import Callable, Sequence
 
 from api import ask
 from cases import case
-from clock import check, check_time, deadline, now
+from clock import check, deadline, now
 from ctl import Runner, ctl, require_ctl, start_agent
 from lan import Lan
 from mqtt import Tap
 from processes import ROOT, Broker, Event, Node
 from proxy import Proxy
-from world import Timing, World
+from world import STEADY, Timing, World
 
 LOSSES = int(os.environ.get("LOSSES", "4"))
 CALM = Timing(2.4, 0.75)  # the shortest lease, 1.5 s, outlasts the stalls of a busy machine
@@ -81,9 +81,9 @@ def lose_links(world: World, nodes: Sequence[Node], faults: Sequence[Fault]) -> 
         await_links(world, nodes)
         changes = [event.data for event in world.events(CHANGES, begin)] + [
             event.data for event in world.events("steady", begin) if event["epoch"] != steady["epoch"]]
-        verify = check_time if world.was_held_up(begin, now()) else check
-        verify(not changes, f"loss {loss + 1} has changed the group: {changes[:1]}")
-        verify([runner.command() for runner in runners] == jobs, f"loss {loss + 1} has interrupted the job")
+        world.check_unless_stalled(not changes, f"loss {loss + 1} has changed the group: {changes[:1]}", begin)
+        world.check_unless_stalled([runner.command() for runner in runners] == jobs,
+                                   f"loss {loss + 1} has interrupted the job", begin)
     world.note(f"{LOSSES} losses")
 
 
@@ -157,7 +157,7 @@ def link_losses_broker_and_lan(world: World) -> None:
     lose_broker_or_lan(world)
 
 
-@case(seconds=12, long_lease=True)
+@case(seconds=17, timing=STEADY)
 def link_state(world: World) -> None:
     """Each broker has its own login and retained topics. Events, status and metrics show each link."""
     first = world.start_broker()
@@ -204,7 +204,7 @@ def link_state(world: World) -> None:
     check("all links are down" in world.await_event("link-down", 10)["reason"], "the reason names one link")
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def link_added_by_reload(world: World) -> None:
     """A reload adds a link. Nodes with different sets of links form a group over the link that they share,
     and learn each other's tags, without counting copies as dropped."""
@@ -226,7 +226,7 @@ def link_added_by_reload(world: World) -> None:
     world.wait("the tags of b", 10, lambda: any(
         event["tags"] == {"rack": "2"} for event in world.events("peer", reloaded, nodes[0])))
     # A challenge that times out on a busy machine drops packets for the same reason.
-    check_time(not both.said("dropped a message: .*(again|replay)"), "copies were logged")
+    world.check_unless_stalled(not both.said("dropped a message: .*(again|replay)"), "copies were logged")
 
 
 @case(seconds=8)
@@ -293,4 +293,4 @@ def demo_links(world: World) -> None:
     another_broker(world, "installed").kill()  # skips the case without mosquitto
     done = subprocess.run([sys.executable, "-B", ROOT / "examples/demo_links.py"], text=True, capture_output=True,
                           timeout=deadline(40), check=False)
-    check_time(done.returncode == 0 and "without a broker" in done.stdout, done.stdout + done.stderr)
+    world.check_unless_stalled(done.returncode == 0 and "without a broker" in done.stdout, done.stdout + done.stderr)

@@ -13,10 +13,10 @@ from contextlib import closing
 import api
 import manual
 from cases import case
-from clock import check, check_time, deadline, now
+from clock import check, deadline, now
 from ctl import ACTORCTL, await_socket, require_ctl
 from processes import ACTORD, Node, copy_program, free_port
-from world import World
+from world import STEADY, World
 
 GROUPS = "group gateway { }\ngroup backup { }\n"
 
@@ -109,7 +109,7 @@ def manual_epoch_fence(world: World) -> None:
     check(matched == [1, 1, 1, 0], matched)
 
 
-@case(seconds=4, long_lease=True)
+@case(seconds=9, timing=STEADY)
 def manual_run_and_cron(world: World) -> None:
     """The cron job runs only on the leader, and a command stops before it starts on the successor."""
     log = world.dir / "gateway.log"
@@ -135,7 +135,7 @@ def manual_run_and_cron(world: World) -> None:
     check(lines == [f"start {old.name}", f"stop {old.name}", f"start {new.name}"], lines)
 
 
-@case(seconds=4, long_lease=True)
+@case(seconds=9, timing=STEADY)
 def manual_hooks(world: World) -> None:
     """The hooks start the service on the leader, and stop it before the successor starts."""
     log = world.dir / "gateway.log"
@@ -198,7 +198,7 @@ def manual_links(world: World) -> None:
         check_delivery(world, host, hosts)
 
 
-@case(seconds=5, long_lease=True)
+@case(seconds=10, timing=STEADY)
 def manual_key_rotation(world: World) -> None:
     """All agents reach each other after every command of a rotation, the leader stays, and only the new key remains."""
     hosts = [Host(world, name, {"chown actord": f"chown {os.geteuid()}"}) for name in "abc"]
@@ -220,7 +220,7 @@ def manual_key_rotation(world: World) -> None:
             for sender in hosts:
                 check_delivery(world, sender, hosts)
     ended = world.events(("unsteady", "leave"), after=begin)
-    check_time(not ended, f"the rotation has disturbed the group: {[event.data for event in ended]}")
+    world.check_unless_stalled(not ended, f"the rotation has disturbed the group: {[event.data for event in ended]}")
     for host in hosts:
         (key,) = host.directory.glob("*.key")
         check(key.read_text() == new_key and key.stat().st_mode & 0o777 == 0o600, f"{key} is not the private new key")

@@ -5,7 +5,7 @@ import time
 
 from case_directory import Scribe, move_default_route, read_sheet, start_hosts, start_scribe
 from cases import case
-from clock import allowance, check, check_time, now
+from clock import ALLOWANCE, check, check_duration, now
 from http_servers import Mute, Server
 from old_scheduler import Consumer, post
 from processes import free_port
@@ -67,7 +67,7 @@ def notify_changes(world: World) -> None:
     since = now()
     moved = move_default_route(host, 1)
     world.wait("new address", 1, lambda: lines()[-1] == moved)
-    check_time(now() - since <= 1 + allowance(), f"told after {now() - since:.2f} s")
+    check_duration(now() - since, 1 + ALLOWANCE, f"told after {now() - since:.2f} s")
     server.kill()
     for to in (0, 1, 0):
         last = move_default_route(host, to)
@@ -126,7 +126,7 @@ def sync_mixed(world: World) -> None:
         available(scribe) == rest for scribe in scribes))
     took = now() - died
     world.note(f"missed after {took:.1f} s")
-    check_time(took <= INTERVAL + 2 + 0.5 + allowance(), f"missed only after {took:.2f} s")  # 0.5: the file
+    check_duration(took, INTERVAL + 2 + 0.5 + ALLOWANCE, f"missed only after {took:.2f} s")  # 0.5: the file
 
 
 @case(seconds=5, long_lease=True)

@@ -11,7 +11,7 @@ import threading
 from typing import Any, Iterator
 
 from cases import case
-from clock import check, check_time, now
+from clock import check, now
 from processes import Node, redirected
 from world import Timing, World
 
@@ -74,12 +74,13 @@ def end(one: Node) -> None:
 # --- Readers that stop -------------------------------------------------------------------------
 
 
-def check_gaps(events: list[dict[str, Any]]) -> None:
+def check_gaps(world: World, events: list[dict[str, Any]]) -> None:
     """For each group one event, lost, that counts what is missing there."""
     lost = {event["group"]: event["count"] for event in events if event["event"] == "lost"}
     check(sorted(lost) == sorted(MANY), f"only these groups have lost events: {lost}")
     # The buffer overflows again if the agent's writer is slow to report the losses.
-    check_time(sum(event["event"] == "lost" for event in events) == len(lost), "some were told of that twice")
+    world.check_unless_stalled(sum(event["event"] == "lost" for event in events) == len(lost),
+                               "some were told of that twice")
     for group, count in lost.items():
         slots = [event["slot"] for event in events if (event["event"], event["group"]) == ("slot", group)]
         missing = slots[-1] - len(slots)  # they begin with 1
@@ -100,7 +101,7 @@ def events_unread(world: World) -> None:
     threading.Timer(0.5, one.terminate).start()
     events = [json.loads(line) for line in unread.lines()]
     one.wait(3)
-    check_gaps(events)
+    check_gaps(world, events)
 
 
 @case(seconds=15, long_lease=True)

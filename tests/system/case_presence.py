@@ -6,7 +6,7 @@ import os
 from typing import Any, Optional, Sequence
 
 from cases import case
-from clock import check, check_time, late, now, wait_until
+from clock import check, check_duration, now, wait_until
 from mqtt import Tap
 from processes import Broker, Node
 from proxy import Proxy
@@ -62,7 +62,7 @@ def restart(world: World, node: Node, others: list[Node], reason: str, within: f
     node.wait(2)
     back = world.node(node.name)
     told = await_said(world, others, "leave", reason, node.name, at)
-    check_time(told - at < within + late(at, told), f"{told - at:.2f} s until all said that it is {reason}")
+    check_duration(told - at, within, f"{told - at:.2f} s until all said that it is {reason}")
     await_said(world, others, "join", "returned", node.name, at)
     for other in others:
         await_said(world, [back], "join", "new", other.name, at)
@@ -106,11 +106,12 @@ def restarted_beside_frozen(world: World) -> None:
     again = world.node("a", "--keepalive", "1")
     world.await_all_tagged([again], after=frozen)
     wait_until(frozen + MISSED_MAX)
-    check_time("exceeded timeout" in world.broker.log.read_text(), "the broker has not missed the old one")
+    world.check_unless_stalled("exceeded timeout" in world.broker.log.read_text(),
+                               "the broker has not missed the old one")
     check_said(world, nodes[1:], "a", frozen)
     killed = again.kill()
     told = await_said(world, nodes[1:], "leave", "lost", "a", killed)
-    check_time(told - killed < 0.5 + late(killed, told), f"{told - killed:.2f} s until it was lost")
+    check_duration(told - killed, 0.5, f"{told - killed:.2f} s until it was lost")
 
 
 # --- What the broker keeps ---------------------------------------------------------------------
@@ -172,7 +173,8 @@ def presence_is_quiet(world: World) -> None:
     await_all_known(world, world.tap(f"{TOPIC}#"))
     tap = world.tap("actor/g", "actor/g/@", f"{TOPIC}#")
     turns = world.await_turns(CYCLES + 1, after=now())
-    first, last = turns[0].mono, turns[-1].mono
+    first, last = (turn.mono + world.timing.gap / 2 for turn in (turns[0], turns[-1]))  # between two packets
+    wait_until(last)
     said = [heard for heard in list(tap.heard) if first < heard.at < last and not heard.retained]
     presence = [heard.topic for heard in said if heard.topic.startswith(TOPIC)]
     check(not presence, f"something is said on {' '.join(presence)}")
@@ -180,11 +182,10 @@ def presence_is_quiet(world: World) -> None:
     beats = kinds.pop("beat", 0)
     due = (last - first) / (world.timing.cycle - world.timing.gap)  # with the longest lease
     check(beats <= due + 2, f"{beats} heartbeats instead of {due:.0f}")
-    check_time(beats >= due - 2 - late(first, last), f"{beats} heartbeats instead of {due:.0f}")
+    world.check_unless_stalled(beats >= due - 2, f"{beats} heartbeats instead of {due:.0f}", first, last)
     expected = {"ping": len(turns) - 1, "view": len(turns) - 1}
     off = sum(abs(kinds[kind] - expected.get(kind, 0)) for kind in {*kinds, *expected})
-    allowed = 4 if world.was_held_up(first - world.timing.gap, last) else 0  # packets of a dropped turn
-    check(off <= allowed, f"{len(turns) - 1} slots have {dict(kinds)}")
+    world.check_unless_stalled(off == 0, f"{len(turns) - 1} slots have {dict(kinds)}", first - world.timing.gap, last)
 
 
 # --- A broker that has forgotten, or remembers too much ----------------------------------------
@@ -202,7 +203,7 @@ def lose_two(world: World, broker: Broker, nodes: list[Node]) -> None:
     told = max(await_said(world, living, "leave", None, node.name, killed, FORGOTTEN_MAX)
                for node in dead)
     world.note(f"missed {told - up:.1f} s after the link's return")
-    check_time(told - up <= FORGOTTEN_MAX + late(up, told), f"only {told - up:.1f} s after the link's return")
+    check_duration(told - up, FORGOTTEN_MAX, f"only {told - up:.1f} s after the link's return")
     found = world.wait("end of their presences", 2, lambda: len(left := kept(world)) == 3 and left)
     check(sorted(found) == sorted(node.name for node in living), f"kept: {found}")
     wait_until(up + FORGOTTEN_MAX)

@@ -9,7 +9,7 @@ import case_serf
 from api import ask
 from case_presence import await_said
 from cases import case
-from clock import Skip, check, check_time, deadline
+from clock import Skip, check, check_duration, deadline
 from processes import ACTORD, Node
 from world import NAMED, World
 
@@ -46,7 +46,7 @@ def check_events_are_there(node: Node, text: str) -> None:
         for mono, at in zip(told, times):
             why = f"{node.name}: {kind} at {mono}, but in the replay at {at}"
             check(at - mono < 0.05, why)
-            check_time(mono - at < 0.05, why)  # an event is stamped on delivery, after the decision
+            check_duration(mono - at, 0.05, why)  # an event is stamped on delivery, after the decision
 
 
 def check_record(world: World, node: Node) -> str:

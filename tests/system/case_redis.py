@@ -9,7 +9,7 @@ from typing import Callable
 import cbor
 import manual
 from cases import case
-from clock import allowance, check, check_time, now, wait_until
+from clock import ALLOWANCE, check, check_duration, now, wait_until
 from processes import Node
 from redis_server import Impostor, Redis
 from world import World
@@ -44,7 +44,7 @@ class Shelf:
         self.world.wait(f"right directory after {what}", within, self.is_right)
         took = now() - since
         self.world.note(f"{what}: right after {took:.1f} s")
-        check_time(took <= within + allowance(), f"{what}: right only after {took:.2f} s")
+        check_duration(took, within + ALLOWANCE, f"{what}: right only after {took:.2f} s")
 
 
 def start_redis(world: World, *options: str) -> Redis:
@@ -116,7 +116,7 @@ def redis_away(world: World) -> None:
         back = redis.start()
         world.wait("all of them", RIGHT, lambda: redis.peers().get("m0", {}).get("ip") == "10.4.0.1")
         world.note(f"right {now() - back:.1f} s after it was back")
-        check_time(now() - back <= RIGHT + allowance(), f"right only after {now() - back:.2f} s")
+        check_duration(now() - back, RIGHT + ALLOWANCE, f"right only after {now() - back:.2f} s")
         check(len(redis.peers()) == 102, "not all are there")
     world.wait("directory", 10, shelf.is_right)
     for name in names:
@@ -198,7 +198,7 @@ def redis_passwords(world: World) -> None:
     secret.write_text("secret\n")
     back = now()
     world.wait("end of it", RIGHT, lambda: wrong.said("directory to Redis works again"))
-    check_time(now() - back <= RIGHT + allowance(), f"it took {now() - back:.2f} s")
+    check_duration(now() - back, RIGHT + ALLOWANCE, f"it took {now() - back:.2f} s")
     check("secret" not in "".join((*without.log, *wrong.log)).replace(str(secret), ""),
           "a password is in the log")
 

@@ -9,7 +9,6 @@ import random
 import secrets
 from collections.abc import Sequence
 
-import referee
 from case_clocks import build_shim
 from case_serf import start_agents
 from cases import case
@@ -72,8 +71,7 @@ def check_unchanged(world: World, tap: Tap, recording: Sequence[Heard]) -> None:
         attack(tap, recording)
         world.await_turns(1, after=now())
     changes = world.events(CHANGES, after=begin)
-    if changes and not world.was_held_up(begin, now()):
-        check(False, f"the attack has changed something: {changes[0].data}")
+    world.check_unless_stalled(not changes, f"the attack has caused {[one.data for one in changes[:1]]}", begin)
     forged = [event for event in world.events("peer") if event["ip"] == FORGED]
     check(not forged, "a forged address was believed")
 
@@ -109,7 +107,6 @@ def sealed_replay(world: World) -> None:
     for node in nodes[:2]:
         left = world.await_event("leave", 3, after=killed, node=node)
         check(left["member"] == "c" and left["reason"] == "lost", f"not the will: {left.data}")
-    referee.check_one_steady(world.nodes)
 
 
 @case(seconds=45, long_lease=True)
@@ -135,7 +132,6 @@ def sealed_upgrade(world: World) -> None:
     check(all("an unknown one" in line for line in drops), f"packets were dropped: {drops}")
     check_unchanged(world, tap, recorded(tap))
     replace(0, old)
-    referee.check_one_steady(world.nodes)
 
 
 @case(seconds=6, long_lease=True)

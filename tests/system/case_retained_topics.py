@@ -6,7 +6,7 @@ from typing import Any, Optional
 
 from case_roster import await_places
 from cases import case
-from clock import allowance, check, check_time, now, wait_until
+from clock import ALLOWANCE, check, now, wait_until
 from processes import Node
 from world import NAMED, World
 
@@ -64,8 +64,8 @@ def kept_killed(world: World) -> None:
     wait_until(killed + NAMED.cycle + 2 * NAMED.gap)
     leader = kept(world, TOPICS[0]).get(TOPICS[0])
     check(leader is None or left_s(leader) < 0, f"this is still kept: {leader}")
-    wait_until(killed + 3 * NAMED.cycle + allowance())
-    check_time(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
+    wait_until(killed + 3 * NAMED.cycle + ALLOWANCE)
+    world.check_unless_stalled(not kept(world, *TOPICS), f"this is still kept: {kept(world, *TOPICS)}")
 
 
 @case(seconds=15, long_lease=True)

@@ -7,7 +7,7 @@ from typing import Optional, Sequence
 
 from cases import case
 from case_turns import as_json
-from clock import allowance, check, check_time, now, wait_until
+from clock import ALLOWANCE, check, check_duration, now, wait_until
 from processes import Event, Node
 from proxy import Proxy
 from world import NAMED, World, judge
@@ -21,7 +21,7 @@ def settled_max(world: World) -> float:
     """After a change that all have seen; with what is added for clocks that differ."""
     slack = world.timing.gap / 20 + world.timing.cycle / 1000
     return (settle_min(world) + 2 * slack + world.timing.cycle + 3.5 * world.timing.gap +
-            allowance())
+            ALLOWANCE)
 
 
 def place(world: World, node: Node) -> Optional[Event]:
@@ -101,7 +101,7 @@ def roster(world: World) -> None:
     after = await_places(world, rest)
     took = max(settled_at(world, node) for node in rest) - killed
     world.note(f"settled {took:.2f} s after a kill")
-    check_time(took <= settled_max(world), f"after {took:.2f} s; allowed are {settled_max(world):.2f}")
+    check_duration(took, settled_max(world), f"after {took:.2f} s; allowed are {settled_max(world):.2f}")
     first = next(name for name, index in before.items() if index == 1)
     check(after[first] == 1, f"{first} had place 1, and now has {after[first]}")
     told = world.wait("settled roster", 5, lambda: [
@@ -143,8 +143,8 @@ def roster_sizes(world: World) -> None:
         inner = world.inner()
         judge(inner, lambda one, size=count, times=took: times.append(lose_one(one, size)))
         world.note(f"{count}: {took[0]:.2f} s")
-        bound = SETTLE + NAMED.cycle + 3.5 * NAMED.gap + allowance()
-        check_time(took[0] <= bound, f"of {count}: after {took[0]:.2f} s; allowed are {bound:.2f}")
+        bound = SETTLE + NAMED.cycle + 3.5 * NAMED.gap + ALLOWANCE
+        check_duration(took[0], bound, f"of {count}: after {took[0]:.2f} s; allowed are {bound:.2f}")
 
 
 @case(seconds=50, long_lease=True)
@@ -240,7 +240,7 @@ def drain(world: World) -> None:
     world.note(f"and {took:.2f} s after a death")
     check(took >= settle_min(world) + DRAIN, f"after {took:.2f} s")
     latest = max(settled_at(world, node) for node in rest) - killed
-    check_time(latest <= settled_max(world) + DRAIN, f"one that had died cost {latest:.2f} s")
+    check_duration(latest, settled_max(world) + DRAIN, f"one that had died cost {latest:.2f} s")
     check_exclusive(world)
 
 
@@ -259,7 +259,7 @@ def away(world: World) -> None:
     back = settled_at(world, b)
     moved = [event.data for node in (a, c)
              for event in world.events(("settling", "leave", "join"), ended, node)]
-    check_time(not moved or world.was_held_up(ended, back), f"a restart has moved {moved}")
+    world.check_unless_stalled(not moved, f"a restart has moved {moved}", ended, back)
     world.note(f"its place is back after {back - ended:.2f} s")
 
     world.await_turns(3, after=now())

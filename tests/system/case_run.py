@@ -9,15 +9,16 @@ import threading
 from typing import Callable, Iterator
 
 from cases import case
-from clock import check, check_time, late, now, wait_until
+from clock import check, check_unless_stalled, now, wait_until
 from ctl import Runner, ctl, start_agent
 from processes import Node
-from world import World, side_by_side
+from world import NAMED, STEADY, World, side_by_side
 
 ENDS = int(os.environ.get("ENDS", "20"))
-AT_ONCE = 5
+AT_ONCE = 7
 GRACE = 0.2
 LATEST = 0.1  # after the end of the role
+HEARTBEAT = 0.9 * STEADY.gap  # the interval at the default lease (L3)
 
 # It ignores TERM, and has children in its session and in one of their own.
 STUBBORN = """trap '' TERM
@@ -80,7 +81,7 @@ def await_told(world: World, node: Node) -> None:
     """Until the agent has told when the role ends, and is not about to tell it anew: what it says as it is
     frozen may reach the runner alone."""
     world.wait("time between two words", 5, lambda: any(
-        0.1 < now() - event.mono < 0.6 for event in world.events("steady", node=node)[-1:]))
+        HEARTBEAT / 10 < now() - event.mono < HEARTBEAT / 2 for event in world.events("steady", node=node)[-1:]))
 
 
 def await_stubborn(world: World, runner: Runner) -> None:
@@ -109,21 +110,22 @@ def live_through(world: World, number: int, end: End, is_at_once: bool) -> float
     end(world, node, runner)
     node.may_end = True
     if not is_at_once:
-        check_time(now() - world.events("steady", node=node)[-1].mono < world.timing.cycle - world.timing.gap,
-                   f"{end.__name__}: a renewal was due, and may have reached the runner alone")
+        check_unless_stalled(now() - world.events("steady", node=node)[-1].mono < HEARTBEAT,
+                             f"{end.__name__}: a renewal was due, and may have reached the runner alone",
+                             HEARTBEAT / 4, start - HEARTBEAT)
     until = now() + GRACE if is_at_once else last_until(world, node)
     alive = looked = now()
     while runner.command():
         alive = looked
-        check(alive <= until + LATEST + late(start),
-              f"{end.__name__}: alive {alive - until:.3f} s after its end")
+        check_unless_stalled(alive <= until + LATEST, f"{end.__name__}: alive {alive - until:.3f} s after its end",
+                             alive - until - LATEST, start)
         looked = now()
     node.remove()
     runner.remove()
     return alive - until
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=45, timing=STEADY)
 def run_ends(world: World) -> None:
     """Whoever is killed or frozen, the broker as well: no process of a command that ignores TERM is alive
     100 ms after the role. Root has control groups for it; every other round is somebody else's."""
@@ -145,7 +147,7 @@ def run_ends(world: World) -> None:
                f"in the median {statistics.median(after) * 1000:.0f} ms")
 
 
-@case(seconds=5, long_lease=True)
+@case(seconds=10, timing=STEADY)
 def run_both_killed(world: World) -> None:
     """The runner and the supervisor are killed at one time: the command ends, by the kernel."""
     node = start_agent(world, "a")
@@ -157,7 +159,7 @@ def run_both_killed(world: World) -> None:
     world.wait("end of the command", 1, lambda: not runner.marked())
 
 
-@case(seconds=5, long_lease=True)
+@case(seconds=10, timing=STEADY)
 def run_status(world: World) -> None:
     """The status of the command is passed on, and it is told of the role."""
     node = start_agent(world, "a")
@@ -175,7 +177,7 @@ def run_status(world: World) -> None:
           f"{refused.returncode}: {refused.stderr}")
 
 
-@case(seconds=10, long_lease=True)
+@case(seconds=15, timing=STEADY)
 def run_follows(world: World) -> None:
     """The command runs on the node that has the role, and there again when that has it again. TERM to the
     runner ends both, with the status of the command."""
@@ -201,7 +203,7 @@ def run_follows(world: World) -> None:
     world.wait("end of the supervisors", 1, lambda: not any(runner.marked() for runner in runners))
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def run_returns(world: World) -> None:
     """The command ends with the agent, and begins again when another one leads there; a supervisor that
     was frozen for a while does not end it."""
@@ -227,7 +229,7 @@ BEATING = """echo begin
 while read now idle </proc/uptime; do echo $now; sleep 0.02; done"""
 
 
-@case(seconds=12, long_lease=True)
+@case(seconds=12, timing=NAMED)
 def run_turns(world: World) -> None:
     """With --turn the command goes round with the turn, and never runs in two places."""
     nodes = [start_agent(world, name) for name in "abc"]
@@ -246,4 +248,4 @@ def run_turns(world: World) -> None:
     places = [name for name, _ in itertools.groupby(name for _, name in sorted(beats))]
     world.note(f"{begun} commands, one after the other")
     check(len(places) <= begun, f"{begun} commands have run in {places}")
-    check_time(begun >= 6, f"only {begun} commands have run")
+    world.check_unless_stalled(begun >= 6, f"only {begun} commands have run")

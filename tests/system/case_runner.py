@@ -11,10 +11,10 @@ import sys
 
 from case_strict import LONG_ELECTION, leader, members
 from cases import case
-from clock import Skip, check, check_time, deadline, late, now, wait_until
+from clock import Skip, check, check_unless_stalled, deadline, now, wait_until
 from ctl import ACTORCTL, NOBODY, Runner, ctl, require_ctl, start_agent
 from processes import Node, copy_program
-from world import Timing, World
+from world import STEADY, Timing, World
 
 NOT_LEADER = 75
 
@@ -65,7 +65,7 @@ class Witness:
     def check_dead_by(self, moment: float) -> None:
         wait_until(moment + 0.5)
         after = max(self.times("start") + self.times("alive")) - moment
-        check(after <= late(moment - 0.5), f"alive {after:.3f} s after its deadline")
+        check_unless_stalled(after <= 0, f"alive {after:.3f} s after its deadline", after, moment - 0.5)
 
 
 def background(world: World, *words: object, **how: object) -> subprocess.Popen:
@@ -77,7 +77,7 @@ def background(world: World, *words: object, **how: object) -> subprocess.Popen:
 
 def check_answered(done: subprocess.CompletedProcess) -> None:
     """A short --timeout also limits the time in which the agent must answer."""
-    check_time("the agent has not answered" not in done.stderr, done)
+    check("the agent has not answered" not in done.stderr, done)
 
 
 def freeze(world: World, node: Node) -> float:
@@ -101,11 +101,12 @@ def runner_lease_lapses(world: World) -> None:
     witness.check_dead_by(until)
     notices = [until - at for at in witness.times("term")]
     check(len(notices) <= 1, f"SIGTERM came {notices} s before the end")
-    check_time(notices and notices[0] > 0, f"the command has logged no SIGTERM before the end: {notices}")
+    world.check_unless_stalled(notices and notices[0] > 0,
+                               f"the command has logged no SIGTERM before the end: {notices}")
     check(notices[0] <= world.timing.gap / 4 + 0.001, notices)
 
 
-@case(seconds=5, long_lease=True)
+@case(seconds=5)
 def runner_without_cgroup(world: World) -> None:
     """An ordinary user's runner, whose supervisor is frozen, finds a hidden child at gap 0.12."""
     world.timing = Timing(1.0, 0.12)
@@ -125,10 +126,10 @@ def runner_agent_dies(world: World) -> None:
     witness.await_start()
     node.kill()
     witness.check_dead_by(now() + world.timing.gap / 2)
-    check_time(witness.times("term"), "the command has logged no SIGTERM before its SIGKILL")
+    world.check_unless_stalled(witness.times("term"), "the command has logged no SIGTERM before its SIGKILL")
 
 
-@case(seconds=5, long_lease=True)
+@case(seconds=10, timing=STEADY)
 def runner_cannot_kill(world: World) -> None:
     """A command that has become another user is reported."""
     if os.geteuid() != 0 or os.statvfs(world.dir).f_flag & os.ST_NOSUID:
@@ -167,11 +168,11 @@ def runner_strict(world: World) -> None:
     Runner(world, node, *witness.command)
     witness.await_start()
     wait_until(now() + 3)
-    check_time(len(witness.times("start")) == 1 and not witness.times("term"), "it was stopped")
+    world.check_unless_stalled(len(witness.times("start")) == 1 and not witness.times("term"), "it was stopped")
     witness.check_dead_by(freeze(world, node))
 
 
-@case(seconds=12, long_lease=True)
+@case(seconds=17, timing=STEADY)
 def runner_waits_for_agent(world: World) -> None:
     """A runner that starts before any socket exists outlives its agent's re-executions."""
     require_ctl()
@@ -226,10 +227,9 @@ def lock_outlives_actorctl(world: World) -> None:
     check(began > killed + 2, f"the grace was only {began - killed:.3f} s")
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def cron_guards(world: World) -> None:
     """is-leader, run --no-wait and run --timeout on the leader, on a follower and without agent."""
-    world.timing = Timing(3.0, 0.5)
     first = start_agent(world, "a")
     world.await_event("steady", 10, node=first)
     second = start_agent(world, "b", "--never")

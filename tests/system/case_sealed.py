@@ -55,7 +55,7 @@ def sealed_group(world: World) -> None:
         check(any(reason in key for key in drops), f"nothing was dropped as {reason}: {drops}")
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=6, long_lease=True, partitioned=True)
 def sealed_and_not(world: World) -> None:
     """A node without the key is told why nobody listens to it, and so are the others."""
     world.overlap_allowed = float("inf")  # neither hears the other

@@ -8,7 +8,7 @@ import referee
 from case_presence import await_said, check_said
 from case_udp import await_own_turns, check_ended_by_link, check_one_rotation
 from cases import case
-from clock import allowance, check, check_time, late, now, wait_until
+from clock import ALLOWANCE, check, check_duration, now, wait_until
 from lan import Host, Lan
 from processes import Node
 from serf import Cluster, SerfTap
@@ -53,7 +53,7 @@ def turns_serf(world: World) -> None:
     settled = turns[0].mono + TOLD
     told = [heard.topic for heard in list(members.heard) if heard.at > settled]
     check(not told, f"agents tell of {' '.join(told)}")
-    case_turns.check_first_turns(turns, nodes)
+    case_turns.check_first_turns(world, turns, nodes)
     case_turns.count_beacons(world, tap, turns, "actor.g", BEACONS_A_SLOT)
     world.check_turns(turns[0].mono, turns[-1].mono)
 
@@ -156,10 +156,10 @@ def lost_agent_serf(world: World) -> None:
     killed = cluster.agents[holder.name].kill()
     lost = await_said(world, others, "leave", "lost", holder.name, killed, MISSED)
     world.await_event("untag", DOWN, after=killed, node=holder)
-    taken = world.await_event("tag", 2 * world.timing.gap + allowance(), after=killed, but=holder)
+    taken = world.await_event("tag", 2 * world.timing.gap + ALLOWANCE, after=killed, but=holder)
     world.note(f"lost {lost - killed:.1f} s after the kill, the next tag {taken.mono - lost:.2f} s "
                "after that")
-    check_time(taken.mono - lost < 2 * world.timing.gap + allowance(), "too late")
+    check_duration(taken.mono - lost, 2 * world.timing.gap + ALLOWANCE, "too late")
     back = now()
     cluster.start(holder.name)
     await_said(world, others, "join", "returned", holder.name, back, TOLD)
@@ -174,14 +174,14 @@ def lost_agent_serf(world: World) -> None:
 def check_others_go_on(world: World, lost: Node, at: float) -> None:
     others = [node for node in world.nodes if node is not lost]
     world.await_all_tagged(others, after=at)
-    world.check_turns(at, world.await_turns(4, after=at)[-1].mono + allowance())
+    world.check_turns(at, world.await_turns(4, after=at)[-1].mono + ALLOWANCE)
     check(not [event for event in world.events("link-down", at) if event.node is not lost],
           "others say that their link is down")
 
 
 def check_returns(world: World, node: Node, at: float) -> None:
     up = world.await_event("link-up", BACK, after=at, node=node)
-    check_time(up.mono - at < BACK + late(at, up.mono), f"link-up only {up.mono - at:.2f} s after the agent")
+    check_duration(up.mono - at, BACK, f"link-up only {up.mono - at:.2f} s after the agent")
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
     world.note(f"link-up {max(0.0, up.mono - at):.2f} s after the agent")
 
@@ -197,8 +197,8 @@ def kill_agent_serf(world: World) -> None:
     agent = cluster.agents[holder.name]
     killed = agent.kill()
     down = world.await_event("link-down", DOWN, after=killed, node=holder)
-    check_time(down.mono - killed < DOWN + late(killed, down.mono), f"it says so after {down.mono - killed:.2f} s")
-    check_ended_by_link(world.await_event("untag", DOWN, after=killed, node=holder), down)
+    check_duration(down.mono - killed, DOWN, f"it says so after {down.mono - killed:.2f} s")
+    check_ended_by_link(world, world.await_event("untag", DOWN, after=killed, node=holder), down)
     world.note(f"link-down after {1000 * (down.mono - killed):.0f} ms")
     check_others_go_on(world, holder, killed)
     at = now()
@@ -218,9 +218,9 @@ def freeze_agent_serf(world: World) -> None:
     frozen = agent.freeze()
     end = world.await_event("untag", 1.0, after=frozen, node=holder)
     check(end["reason"] in ("lease", "link"), f"the tag ended by {end.data}")
-    check_time(end.mono - frozen < 1.0 + allowance(), f"it led for {end.mono - frozen:.2f} s more")
+    check_duration(end.mono - frozen, 1.0 + ALLOWANCE, f"it led for {end.mono - frozen:.2f} s more")
     down = world.await_event("link-down", 1.5, after=frozen, node=holder)
-    check_time(down.mono - frozen < 1.5 + allowance(), f"it says so after {down.mono - frozen:.2f} s")
+    check_duration(down.mono - frozen, 1.5 + ALLOWANCE, f"it says so after {down.mono - frozen:.2f} s")
     world.note(f"untag after {end.mono - frozen:.2f} s, link-down after {down.mono - frozen:.2f} s")
     world.await_event("tag", world.timing.rescue_max, after=frozen, but=holder)
     thawed = agent.thaw()
@@ -230,7 +230,7 @@ def freeze_agent_serf(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
-@case(seconds=60, long_lease=True)
+@case(seconds=60, long_lease=True, partitioned=True)
 def split_serf(world: World) -> None:
     """Four hosts with an agent each, two and two of which are apart for five cycles: each side has
     its turns; when the agents have met again both report it, and share one rotation."""

@@ -14,10 +14,8 @@ from cases import case
 from clock import check, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
 from processes import Node, free_port
-from world import Timing, World, side_by_side
+from world import STEADY, World, side_by_side
 
-TIMING = Timing(2.0, 0.5)
-LEASE = 2.5  # outlasts a stall of 1 s, at which the default lease would stop the command
 SLOW = 3.1  # seconds to stop: longer than the lease and a gap
 
 # Arguments: the log, the node, and the seconds that it needs after SIGTERM. SIGUSR1 crashes it.
@@ -73,13 +71,7 @@ def await_leader(world: World, nodes: list[Node]) -> list[Node]:
     return sorted(nodes, key=lambda node: node is not leader)
 
 
-def set_timing(world: World) -> None:
-    world.timing = TIMING
-    world.lease_options = world.lease_options or ("--lease", str(LEASE))
-
-
 def group(world: World, names: str = "ab", *options: str) -> list[Node]:
-    set_timing(world)
     return await_leader(world, [start_agent(world, name, *options) for name in names])
 
 
@@ -125,7 +117,7 @@ def each_end(world: World, start: Callable[[World], list[Node]]) -> None:
     side_by_side(world, len(ENDS), one)
 
 
-@case(seconds=10)
+@case(seconds=15, timing=STEADY)
 def service_stops_first(world: World) -> None:
     """At each orderly end a command that needs longer than the lease stops before the next starts."""
     each_end(world, group)
@@ -137,7 +129,7 @@ def service_stops_first_strict(world: World) -> None:
     each_end(world, strict_group)
 
 
-@case(seconds=10)
+@case(seconds=15, timing=STEADY)
 def service_grace_ends(world: World) -> None:
     """A command that does not stop is killed after its grace, and only then the role moves."""
     old, new = group(world)
@@ -152,7 +144,7 @@ def service_grace_ends(world: World) -> None:
     check(not service.runners[old.name].command(), "the command lives")
 
 
-@case(seconds=12)
+@case(seconds=17, timing=STEADY)
 def service_hooks_stop_first(world: World) -> None:
     """An `unsteady` hook may take longer than the lease and than the agent's other last hooks."""
     service = Service(world)
@@ -170,7 +162,6 @@ def service_hooks_stop_first(world: World) -> None:
 
 
 def reload_with(world: World, setting: str) -> tuple[Node, Service]:
-    set_timing(world)
     files = {name: world.dir / f"{name}.conf" for name in "ab"}
     for file in files.values():
         file.touch()
@@ -184,7 +175,7 @@ def reload_with(world: World, setting: str) -> tuple[Node, Service]:
     return nodes[0], service
 
 
-@case(seconds=14)
+@case(seconds=19, timing=STEADY)
 def service_reloads(world: World) -> None:
     """A reload that rejoins the group, or restarts the agent, waits for the command. The runner and
     the agent's process name stay, and the runner serves again."""
@@ -214,7 +205,7 @@ def service_reloads_strict(world: World) -> None:
     service.await_history("start a", "stop a", "start a")
 
 
-@case(seconds=10)
+@case(seconds=15, timing=STEADY)
 def service_fails_over(world: World) -> None:
     """The role skips a member without a runner, and follows a crash, and a runner that is stopped,
     killed or frozen."""
@@ -244,7 +235,7 @@ def service_fails_over_strict(world: World) -> None:
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
 
 
-@case(seconds=10)
+@case(seconds=15, timing=STEADY)
 def service_frozen_standby(world: World) -> None:
     """The role comes back from a member whose runner never starts its command."""
     old, new = group(world)
@@ -254,7 +245,7 @@ def service_frozen_standby(world: World) -> None:
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {old.name}")
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def service_handover_needs_runner(world: World) -> None:
     """A hand-over to a member without a runner is refused, until that member has one."""
     old, new = group(world)
@@ -267,7 +258,7 @@ def service_handover_needs_runner(world: World) -> None:
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
 
 
-@case(seconds=6, long_lease=True)
+@case(seconds=11, timing=STEADY)
 def service_stopped_job(world: World) -> None:
     """A job of `--no-wait` that is stopped with the role gives status 75, although it exits with 0."""
     (node,) = group(world, "a")
@@ -279,7 +270,7 @@ def service_stopped_job(world: World) -> None:
     check(runner.process.returncode == 75 and "the role has ended" in errors, (runner.process.returncode, errors))
 
 
-@case(seconds=10)
+@case(seconds=15, timing=STEADY)
 def service_of_two_commands(world: World) -> None:
     """When one of two commands crashes, the other stops before both start elsewhere."""
     nodes = group(world)
@@ -289,7 +280,7 @@ def service_of_two_commands(world: World) -> None:
     crashing.await_move(nodes[0])
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def service_moves_nothing(world: World) -> None:
     """Status 0 leaves the role where it is, and so does a failed job of `--no-wait`."""
     old, new = group(world)
@@ -297,11 +288,11 @@ def service_moves_nothing(world: World) -> None:
     check(ctl(old, "run", "--no-wait", "--", "false").returncode == 1, "the job's status")
     os.kill(int(service.lines()[0][3]), signal.SIGTERM)
     check(service.runners[old.name].process.wait(10) == 0, "the runner's status")
-    wait_until(now() + 4 * TIMING.gap)
+    wait_until(now() + 4 * STEADY.gap)
     check(not world.events("unsteady"), "the role has moved")
 
 
-@case(seconds=12)
+@case(seconds=17, timing=STEADY)
 def service_fails_everywhere(world: World) -> None:
     """The nodes try in turn, about once a second."""
     nodes = group(world)
@@ -319,10 +310,9 @@ def service_fails_everywhere(world: World) -> None:
     check(ends[-1].mono - ends[0].mono >= 2, "the role races round")
 
 
-@case(seconds=12, long_lease=True)
+@case(seconds=17, timing=STEADY)
 def service_suspends_preemption(world: World) -> None:
     """A preferred node whose command has failed does not take the role back, with or without a runner."""
-    world.timing = Timing(1.0, 0.3)
     old = start_agent(world, "a", "--prefer", "9", "--preempt")
     world.await_event("steady", 10)
     new = start_agent(world, "b")
@@ -330,9 +320,9 @@ def service_suspends_preemption(world: World) -> None:
     service = serve(world, [old, new])
     service.crash()
     service.await_move(old)
-    wait_until(now() + 2.0)
+    wait_until(now() + 4 * STEADY.gap)
     service.run(old)
-    wait_until(now() + 2.0)
+    wait_until(now() + 4 * STEADY.gap)
     check(not world.events("unsteady", node=new), "the role was taken back")
 
 
@@ -353,7 +343,7 @@ def service_strict_unhealthy(world: World) -> None:
     check(not world.events("steady", after=ended), "it was told again")
 
 
-@case(seconds=3, long_lease=True)
+@case(seconds=3)
 def service_registration(world: World) -> None:
     """A registration that is malformed, or comes over TCP without the token, gets only the events."""
     port, token = free_port(), world.dir / "token"

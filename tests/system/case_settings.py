@@ -9,7 +9,7 @@ import threading
 from cases import case
 from clock import check, now
 from processes import ACTORD, Node
-from world import World
+from world import STEADY, World
 
 
 def start(world: World, file: pathlib.Path) -> Node:
@@ -17,7 +17,7 @@ def start(world: World, file: pathlib.Path) -> Node:
     return world.spawn("a", [str(ACTORD), "-n", "a", "-t", world.url, "--events", "-c", str(file)])
 
 
-@case(seconds=8, long_lease=True)
+@case(seconds=13, timing=STEADY)
 def settings_reload(world: World) -> None:
     """One wrong line changes nothing; right ones leave the groups alone that are the same."""
     file = world.dir / "a.conf"

@@ -5,7 +5,7 @@ import shutil
 
 from case_strict import LONG_ELECTION, add, leader, members
 from cases import case
-from clock import Late, check
+from clock import check, check_unless_stalled
 from ctl import ask
 from processes import Node
 from world import World
@@ -51,8 +51,8 @@ def stale_member_catches_up(world: World) -> None:
     copy_store(old, store)
     stale, = members(world, stale.name, store=True, election=LONG_ELECTION)
     await_count(world, stale, 2)
-    if ask(stale, "strict", "status")["term"] != tag["term"]:
-        raise Late("the leader has changed")
+    check_unless_stalled(ask(stale, "strict", "status")["term"] == tag["term"], "the leader has changed",
+                         LONG_ELECTION / 2, tag.mono)
     world.wait("end of the catch-up", 10, lambda: any("member has caught up" in line for line in stale.log))
     check(any("does not vote" in line for line in stale.log), stale.log)
     tag.node.terminate()

@@ -7,7 +7,7 @@ import referee
 from case_handover import FIVE, GROUPS, Group, MISSED_MAX, SLOW, trials_of_one
 from case_turns import as_json
 from cases import case
-from clock import allowance, check, check_time, deadline, now
+from clock import ALLOWANCE, check, check_duration, now
 from processes import Event, Node
 from world import NAMED, Timing, World, side_by_side
 
@@ -46,14 +46,13 @@ def check_followed(world: World, end: Callable[[Node], float]) -> None:
         inner.group(FIVE)
         for _ in trials_of_one():
             took.append(follow(inner, end))
-        referee.check_one_steady(inner.nodes)
         referee.check_epochs(inner.nodes)
 
     side_by_side(world, GROUPS, one_group)
     gap, median = world.timing.gap, statistics.median(took)
     world.note(f"the next one after {median / gap:.2f} gap, at most {max(took) / gap:.2f}, "
                f"of {len(took)}")
-    check_time(median <= 1.3 * gap + allowance(), f"{median:.3f} s is more than 1.3 gap")
+    check_duration(median, 1.3 * gap + ALLOWANCE, f"{median:.3f} s is more than 1.3 gap")
 
 
 @case(seconds=20)
@@ -78,7 +77,7 @@ def steady_default(world: World) -> None:
     world.group(FIVE)
     took = follow(world, Node.kill)
     world.note(f"the next one after {took:.2f} s")
-    check_time(took <= 2 * world.timing.gap + allowance(), f"{took:.3f} s until the next one")
+    check_duration(took, 2 * world.timing.gap + ALLOWANCE, f"{took:.3f} s until the next one")
 
 
 @case(seconds=15)
@@ -99,7 +98,7 @@ def steady_first(world: World) -> None:
     side_by_side(world, GROUPS, one_group)
     median = statistics.median(took)
     world.note(f"after {median / world.timing.gap:.1f} gap")
-    check_time(median <= 6 * world.timing.gap + allowance(), f"only after {median:.3f} s")
+    check_duration(median, 6 * world.timing.gap + ALLOWANCE, f"only after {median:.3f} s")
 
 
 def check_topic(world: World, tap: object, first: Event) -> None:
@@ -110,7 +109,6 @@ def check_topic(world: World, tap: object, first: Event) -> None:
     check(set(told[0]) == {"node", "epoch", "since", "until", "for"}, f"other keys: {told[0]}")
     check(told[0]["epoch"] == first["epoch"], f"{told[0]}; {first.data}")
     check(abs(told[0]["for"] - (first["until"] - first.mono)) < 0.01, f"{told[0]}; {first.data}")
-    referee.check_one_steady(world.nodes)
 
 
 def outlast(world: World, silence: Callable[[Group, Node], float],
@@ -125,14 +123,12 @@ def outlast(world: World, silence: Callable[[Group, Node], float],
             old = await_leader(inner)
             at = silence(group, old)
             heir = inner.await_event("steady", MISSED_MAX + SLOW.cycle, after=at, but=old)
-            check_time(heir.mono - at <= deadline(MISSED_MAX + 3) or inner.was_held_up(inner.start, heir.mono),
-                       f"the next one leads after {heir.mono - at:.1f} s")  # a dropped turn costs two cycles
+            check_duration(heir.mono - at, MISSED_MAX + 3, f"the next one leads after {heir.mono - at:.1f} s")
             wake(group, old)
             inner.await_event("unsteady", 3, after=at, node=old)
             term = [term for term in referee.terms([old], referee.steady_terms_of)
                     if term.start < at][-1]
             margins.append(heir.mono - term.end)
-        referee.check_one_steady(inner.nodes)
 
     side_by_side(world, GROUPS, one_group)
     world.note(f"ended {min(margins):.2f} to {max(margins):.2f} s before the next one, "

@@ -7,7 +7,7 @@ from subprocess import PIPE, Popen, run
 from typing import Optional
 
 from cases import case
-from clock import allowance, check, check_time, deadline, now, wait_until
+from clock import ALLOWANCE, check, check_duration, deadline, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
 from lan import Lan
 from processes import Event, Node
@@ -115,7 +115,7 @@ def strict_takeover(world: World) -> None:
         took.append(leader(inner, after=dead).mono - dead)
         inner.close()
     world.note(f"T 0.3 s: followed after {statistics.median(took):.2f} s, at most {max(took):.2f}")
-    check_time(max(took) <= 0.8 + allowance(), took)
+    check_duration(max(took), 0.8 + ALLOWANCE, took)
 
 
 @case(seconds=10)
@@ -150,7 +150,7 @@ def strict_frozen(world: World) -> None:
     end = world.await_event("untag", 5, after=stopped, node=tag.node)
     first = next(event for event in tag.node.events if event.mono > stopped)
     check(first.kind in ("unsteady", "untag"), f"first it says {first.data}")
-    check_time(end.mono - woken < allowance(), end.data)
+    check_duration(end.mono - woken, ALLOWANCE, end.data)
     world.wait("the state", 5, lambda: ask(tag.node, "read", "--read", "here", "counter/c", "get")["answer"] == 2)
     check(follower["term"] > tag["term"], follower.data)
 
@@ -178,7 +178,7 @@ def strict_lock(world: World) -> None:
     world.note(f"ttl 2 s: another has it {took:.2f} s after the death")
     check(next_token > int(token), "tokens only grow")
     check(now() > float(until), "it was taken while its holder might act")
-    check_time(took < 2 + ELECTION + 1 + allowance(), took)
+    check_duration(took, 2 + ELECTION + 1 + ALLOWANCE, took)
 
 
 @case(seconds=12)
@@ -220,7 +220,7 @@ def strict_cut(world: World) -> None:
     lan.cut("abc".index(tag.node.name) + 1)
     follower = leader(world, after=cut, but=tag.node)
     end = world.await_event("untag", 5, after=cut, node=tag.node)
-    check_time(end.mono - cut <= ELECTION + allowance(), f"it led for {end.mono - cut:.2f} s")
+    check_duration(end.mono - cut, ELECTION + ALLOWANCE, f"it led for {end.mono - cut:.2f} s")
     check(add(follower.node) == 2, "the others go on")
     stale = ask(tag.node, "--timeout", "1", "read", "counter/c", "get")
     check(stale["result"] == "no-leader", stale)
@@ -239,13 +239,13 @@ def strict_stops(world: World) -> None:
     ended = tag.node.terminate()
     follower = leader(world, after=ended, but=tag.node)
     world.note(f"T 2 s: followed {follower.mono - ended:.3f} s after SIGTERM")
-    check_time(follower.mono - ended < 0.5 + allowance(), "long before its lease has ended")
+    check_duration(follower.mono - ended, 0.5 + ALLOWANCE, "long before its lease has ended")
     end = world.await_event("untag", 5, after=ended, node=tag.node)
     check(end.mono <= follower.mono, "it says that it leads no longer before another one does")
     given = now()
     check(ctl(follower.node, "handover").returncode == 0, "a leader can give the role away")
     third = leader(world, after=given, but=follower.node)
-    check_time(third.mono - given < 0.5 + allowance(), f"it took {third.mono - given:.3f} s")
+    check_duration(third.mono - given, 0.5 + ALLOWANCE, f"it took {third.mono - given:.3f} s")
 
 
 @case(seconds=14)

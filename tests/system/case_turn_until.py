@@ -3,7 +3,7 @@
 
 from case_runner import Witness
 from cases import case
-from clock import check, check_time, now, wait_until
+from clock import check, now, wait_until
 from ctl import Runner, ask, start_agent
 from world import TURN, Timing, World, moves_until
 
@@ -11,7 +11,7 @@ KEEPALIVE = 2.0
 BROKER_NOTICES = 1.5 * KEEPALIVE + 7  # mosquitto looks for silent clients every 5 s
 
 
-@case(seconds=25, long_lease=True)
+@case(seconds=25)
 def turn_until_frozen(world: World) -> None:
     """A command outlives several keepalives of a long turn. When its agent freezes, the command is
     dead before the next holder's starts."""
@@ -25,7 +25,7 @@ def turn_until_frozen(world: World) -> None:
     second, new = start_agent(world, "b", *options), Witness(world, "new")
     Runner(world, second, "--turn", *new.command)
     wait_until(now() + 2.5 * KEEPALIVE)
-    check_time(not old.times("term"), "the command was stopped during its turn")
+    world.check_unless_stalled(not old.times("term"), "the command was stopped during its turn")
 
     asked = ask(first, "status")["groups"][0]["until"]
     world.wait(f"event with the API's `until` {asked}", 1, lambda: any(

@@ -4,7 +4,7 @@ import json
 from typing import Any, Sequence, Union
 
 from cases import case
-from clock import check, check_time, wait_until
+from clock import check, wait_until
 from mqtt import Heard, Tap
 from processes import Event, Node
 from serf import SerfTap
@@ -15,10 +15,10 @@ FIRST_SLOTS = 12  # within which each of five has its turn
 BEACONS_A_SLOT = 1.02
 
 
-def check_first_turns(turns: Sequence[Event], nodes: Sequence[Node]) -> None:
+def check_first_turns(world: World, turns: Sequence[Event], nodes: Sequence[Node]) -> None:
     first = {turn.node.name for turn in turns[:FIRST_SLOTS]}
     late = [node.name for node in nodes if node.name not in first]
-    check_time(not late, f"{' '.join(late)} had no turn within {FIRST_SLOTS} slots")
+    world.check_unless_stalled(not late, f"{' '.join(late)} had no turn within {FIRST_SLOTS} slots")
 
 
 def count_beacons(world: World, tap: Union[Tap, SerfTap], turns: Sequence[Event],
@@ -31,11 +31,12 @@ def count_beacons(world: World, tap: Union[Tap, SerfTap], turns: Sequence[Event]
     slots = len(stamps) - 1
     beacons = [ping for ping in tap.pings(topic, after=stamps[0]) if ping.at < stamps[-1]]
     world.note(f"{len(beacons)} beacons in {slots} slots")
-    check_time(slots <= len(beacons), f"only {len(beacons)} beacons of {slots} slots have arrived in time")
+    world.check_unless_stalled(slots <= len(beacons),
+                               f"only {len(beacons)} beacons of {slots} slots have arrived in time")
     # A node that is held up drops its pending turn (J4), which costs a beacon.
-    verify = check_time if world.was_held_up(stamps[0], stamps[-1]) else check
-    verify(len(beacons) <= allowed * slots,
-           f"{len(beacons)} beacons in {slots} slots; at most {allowed} a slot are allowed")
+    world.check_unless_stalled(len(beacons) <= allowed * slots,
+                               f"{len(beacons)} beacons in {slots} slots; at most {allowed} a slot are allowed",
+                               stamps[0], stamps[-1])
 
 
 @case(seconds=115, long_lease=True)
@@ -47,7 +48,7 @@ def five_turns(world: World) -> None:
     tap = world.tap("actor/g")
     nodes = world.group("abcde")
     turns = world.await_turns(SLOTS)
-    check_first_turns(turns, nodes)
+    check_first_turns(world, turns, nodes)
     count_beacons(world, tap, turns)
     world.check_turns(turns[0].mono, turns[-1].mono)
     check(not world.events("detag", after=turns[FIRST_SLOTS].mono), "somebody was detagged")
@@ -58,7 +59,7 @@ def five_turns_local(world: World) -> None:
     """The same on the local bus, with no server at all."""
     nodes = world.group("abcde")
     turns = world.await_turns(SLOTS)
-    check_first_turns(turns, nodes)
+    check_first_turns(world, turns, nodes)
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 

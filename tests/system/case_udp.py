@@ -4,7 +4,7 @@ import case_faults
 import case_turns
 import referee
 from cases import case
-from clock import allowance, check, check_time, late, now
+from clock import ALLOWANCE, check, check_duration, now
 from lan import Lan
 from processes import Event, Node
 from world import TURN, World
@@ -43,7 +43,7 @@ def five_turns_udp(world: World) -> None:
     start_lan(world, "abcde")
     nodes = world.group("abcde")
     turns = world.await_turns(case_turns.SLOTS)
-    case_turns.check_first_turns(turns, nodes)
+    case_turns.check_first_turns(world, turns, nodes)
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
@@ -54,7 +54,7 @@ def ipv6_udp(world: World) -> None:
     world.places["d"] = lan.host(1).prefix
     nodes = world.group("abcd")
     turns = world.await_turns(14)
-    case_turns.check_first_turns(turns, nodes)
+    case_turns.check_first_turns(world, turns, nodes)
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
@@ -106,10 +106,10 @@ def freeze_holder_udp(world: World) -> None:
     case_faults.freeze_holder_on(world)
 
 
-def check_ended_by_link(end: Event, down: Event) -> None:
+def check_ended_by_link(world: World, end: Event, down: Event) -> None:
     """The link must have gone down during the turn, which a late notification prevents."""
     is_over = end["reason"] in ("end", "suspend") and end.mono < down.mono
-    check_time(not is_over, f"the turn was over before the link went down: {end.data}")
+    world.check_unless_stalled(not is_over, f"the turn was over before the link went down: {end.data}")
     check(end["reason"] == "link", f"the tag ended by {end.data}")
 
 
@@ -117,18 +117,17 @@ def check_off(world: World, holder: Node, at: float, within: float, words: str) 
     """It says so, and leads no longer; the others go on."""
     down = world.await_event("link-down", within, after=at, node=holder)
     check(words in down["reason"], f'"{words}" is not in the reason: {down.data}')
-    check_time(down.mono - at < within + late(at, down.mono), f"it says so after {down.mono - at:.2f} s")
-    check_ended_by_link(world.await_event("untag", within, after=at, node=holder), down)
+    check_duration(down.mono - at, within, f"it says so after {down.mono - at:.2f} s")
+    check_ended_by_link(world, world.await_event("untag", within, after=at, node=holder), down)
     heir = world.await_event("tag", world.timing.rescue_max, after=at, but=holder)
     allowed = world.timing.cycle + 2.6 * world.timing.gap
-    check_time(heir.mono - at < allowed + world.excuse(at, heir.mono),
-               f"the next one is tagged after {heir.mono - at:.2f} s")
+    check_duration(heir.mono - at, allowed, f"the next one is tagged after {heir.mono - at:.2f} s")
     world.note(f"{words}: told after {1000 * (down.mono - at):.0f} ms")
 
 
 def check_back(world: World, node: Node, at: float) -> None:
     up = world.await_event("link-up", CARRIER, after=at, node=node)
-    check_time(up.mono - at < CARRIER + late(at, up.mono), f"link-up {up.mono - at:.2f} s after its interface")
+    check_duration(up.mono - at, CARRIER, f"link-up {up.mono - at:.2f} s after its interface")
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
 
 
@@ -161,7 +160,7 @@ def interfaces_udp(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
-@case(seconds=20)
+@case(seconds=20, partitioned=True)
 def cut_host_udp(world: World) -> None:
     """The holder's host is cut off inside the switch: nothing tells it, so there is no link-down;
     it leads by itself beside the others, until it is heard again."""
@@ -202,13 +201,13 @@ def loss_udp(world: World) -> None:
 def check_one_rotation(world: World, nodes: list[Node], healed: float) -> None:
     """I4: within 2 cycles + 2.5 gap all follow one head, and go on so."""
     timing = world.timing
-    until = healed + 2 * timing.cycle + 2.5 * timing.gap + allowance()
+    until = healed + 2 * timing.cycle + 2.5 * timing.gap + ALLOWANCE
     # By the time of the last one, all have told of the others.
     for turn in world.await_turns(2 * len(nodes) + 1, after=until)[:-1]:
         for node in nodes:
             told = [slot for slot in world.events("slot", turn.mono - timing.gap, node)
                     if slot.mono < turn.mono + timing.gap]
-            check_time(told, f"{node.name} does not report the turn of {turn.node.name} within a gap")
+            world.check_unless_stalled(told, f"{node.name} does not report the turn of {turn.node.name} within a gap")
             check([slot["leader"] for slot in told] == [turn.node.name],
                   f"{turn.node.name} leads, and {node.name} says {[slot.data for slot in told]}")
     world.await_all_tagged(nodes, after=until)
@@ -224,7 +223,7 @@ def await_own_turns(world: World, side: list[Node], after: float) -> None:
     world.wait("turns of one side", 12 * world.timing.turn_max, lambda: len(turns()) > 4)
 
 
-@case(seconds=30)
+@case(seconds=30, partitioned=True)
 def split_udp(world: World) -> None:
     """Two and three hosts are apart for five cycles: each side has its turns, and when they meet
     there is one rotation within 2 cycles + 2.5 gap, and both sides report it."""

@@ -12,7 +12,7 @@ from cases import case
 from clock import Skip, check, now, wait_until
 from ctl import ACTORCTL, await_socket, require_ctl
 from lan import Host, Lan
-from world import NAMED, World
+from world import STEADY, World
 
 VIP = pathlib.Path(__file__).resolve().parents[2] / "examples" / "vip"
 ADDRESS = "10.77.0.99"
@@ -58,13 +58,12 @@ class Watcher:
             check(len(hosts) <= 1, f"the address was on {hosts}")
 
 
-@case(seconds=25)
+@case(seconds=30, timing=STEADY)
 def floating_address(world: World) -> None:
     """It is on one host, and never on two: the holder's host is killed, frozen, ended in order."""
     require_ctl()
     if os.geteuid() != 0:
         raise Skip("addresses are given by root")
-    world.timing = NAMED
     lan = start_lan(world, NAMES)
     agents, runners = {}, {}
 

@@ -6,7 +6,7 @@ import signal
 import referee
 from case_deaf import await_settled, check_indexes
 from cases import case
-from clock import allowance, check, check_time, now
+from clock import ALLOWANCE, check, check_duration, now
 from processes import Broker, Node
 from world import NAMED, TURN, World
 
@@ -69,8 +69,9 @@ def refused_beside_two(world: World, names: str) -> None:
         await_settled(world, node, 2, 0.0)
     world.await_all_tagged(good, after=world.await_turns(6, after=now())[-1].mono)
     for node in good:
-        check(all(share["total"] == 2 for share in world.events("settled", node=node)),
-              f"{node.name} shares with the deaf one")
+        lists = [share["members"] for share in world.events("settled", node=node)]
+        check(all("d" not in members for members in lists), f"{node.name} shares with the deaf one")
+        world.check_unless_stalled(all(len(members) == 2 for members in lists), f"{node.name} has settled with {lists}")
         known = [event.data for event in world.events("join", node=node) if event["member"] == "d"]
         check(not known, f"{node.name} takes it for a member: {known}")
     check(not world.events((*TURN, "link-up"), node=deaf), "the deaf one is up, or leads")
@@ -119,13 +120,12 @@ def withhold(world: World, in_turn_of: str) -> None:
     late = world.events(TURN, since + RELOAD_MAX + timing.gap, deaf)
     check(not late, f"the deaf one leads: {late}")
     pause = longest_pause(world, since, turns[-1].mono)
-    check_time(pause <= timing.cycle + FOUND_MAX + timing.gap + allowance(),
-               f"{pause:.2f} s from tag to tag")
+    check_duration(pause, timing.cycle + FOUND_MAX + timing.gap + ALLOWANCE, f"{pause:.2f} s from tag to tag")
     shares = [await_settled(world, node, 2, since).mono for node in good]
     world.note(f"down after {down.mono - since:.2f} s, at most {pause:.2f} s from tag to tag, "
                f"settled {max(shares) - down.mono:.2f} s later")
     check_told_once(deaf)
-    referee.check_one_holder(nodes, 0.0)
+    referee.check_one_holder(nodes, 0.0, timing.gap)
     await_return(world, rules, nodes)
 
 

@@ -3,7 +3,7 @@
 import dataclasses
 from typing import Callable
 
-from world import World
+from world import QUICK, Timing, World
 
 Function = Callable[[World], None]
 
@@ -14,16 +14,22 @@ class Case:
     name: str
     function: Function
     seconds: float
+    timing: Timing
     long_lease: bool
+    partitioned: bool
 
 
 CASES: list[Case] = []
 
 
-def case(seconds: float, long_lease: bool = False) -> Callable[[Function], Function]:
-    """`long_lease` is for a case that needs the steady leader to stay. At a short gap the default lease ends
-    when the machine stalls for a fraction of a second, and the leader then leaves the group as expired."""
+def case(seconds: float, timing: Timing = QUICK, long_lease: bool = False,
+         partitioned: bool = False) -> Callable[[Function], Function]:
+    """`long_lease` is for a case that is not about the steady role. At a short gap the default lease ends when the
+    machine stalls for a fraction of a second, and the leader then leaves the group as expired. Cases of the steady
+    role, `run`, `unit` and `vip` keep the default lease, and take `timing=STEADY` instead.
+
+    `partitioned` is for a case whose nodes cannot all hear each other, so that each side has a steady leader."""
     def add(function: Function) -> Function:
-        CASES.append(Case(function.__name__, function, seconds, long_lease))
+        CASES.append(Case(function.__name__, function, seconds, timing, long_lease, partitioned))
         return function
     return add

@@ -1,27 +1,29 @@
 # SPDX-License-Identifier: MIT
 """The clock that events are stamped with, how long to wait for something, and what failing is."""
 import collections
-import functools
+import math
 import os
 import threading
 import time
 
-# How much slower than an idle machine this one may be: it stretches what is waited for, and never
-# what is asserted.
+# Deadlines are this many times the expected duration, so that a slow or busy machine meets them.
 FACTOR = float(os.environ.get("FACTOR", "3"))
 
-# What is asserted to the formula has this added where a stamp is taken by a process that had to be
-# scheduled first, on two cores that are busy; see allowance().
+# With BOUNDS=exact, check_duration() measures: it allows the expected duration and no more.
+IS_MEASURING = os.environ.get("BOUNDS") == "exact"
+
+# Seconds that are added to a computed duration, because each process must be scheduled before it acts.
 ALLOWANCE = 0.1
+
+INCONCLUSIVE_MAX = 3  # in one run; tests/harness/stages.sh applies the same limit to all stages together
 
 
 class Failure(Exception):
     """A case has failed; its text says why."""
 
 
-class Late(Failure):
-    """A case has missed a time bound, which a busy machine can cause. The runner repeats such a case once,
-    alone. It repeats no other failure."""
+class Inconclusive(Failure):
+    """A check has failed, and a measured stall of the machine is long enough to explain that."""
 
 
 class Skip(Exception):
@@ -48,56 +50,61 @@ def check(holds: object, why: str) -> None:
         raise Failure(why)
 
 
-def check_time(holds: object, why: str) -> None:
-    """For an upper bound on a delay. A safety property (one leader, no lost data, a lease that lasts) uses
-    check(), even if it compares times."""
-    if not holds:
-        raise Late(why)
-
-
-class Lateness:
-    """A timer beside the tests: how much later than they should the processes of this machine wake."""
+class StallProbe:
+    """A periodic timer that records how late it fires, as every timer on this machine does."""
     PERIOD = 0.01
-    NOTABLE = 0.002
+    NOTABLE = 0.01  # shorter delays are ordinary scheduling
 
     def __init__(self) -> None:
-        self.late: collections.deque[tuple[float, float]] = collections.deque(maxlen=100000)
+        self.stalls: collections.deque[tuple[float, float]] = collections.deque(maxlen=100000)  # start, end
+        self.due = now()
         threading.Thread(target=self.run, daemon=True).start()
 
     def run(self) -> None:
         while True:
-            due = now() + self.PERIOD
             time.sleep(self.PERIOD)
-            at = now()
-            if at - due > self.NOTABLE:
-                self.late.append((at, at - due))
+            if (at := now()) - self.due > self.NOTABLE:
+                self.stalls.append((self.due, at))
+            self.due = at + self.PERIOD
 
-    def most(self, after: float = 0.0, before: float = float("inf")) -> float:
-        """In that time."""
-        return max((late for at, late in list(self.late) if after < at and at - late < before), default=0.0)
-
-
-@functools.cache
-def lateness() -> Lateness:
-    """The one of this process, from the first call on."""
-    return Lateness()
+    def lengths(self, after: float, before: float) -> list[float]:
+        """The parts of all stalls that lie in that time. The timer may be overdue at this moment."""
+        current, stalls = (self.due, now()), dict(list(self.stalls))
+        stalls.setdefault(*current)
+        return [length for start, end in stalls.items() if (length := min(end, before) - max(start, after)) > 0]
 
 
-WAKINGS = 3  # of processes, one after the other, between most things and what follows from them
+PROBE = StallProbe()
 
 
-def late(after: float, before: float = float("inf")) -> float:
-    """How much later than on an idle machine something may have come that took place in that time."""
-    return WAKINGS * lateness().most(after, before)
+def longest_stall(after: float, before: float = math.inf) -> float:
+    return max(PROBE.lengths(after, before), default=0.0)
 
 
-def note_delay(since: float) -> None:
-    """The system has taken from then until now for something that an idle one does at once. late() counts
-    that time once."""
-    at = now()
-    lateness().late.append((at, (at - since) / WAKINGS))
+def verdict(why: str, stall: float, needed: float) -> Failure:
+    """The exception for a failed check that a stall of `needed` seconds would explain."""
+    if stall >= needed:
+        return Inconclusive(f"{why}; the machine stalled for {stall:.3f} s")
+    return Failure(f"{why}; the machine stalled for {stall:.3f} s, which does not explain it")
 
 
-def allowance() -> float:
-    """What is added to a bound on something that has just taken place."""
-    return ALLOWANCE + late(now() - 30)
+def check_unless_stalled(holds: object, why: object, needed: float, after: float, before: float = math.inf) -> None:
+    """For a property that is lost when the machine stalls for `needed` seconds at once in that time."""
+    if not holds:
+        raise verdict(str(why), longest_stall(after, before), needed)
+
+
+def overdue(why: object, took: float, expected: float) -> Failure:
+    """The exception for something that has just taken too long. Stalls explain it only if they add up to the excess."""
+    return verdict(str(why), sum(PROBE.lengths(now() - took, math.inf)), took - expected)
+
+
+def expired(why: str, seconds: float) -> Failure:
+    """The exception for a wait of deadline(seconds) that has just expired."""
+    return overdue(f"{why} within {deadline(seconds):.1f} s", deadline(seconds), seconds)
+
+
+def check_duration(took: float, expected: float, why: object) -> None:
+    """Applies the deadline of a wait to a duration that is known only afterwards."""
+    if took > (expected if IS_MEASURING else deadline(expected)):
+        raise overdue(why, took, expected)

@@ -10,7 +10,7 @@ import threading
 from typing import Any, Callable, Iterable
 
 import cbor
-from clock import Late, deadline, now
+from clock import deadline, expired, now
 
 CONNACK, PUBLISH, PUBACK, SUBACK = 2, 3, 4, 9
 WINDOW = 1000  # messages that may be on their way to the broker unconfirmed
@@ -112,7 +112,7 @@ class Tap:
     def await_answers(self, wanted: set[tuple[int, int]]) -> None:
         with self.confirmed:
             if not self.confirmed.wait_for(lambda: wanted <= self.answers, deadline(5)):
-                raise Late("the broker does not confirm what the test sent it")
+                raise expired("the broker does not confirm what the test sent it", 5)
             self.answers -= wanted
 
     # --- Speaking ---

@@ -15,7 +15,7 @@ import threading
 import time
 from typing import IO, Any, Callable, Optional, Sequence
 
-from clock import Failure, Late, Skip, deadline, note_delay, now
+from clock import Failure, Skip, deadline, expired, now
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ACTORD = ROOT / os.environ.get("BUILD", "build") / "actord"
@@ -42,7 +42,6 @@ class Process:
         at = self.send(signal.SIGKILL)
         self.ended_at = now()  # not after wait(): a successor may lead before this thread runs again
         self.process.wait()
-        note_delay(at)  # its connections stay open until the system has freed its memory
         return at
 
     def terminate(self, number: int = signal.SIGTERM) -> float:
@@ -63,7 +62,7 @@ class Process:
         try:
             return self.process.wait(deadline(seconds))
         except subprocess.TimeoutExpired:
-            raise Late(f"{self.name} has not ended within {deadline(seconds):.1f} s") from None
+            raise expired(f"{self.name} has not ended", seconds) from None
 
     def queued(self) -> float:
         """Seconds for which its main thread has waited for a core so far."""
@@ -134,7 +133,7 @@ class Broker(Process):
             if self.process.poll() is not None:
                 raise Failure(f"mosquitto does not run: {self.log.read_text().strip()}")
             if now() > end:
-                raise Late(f"mosquitto does not listen: {self.log.read_text().strip()}")
+                raise expired(f"mosquitto ({self.log.read_text().strip()}) does not listen", 5)
             time.sleep(0.01)
         return now()
 

@@ -24,8 +24,8 @@ class Pair:
 
     def reset(self) -> None:
         self.is_reset = True
-        self.broker.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError):  # an earlier connection of the node is closed already
+            self.broker.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
             self.broker.shutdown(socket.SHUT_RD)  # wakes who reads there
         self.broker.close()
 

@@ -5,7 +5,7 @@ import dataclasses
 import re
 from typing import Callable, Iterable, Iterator, Sequence
 
-from clock import check, late
+from clock import Inconclusive, check, deadline, longest_stall, now, verdict, wait_until
 from processes import Event, Node
 
 # What each event carries beside event, group, node, time and mono.
@@ -114,7 +114,7 @@ def terms(nodes: Iterable[Node], of: TermsOf = terms_of) -> list[Term]:
                   key=lambda term: term.start)
 
 
-def overlaps(nodes: Iterable[Node], after: float = 0.0,
+def overlaps(nodes: Iterable[Node], after: float = float("-inf"),
              of: TermsOf = terms_of) -> Iterator[tuple[Term, Term]]:
     """Pairs of one group that began after that time and led at once."""
     last: dict[str, Term] = {}
@@ -128,24 +128,37 @@ def overlaps(nodes: Iterable[Node], after: float = 0.0,
             last[term.group] = term
 
 
-CROWD = 10  # nodes on one machine, from which on the last one to read a packet waits for the others
+def check_exclusive(nodes: Sequence[Node], of: TermsOf, role: str, allowed: float, gap: float) -> None:
+    """The protocol assumes a latency below the gap (I8), so only a stall of a whole gap explains an overlap, and
+    only one that is no longer than the stall."""
+    def find() -> list[tuple[Term, Term]]:
+        return [pair for pair in overlaps(nodes, of=of) if min(pair[0].end, pair[1].end) - pair[1].start > allowed]
+
+    # The event that ends a term may still be in its pipe. A real overlap stays in the record.
+    give_up = now() + deadline(0.5)
+    while find() and now() < give_up:
+        wait_until(now() + 0.05)
+    inconclusive = None
+    for before, term in find():
+        end = min(before.end, term.end)
+        overlap = end - term.start
+        error = verdict(f"two {role} for {overlap * 1000:.1f} ms: {before} and {term}",
+                        longest_stall(term.start - 3 * gap, end), max(gap, overlap - allowed))
+        if not isinstance(error, Inconclusive):
+            raise error
+        inconclusive = error
+    if inconclusive:
+        raise inconclusive
 
 
-def check_one_holder(nodes: Sequence[Node], allowed: float, gap: float = float("inf")) -> None:
-    """I1: never two tagged at once; I8 allows an overlap where latency exceeds the gap, as it does where the
-    machine lets processes wait."""
-    for before, term in overlaps(nodes):
-        overlap = min(before.end, term.end) - term.start
-        latency = late(before.start - gap, term.start) * max(1, len(nodes) / CROWD)
-        check(overlap <= allowed or latency > gap,
-              f"two are tagged for {overlap * 1000:.1f} ms: {before} and {term}; packets came up to "
-              f"{latency * 1000:.0f} ms late")
+def check_one_holder(nodes: Sequence[Node], allowed: float, gap: float) -> None:
+    """I1: at most one turn holder."""
+    check_exclusive(nodes, terms_of, "turn holders", allowed, gap)
 
 
-def check_one_steady(nodes: Iterable[Node]) -> None:
-    """I17: never two steady leaders."""
-    for before, term in overlaps(nodes, of=steady_terms_of):
-        check(False, f"two are the steady leader: {before} and {term}")
+def check_one_steady(nodes: Sequence[Node], gap: float) -> None:
+    """I17: at most one steady leader."""
+    check_exclusive(nodes, steady_terms_of, "steady leaders", 0.0, gap)
 
 
 def check_epochs(nodes: Iterable[Node]) -> None:
@@ -186,12 +199,10 @@ def check_shape(event: Event) -> None:
         check(event["reason"] in REASONS[event.kind], f"an unknown reason: {event.data}")
 
 
-def check_all(nodes: Iterable[Node], allowed: float, gap: float) -> None:
-    """At the end of every case."""
-    nodes = list(nodes)
+def check_events(nodes: Iterable[Node]) -> None:
+    """The format of every event, and the order of joins and leaves."""
     for node in nodes:
         for event in list(node.events):
             check_shape(event)
         for group in {event.group for event in list(node.events)}:
             check_members(node, group)
-    check_one_holder(nodes, allowed, gap)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import api
-from clock import check, check_time, now
+from clock import check, now
 from ctl import await_socket, ctl, require_ctl
 from processes import ACTORD
 from world import World
@@ -110,4 +110,4 @@ class Agent:
         if not is_kept and self.base["events"] == "true":
             end = self.world.await_event("unsteady", 5, after=since, node=self.node)
             check(end["reason"] not in ORDERLY, f"the role was given up: {end.data}")
-        check_time(is_kept, f"the role of epoch {epoch} has ended: {group}")
+        self.world.check_unless_stalled(is_kept, f"the role of epoch {epoch} has ended: {group}")

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Runs the cases of a directory, side by side, and counts.
 
-A case that misses a time bound (world.TIME_BOUNDS) is reported as "late NAME" and rerun once, alone, after
-all others. Any other failure, such as two leaders, lost data, a crash or a sanitizer report, is final."""
+A case whose failure a measured stall of the machine explains (clock.Inconclusive) is reported as
+"inconclusive NAME" and rerun once, after all others. Every other failure is final, an expired wait included."""
 import argparse
 import concurrent.futures
 import importlib
@@ -16,9 +16,9 @@ import traceback
 from typing import NoReturn, Sequence
 
 from cases import CASES, Case
-from clock import Failure, Skip, now
+from clock import INCONCLUSIVE_MAX, Failure, Inconclusive, Skip, now
 from processes import ACTORD
-from world import TIME_BOUNDS, World, judge
+from world import World, judge
 
 
 class Runner:
@@ -26,7 +26,7 @@ class Runner:
 
     def __init__(self, on_broker: bool) -> None:
         self.on_broker = on_broker
-        self.late: list[Case] = []
+        self.inconclusive: list[Case] = []
         self.printing = threading.Lock()
         self.worlds: set[World] = set()
         self.passed = self.failed = self.skipped = 0
@@ -39,11 +39,12 @@ class Runner:
         def play(world: World) -> None:
             if case.long_lease:
                 world.lease_options = ("--lease", "longest")
+            world.is_partitioned = case.partitioned
             if self.on_broker:
                 world.start_broker()
             case.function(world)
 
-        world, start = World(case.name), now()
+        world, start = World(case.name, case.timing), now()
         self.worlds.add(world)
         try:
             judge(world, play)
@@ -55,9 +56,9 @@ class Runner:
             self.say(f"skip {case.name}: {why}")
         except Exception as error:
             why = str(error) if isinstance(error, Failure) else f"{error!r}\n{traceback.format_exc()}"
-            if may_rerun and isinstance(error, TIME_BOUNDS):
-                self.late.append(case)
-                self.report("late", case, world, why)
+            if may_rerun and isinstance(error, Inconclusive):
+                self.inconclusive.append(case)
+                self.report("inconclusive", case, world, why)
             else:
                 self.failed += 1
                 self.report("not ok", case, world, why)
@@ -96,9 +97,6 @@ def arguments(description: str) -> argparse.Namespace:
     parser.add_argument("--list", action="store_true", help="only tell what there is")
     parser.add_argument("--broker", action="store_true",
                         help="nodes meet on a mosquitto where a case would use the local bus")
-    parser.add_argument("--no-rerun", action="store_true", help="a missed time bound is a failure at once")
-    parser.add_argument("--late-file", metavar="FILE", type=pathlib.Path,
-                        help="write the names of late cases there; the caller reruns them")
     parser.add_argument("names", metavar="NAME", nargs="*", help="only these cases")
     options = parser.parse_intermixed_args()
     unknown = set(options.names) - {case.name for case in CASES}
@@ -123,13 +121,12 @@ def main(directory: pathlib.Path, description: str) -> int:
     runner = Runner(options.broker)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, runner.stop)
-    runner.run_all(cases * options.repeat, options.j, may_rerun=not options.no_rerun)
-    late = [case.name for case in runner.late]
-    if options.late_file:
-        options.late_file.write_text("".join(f"{name}\n" for name in late))
-    elif late:
-        runner.run_all(runner.late, 1, may_rerun=False)
-        print(f"rerun alone after a missed time bound: {' '.join(late)}")
+    runner.run_all(cases * options.repeat, options.j, may_rerun=True)
+    if len(runner.inconclusive) > INCONCLUSIVE_MAX:
+        runner.failed += len(runner.inconclusive)
+        print(f"not ok {len(runner.inconclusive)} cases are inconclusive: run the tests on a quieter machine")
+    else:
+        runner.run_all(runner.inconclusive, 1, may_rerun=False)
     skipped = f", {runner.skipped} skipped" if runner.skipped else ""
     print(f"{runner.passed} passed, {runner.failed} failed{skipped}")
     return 1 if runner.failed or not cases else 0

@@ -15,7 +15,7 @@ import time
 from typing import Any, Callable, Optional, Sequence
 
 import messagepack
-from clock import Failure, Late, Skip, deadline, now
+from clock import Failure, Skip, deadline, now
 from lan import Host
 from mqtt import Heard
 from processes import Process, free_port
@@ -113,7 +113,7 @@ class Cluster:
             if all(agent.known() == len(running) for agent in running):
                 return now()
             if now() > end:
-                raise Late("the agents do not find each other: " + "".join(
+                raise Failure("the agents do not find each other: " + "".join(
                     agent.log.read_text(errors="replace")[-500:] for agent in running))
             time.sleep(0.02)
 

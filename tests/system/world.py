@@ -4,21 +4,21 @@ import collections
 import concurrent.futures
 import contextlib
 import dataclasses
+import math
 import pathlib
 import signal
 import subprocess
 import tempfile
 import threading
-from typing import Any, Callable, NamedTuple, Optional, Sequence, Union
+from typing import Any, Callable, Optional, Sequence, Union
 
 import referee
-from clock import Failure, Late, allowance, check, check_time, deadline, late, lateness, now
+from clock import ALLOWANCE, Failure, Inconclusive, Skip, check, check_duration, check_unless_stalled, deadline, expired, now
 from mqtt import Tap
 from processes import ACTORD, LOG, Broker, Event, Node
 
 TURN = ("tag", "renew")
 TRACE_LINES = 40
-TIME_BOUNDS = (Late, subprocess.TimeoutExpired, TimeoutError)  # every other exception is final
 CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
 SANITIZER_REPORT = r"(ERROR|WARNING|SUMMARY): \w+Sanitizer|: runtime error: "
 
@@ -40,22 +40,17 @@ class Timing:
     @property
     def turn_max(self) -> float:
         """I2: from tag to tag; the latency is part of the allowance."""
-        return self.cycle + 3.7 * self.gap + allowance()
+        return self.cycle + 3.7 * self.gap + ALLOWANCE
 
     @property
     def rescue_max(self) -> float:
         """I2: to the next tag, after all on the ring died unannounced."""
-        return 2 * self.cycle + 3.7 * self.gap + allowance()
+        return 2 * self.cycle + 3.7 * self.gap + ALLOWANCE
 
 
 NAMED = Timing(2.0, 0.3)  # of the figures that are promised
 QUICK = Timing(1.0, 0.15)
-
-
-class Took(NamedTuple):
-    """How long something took, and how much of that a busy machine may have cost."""
-    seconds: float
-    excuse: float
+STEADY = Timing(3.5, 1.0)  # for cases of the steady role: the default lease, 2 s, outlasts the stalls of a busy machine
 
 
 class World:
@@ -77,10 +72,10 @@ class World:
         self.news = threading.Condition()
         self.trace: collections.deque[str] = collections.deque(maxlen=TRACE_LINES)
         self.notes: list[str] = []
-        self.overlap_allowed = 0.0
+        self.overlap_allowed = 0.0  # seconds with two turn holders
+        self.is_partitioned = False  # each side has its own steady leader
         self.lease_options: Sequence[str] = ()  # for every node of this build
         self.start = now()
-        lateness()  # is measured from now on
 
     def close(self) -> None:
         self.stack.close()
@@ -90,6 +85,7 @@ class World:
         world = World(self.name, self.timing)
         world.start = self.start
         world.lease_options = self.lease_options
+        world.is_partitioned = self.is_partitioned
         self.inners.append(world)
         self.stack.callback(world.close)
         return world
@@ -145,7 +141,7 @@ class World:
             return subprocess.run([ACTORD, *arguments], stdin=subprocess.DEVNULL, text=True,
                                   capture_output=True, timeout=deadline(5), check=False)
         except subprocess.TimeoutExpired:
-            raise Late(f"actord {' '.join(arguments)} does not end by itself") from None
+            raise expired(f"actord {' '.join(arguments)} does not end", 5) from None
 
     # --- Waiting ---
 
@@ -167,7 +163,7 @@ class World:
             self.check_alive()
             left = end - now()
             if left <= 0:
-                raise Late(f"no {what} within {deadline(seconds):.1f} s")
+                raise expired(f"no {what}", seconds)
             with self.news:
                 self.news.wait(min(left, 0.05))
 
@@ -226,30 +222,22 @@ class World:
 
     # --- What must hold ---
 
-    def was_held_up(self, after: float, before: float) -> bool:
-        """Whether the machine was so late that a node may have dropped its turn (J4), or its place."""
-        return late(after, before) >= self.timing.gap / 2
-
-    def excuse(self, after: float, before: float) -> float:
-        """How much longer than on an idle machine the group may have taken for what happened in that time."""
-        dropped = self.timing.cycle + self.timing.gap if self.was_held_up(after, before) else 0
-        return late(after, before) + dropped
+    def check_unless_stalled(self, holds: object, why: object, after: Optional[float] = None,
+                             before: float = math.inf) -> None:
+        """For a property that is lost when a timer is half a gap late (J4), by default at any time in the case."""
+        check_unless_stalled(holds, why, self.timing.gap / 2, self.start if after is None else after, before)
 
     def check_uncut(self, ends: Sequence[Event]) -> None:
         """These turns ended at their time, or with their node. (A process that a busy machine lets
         wait for more than the slack says suspend, but not before that time.)"""
         for end in ends:
-            if self.was_held_up(end.mono - self.timing.cycle, end.mono):
-                continue
             reasons = ("end", "stop")
             until = [event["until"] for event in list(end.node.events)
                      if event.kind in TURN and event.mono < end.mono and event.group == end.group]
             if until and end.mono >= until[-1]:
                 reasons += ("suspend",)
-            check(end.kind == "untag", f"a turn was cut: {end.data}")
-            # A node that is scheduled late gives up its turn for one of these two reasons.
-            verify = check_time if end["reason"] in ("suspend", "lease") else check
-            verify(end["reason"] in reasons, f"a turn was cut: {end.data}")
+            self.check_unless_stalled(end.kind == "untag" and end["reason"] in reasons, f"a turn was cut: {end.data}",
+                                      end.mono - self.timing.cycle, end.mono)
 
     def check_undisturbed(self, nodes: Sequence[Node], after: float, before: float) -> None:
         """No tag of these ended but by itself at its time, and the turns went on (I2)."""
@@ -258,36 +246,37 @@ class World:
                           if event.mono < before])
         for term in referee.terms(nodes):
             if after < term.start and term.end < before and term.how == "end":
-                check_time(term.until - allowance() < term.end, f"{term} ended before {term.until:.3f}")
+                self.check_unless_stalled(term.until - ALLOWANCE < term.end, f"{term} ended before {term.until:.3f}",
+                                          term.start - self.timing.gap, term.end)
         self.check_turns(after, before)
 
     def check_turns(self, after: float, before: float) -> None:
         """I2: from tag to tag."""
         stamps = [event.mono for event in self.events(TURN, after) if event.mono < before]
-        check_time(len(stamps) > 1, "no turns were seen there")
-        longest = max(later - earlier - self.excuse(earlier - self.timing.gap, later)
-                      for earlier, later in zip(stamps, stamps[1:]))
-        check_time(longest <= self.timing.turn_max,
-                   f"{longest:.3f} s from tag to tag; allowed are {self.timing.turn_max:.3f}")
+        check(len(stamps) > 1, "no turns were seen there")
+        longest = max(later - earlier for earlier, later in zip(stamps, stamps[1:]))
+        check_duration(longest, self.timing.turn_max, f"{longest:.3f} s from tag to tag")
 
 
-def check_safety(world: World) -> None:
-    world.check_alive()
-    referee.check_all(world.nodes, world.overlap_allowed, world.timing.gap)
+def worst(errors: Sequence[BaseException]) -> BaseException:
+    """The first failure, or else the first of the errors."""
+    return min(errors, key=lambda error: isinstance(error, (Inconclusive, Skip)))
 
 
 def judge(world: World, case: Callable[[World], None]) -> None:
-    """Runs a case, and judges what its nodes did beside it."""
-    try:
-        case(world)
-        check_safety(world)
-    except TIME_BOUNDS:
-        # A missed time bound must not hide a safety failure: that exception takes its place.
-        world.check_no_crash()
-        check_safety(world)
-        raise
-    finally:
-        world.close()
+    """Runs a case, and then the checks that end every case. An inconclusive result hides no failure."""
+    steps = [lambda: case(world), world.check_no_crash, world.check_alive, lambda: referee.check_events(world.nodes),
+             lambda: referee.check_one_holder(world.nodes, world.overlap_allowed, world.timing.gap),
+             lambda: world.is_partitioned or referee.check_one_steady(world.nodes, world.timing.gap)]
+    errors = []
+    with contextlib.closing(world):
+        for step in steps:
+            try:
+                step()
+            except Exception as error:
+                errors.append(error)
+    if errors:
+        raise worst(errors)
 
 
 def side_by_side(world: World, count: int, part: Callable[[World], None]) -> None:
@@ -295,8 +284,8 @@ def side_by_side(world: World, count: int, part: Callable[[World], None]) -> Non
     worlds = [world.inner() for _ in range(count)]
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
         judged = [pool.submit(judge, inner, part) for inner in worlds]
-    final_first = sorted(zip(worlds, judged), key=lambda pair: isinstance(pair[1].exception(), TIME_BOUNDS))
-    for inner, one in final_first:
-        if one.exception() is not None:
-            world.trace = inner.trace
-            one.result()
+    failed = {one.exception(): inner for inner, one in zip(worlds, judged) if one.exception() is not None}
+    if failed:
+        error = worst(list(failed))
+        world.trace = failed[error].trace
+        raise error
