@@ -11,9 +11,9 @@ sys.path.append(str(HERE.parent / "system"))
 
 import runner
 from cases import case
-from clock import check, check_time, now
+from clock import PROBE, Skip, check, check_duration, now
 from processes import Node
-from world import World, side_by_side
+from world import Timing, World, side_by_side
 
 
 def attempt(world: World) -> int:
@@ -31,10 +31,28 @@ def run_node(world: World, name: str, script: str) -> Node:
     return node
 
 
-@case(seconds=9)
-def late_once(world: World) -> None:
-    """Misses a bound in its first attempt."""
-    check_time(attempt(world) > 1, "too slow")
+def stall(seconds: float) -> None:
+    """Makes the probe report a stall that has just ended."""
+    at = now()
+    PROBE.stalls.append((at - seconds, at))
+
+
+def report_role(world: World, kind: str, seconds: float) -> None:
+    """Two nodes report this role for the last so many seconds."""
+    end = now()
+    for name in "ab":
+        event = {"event": kind, "group": "g", "node": name, "time": "2026-01-01T00:00:00.000Z", "mono": end - seconds,
+                 "value": 0, "slot": 1, "until": end}  # fmt: skip
+        run_node(world, name, f"echo '{json.dumps(event)}'")
+
+
+# No real stall explains a failure of these cases: the probe has not run for as long as one would have to be.
+LONG = Timing(3000, 600)
+
+
+def fail_by_stall(world: World) -> None:
+    stall(LONG.gap)
+    world.check_unless_stalled(False, "a turn was dropped", after=now() - LONG.gap)
 
 
 @case(seconds=1)
@@ -43,55 +61,97 @@ def passes(world: World) -> None:
     attempt(world)
 
 
-@case(seconds=1)
-def always_late(world: World) -> None:
-    """Waits in vain."""
+@case(seconds=9, timing=LONG)
+def stalled_once(world: World) -> None:
+    """A stall explains the failure of the first attempt."""
+    if attempt(world) == 1:
+        fail_by_stall(world)
+
+
+@case(seconds=1, timing=LONG)
+def always_stalled(world: World) -> None:
+    """A stall explains the failure of each attempt."""
     attempt(world)
-    world.wait("event", 0.01, lambda: False)
+    fail_by_stall(world)
+
+
+@case(seconds=1, timing=LONG, partitioned=True)
+def partition(world: World) -> None:
+    """Two steady leaders in a case that declares a partition."""
+    attempt(world)
+    report_role(world, "steady", 59)
 
 
 @case(seconds=1)
-def lost_data(world: World) -> None:
-    """Would pass in a second attempt, like all the cases below."""
-    check(attempt(world) > 1, "a value is lost")
+def skipped(world: World) -> None:
+    """Cannot run here."""
+    attempt(world)
+    raise Skip("no network namespaces")
+
+
+# --- Each of these would pass in a second attempt ---
 
 
 @case(seconds=1)
-def late_with_two_leaders(world: World) -> None:
-    """Two nodes hold the turn, and the case misses a bound."""
-    if attempt(world) > 1:
-        return
-    world.timing = type(world.timing)(3600, 600)  # no delay of this machine excuses the overlap
-    start = now()
-    for name in "ab":
-        tag = {"event": "tag", "group": "g", "node": name, "time": "2026-01-01T00:00:00.000Z", "mono": start,
-               "value": 0, "slot": 1, "until": start + 5}
-        run_node(world, name, f"echo '{json.dumps(tag)}'")
-    check_time(False, "too slow")
+def expired_wait(world: World) -> None:
+    """The failover does not happen."""
+    has_failed_over = attempt(world) > 1
+    world.wait("failover", 1, lambda: has_failed_over)
 
 
 @case(seconds=1)
-def late_with_crash(world: World) -> None:
-    """A node crashes during its shutdown, and the case misses a bound."""
+def long_duration(world: World) -> None:
+    """A failover takes far longer than its deadline, and than a stall."""
+    stall(10)
+    check_duration(3000 if attempt(world) == 1 else 1, 1, "a slow failover")
+
+
+@case(seconds=1, timing=LONG)
+def two_steady_leaders(world: World) -> None:
+    """The case itself checks nothing."""
+    if attempt(world) == 1:
+        report_role(world, "steady", 59)
+
+
+@case(seconds=1, timing=LONG)
+def two_holders_after_short_stall(world: World) -> None:
+    """The stall is a third of a gap."""
+    if attempt(world) == 1:
+        stall(LONG.gap / 3)
+        report_role(world, "tag", 0.75)
+
+
+@case(seconds=1, timing=LONG)
+def two_holders_longer_than_stall(world: World) -> None:
+    """The stall lasts a gap, and the overlap five."""
+    if attempt(world) == 1:
+        stall(LONG.gap)
+        report_role(world, "tag", 5 * LONG.gap)
+
+
+@case(seconds=1, timing=LONG)
+def stalled_with_crash(world: World) -> None:
+    """A node crashes in an otherwise inconclusive case."""
     if attempt(world) == 1:
         run_node(world, "a", "ulimit -c 0; kill -SEGV $$")
-        check_time(False, "too slow")
+        fail_by_stall(world)
 
 
-@case(seconds=1)
-def late_with_sanitizer_report(world: World) -> None:
-    """A sanitizer reports an error, and the case misses a bound."""
+@case(seconds=1, timing=LONG)
+def stalled_with_sanitizer_report(world: World) -> None:
+    """A sanitizer reports an error in an otherwise inconclusive case."""
     if attempt(world) == 1:
         run_node(world, "a", "echo '==7==ERROR: AddressSanitizer: heap-use-after-free' >&2")
-        check_time(False, "too slow")
+        fail_by_stall(world)
 
 
-@case(seconds=1)
-def late_beside_lost_data(world: World) -> None:
-    """Of two parallel parts, the first misses a bound and the second loses data."""
+@case(seconds=1, timing=LONG)
+def stalled_beside_lost_data(world: World) -> None:
+    """Of two parallel parts, the first is inconclusive and the second loses data."""
+
     def part(inner: World) -> None:
-        check_time(inner is not world.inners[0], "too slow")
-        check(False, "a value is lost")
+        check(inner is world.inners[0], "a value is lost")
+        fail_by_stall(inner)
 
     if attempt(world) == 1:
         side_by_side(world, 2, part)

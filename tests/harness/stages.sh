@@ -6,33 +6,36 @@
 # --- The table of stages ---
 
 stage_names=()
-declare -A tier_of lane_of title_of
+declare -A tier_of lane_of builds_of title_of
+inconclusive_max=3 # in one run, as in tests/system/clock.py
+allowed_skips=tests/harness/allowed_skips.txt
 
-# stage TIER LANE NAME TITLE
+# stage TIER LANE BUILDS NAME TITLE: BUILDS are those that the stage needs, separated by commas, or "-".
 stage() {
-    stage_names+=("$3")
-    tier_of[$3]=$1 lane_of[$3]=$2 title_of[$3]=$4
+    stage_names+=("$4")
+    tier_of[$4]=$1 lane_of[$4]=$2 builds_of[$4]=${3//[,-]/ } title_of[$4]=$5
 }
 
 list_stages() {
     local name
     for name in "${stage_names[@]}"; do
-        printf '%-6s %-15s %s\n' "${tier_of[$name]}" "$name" "${title_of[$name]}"
+        printf '%-6s %-20s %s\n' "${tier_of[$name]}" "$name" "${title_of[$name]}"
     done
 }
 
-# select_stages [TIER|STAGE]...: sets `selected` to the stages, and `selected_tiers` to the whole tiers.
+# select_stages [TIER|STAGE]...: sets `selected`.
 select_stages() {
-    local word name named=" "
-    selected=() selected_tiers=" "
+    local word name named=" " tiers=" "
+    selected=()
     for word in "${@:-quick}"; do
         case $word in
             --list) list_stages && exit ;;
-            all) selected_tiers+="quick rest " ;;
-            quick | rest | long) selected_tiers+="$word " ;;
+            all) tiers+="quick ci all " ;;
+            ci) tiers+="quick ci " ;;
+            quick | long) tiers+="$word " ;;
             *)
                 if [[ " ${stage_names[*]} " != *" $word "* ]]; then
-                    echo "check: there is no stage \"$word\". Name a tier (quick, rest, all, long) or stages:" >&2
+                    echo "check: there is no stage \"$word\". Name a tier (quick, ci, all, long) or stages:" >&2
                     list_stages >&2
                     exit 2
                 fi
@@ -41,7 +44,7 @@ select_stages() {
         esac
     done
     for name in "${stage_names[@]}"; do
-        [[ $named != *" $name "* && $selected_tiers != *" ${tier_of[$name]} "* ]] || selected+=("$name")
+        [[ $named != *" $name "* && $tiers != *" ${tier_of[$name]} "* ]] || selected+=("$name")
     done
 }
 
@@ -68,106 +71,47 @@ one() {
     fi
 }
 
-# once NAME COMMAND...: runs the command at the first call in a run. Later calls wait for it, and get its
-# output and status.
-once() (
-    local record=$state/$1.once
-    shift
-    exec 9>"$record.lock"
-    flock 9
-    if [ ! -e "$record" ]; then
-        "$@" >"$record.log" 2>&1 9>&-
-        echo $? >"$record"
+# programs_in BUILD LIST: prints a list of test programs, which may name the Makefile's variables.
+programs_in() { make -s -C "$logs/$1" --eval "list-programs: ; @echo $2" list-programs; }
+
+# run_program BUILD PROGRAM [WRAPPER]...: prints the output of a Check program in one piece. A program that is
+# skipped, or fails without a summary (a crash, a leak at exit), counts as one test.
+run_program() {
+    local name=$2 output status=0
+    output=$(cd "$logs/$1" && srcdir=$OLDPWD "${@:3}" "./$name" 2>&1) || status=$?
+    if [ "$status" = 77 ]; then
+        output="skip $name: ${output##*$'\n'}" status=0
+    elif [ "$status" != 0 ] && ! grep -qE 'Failures: [1-9]|Errors: [1-9]' <<<"$output"; then
+        output+=$'\n'"not ok $name ended with status $status"
     fi
-    cat "$record.log"
-    exit "$(<"$record")"
-)
-
-# defer NAME COMMAND...: schedules the rerun of a test that has missed a time bound.
-defer() {
-    printf '%s\t%s\n' "$current_stage: $1" "$(printf '%q ' "${@:2}")" >>"$state/late"
+    flock "$state" cat <<<"$output"
+    return $((status != 0))
 }
 
-# cases [VARIABLE=VALUE]... RUNNER [ARGUMENT]...: runs cases through tests/system/runner.py, and defers
-# the late ones until the machine is idle.
-cases() {
-    local late name status=0
-    late=$(mktemp -p "$state")
-    env "$@" --late-file "$late" || status=$?
-    while read -r name; do
-        defer "$name" env "$@" --no-rerun -k "^$name\$"
-    done <"$late"
-    return "$status"
+# run_programs BUILD JOBS LIST [WRAPPER]...: runs Check programs of build/check/BUILD, JOBS at a time. Each test
+# has 60 s, and its deadlines are three times the expected durations, as in the system tests.
+run_programs() {
+    local programs
+    programs=$(programs_in "$1" "$3") || return 1
+    tr -s ' ' '\n' <<<"$programs" |
+        logs=$logs state=$state CK_DEFAULT_TIMEOUT=20 CK_TIMEOUT_MULTIPLIER=${CK_TIMEOUT_MULTIPLIER:-3} \
+            xargs -P "$2" -I{} bash -c "$(declare -f run_program); "'run_program "$@"' - "$1" {} "${@:4}"
 }
 
-# is_only_late LOG: whether every failure in the log of a Check program is a missed time bound.
-is_only_late() {
-    local failures bounds='not within [0-9]+ ms|not in time: |Test timeout expired|mosquitto does not run'
-    bounds+="|the agents do not find each other|nothing comes through|it does not recover"
-    bounds+="|localhost port [0-9]+: no answer"
-    bounds+="|Assertion '([^']*stall_ns|now_ns\(\) - [a-z_]+) <|Assertion 'fake.connections >="
-    failures=$(grep -aE '^[^ ]+:[0-9]+:[EF]:' "$1") || return 1
-    ! grep -aqE 'Sanitizer|: runtime error: ' "$1" &&
-        ! grep -avqE "^[^ ]+:[EF]:[^:]*:[^:]*:[0-9]+: (\(after this point\) )?($bounds)" <<<"$failures"
-}
+# --- Judging a stage ---
 
-# harness BUILD [VARIABLE=VALUE]...: runs `make check` in build/check/BUILD and prints each test's log. A
-# program that fails without a summary (a crash, a leak at exit) or is skipped counts as one test.
-harness() (
-    flock 9
-    local build=$1 dir=$logs/$1 status=0 late=0 failed=0 result log name
-    shift
-    find "$dir/tests" -name '*.trs' -delete
-    # Each test has 60 s and waits three times as long as usual, since other stages load the machine.
-    export CK_DEFAULT_TIMEOUT=20 CK_TIMEOUT_MULTIPLIER=${CK_TIMEOUT_MULTIPLIER:-3}
-    make -s -C "$dir" -j"${jobs:-1}" check "$@" 9>&- || status=$?
-    while read -r result; do
-        log=${result%.trs}.log name=${result%.trs} name=${name#"$dir"/}
-        if grep -q '^:test-result: FAIL' "$result" && [ "${may_rerun:-}" ] && is_only_late "$log"; then
-            echo "late $name"
-            sed 's/Checks: /checks: /; s/:[EF]:/:late:/; s/^/    /' "$log"
-            defer "$name" with CK_TIMEOUT_MULTIPLIER="$CK_TIMEOUT_MULTIPLIER" TSAN_OPTIONS="${TSAN_OPTIONS:-}" \
-                harness "$build" "$@" TESTS="$name"
-            late=1
-            continue
-        fi
-        cat "$log"
-        grep -q '^:test-result: PASS' "$result" && continue
-        grep -q '^:test-result: SKIP' "$result" && echo "skip $name" && continue
-        failed=1
-        grep -qE 'Failures: [1-9]|Errors: [1-9]' "$log" || echo "not ok $name ended abnormally"
-    done < <(find "$dir/tests" -name '*.trs' | sort)
-    [ "$late" = 0 ] || status=$failed
-    exit "$status"
-) 9>"$logs/$1.tests"
-
-# harness() for programs that depend on the real clock: defers those that only miss time bounds.
-timed_harness() { may_rerun=yes harness "$@"; }
-
-# with [VARIABLE=VALUE]... COMMAND...: env(1) for shell functions.
-with() (
-    while [[ $1 = *=* ]]; do
-        export "${1?}"
-        shift
-    done
-    "$@"
-)
-
-# --- Running the stages ---
-
-# count LOG: prints the numbers of passed, failed, skipped and late tests.
+# count LOG: prints the numbers of passed, failed and skipped tests.
 count() {
     awk '
         /^ok / { p++ }
         /^not ok / { f++ }
         /^skip / { s++ }
-        /^late / { l++ }
         /Checks: [0-9]+, Failures: [0-9]+, Errors: [0-9]+/ {
             gsub(/[^0-9 ]/, "")
             f += $(NF - 1) + $NF
             p += $(NF - 2) - $(NF - 1) - $NF
         }
-        END { print p + 0, f + 0, s + 0, l + 0 }' "$1"
+        END { print p + 0, f + 0, s + 0 }' "$1"
 }
 
 # reasons LOG: prints each failure with the first of its indented lines.
@@ -178,18 +122,81 @@ reasons() {
         { more = 0 }' "$1"
 }
 
+# refuse_skips STAGE LOG: prints a failure for each skipped test that the list does not name with a reason.
+refuse_skips() {
+    awk -v stage="$1" -v list="$allowed_skips" '
+        FILENAME == list { if ($1 == stage && NF > 2) allowed[$2]; next }
+        /^skip / {
+            name = $2
+            sub(/:$/, "", name)
+            if (!(name in allowed)) print "not ok skipped in CI, and not listed in " list ": " substr($0, 6)
+        }' "$allowed_skips" "$2"
+}
+
+# judge_stage NAME STATUS LOG: prints the failures that the stage has not reported itself.
+judge_stage() {
+    local p f s
+    read -r p f s < <(count "$3")
+    [ "$f" -gt 0 ] || [ "$2" -eq 0 ] || echo "not ok the stage ended with status $2"
+    [ "${CI:-}" != true ] || { refuse_skips "$1" "$3" && s=0; }
+    [ $((p + f + s)) -gt 0 ] || echo "not ok the stage ran no test"
+}
+
+# --- Running the stages ---
+
+# run_build NAME: runs build_NAME, and records its output and status.
+run_build() {
+    local start=$SECONDS
+    "build_$1" >"$state/$1.output" 2>&1
+    echo $? >"$state/$1.status"
+    echo "== build $1: $((SECONDS - start)) s"
+    touch "$state/$1.built"
+}
+
+# run_builds NAME...: makes those that a selected stage needs, in this order.
+run_builds() {
+    local build name needed=" "
+    for name in "${selected[@]}"; do needed+="${builds_of[$name]} "; done
+    for build in "$@"; do
+        [[ $needed != *" $build "* ]] || run_build "$build"
+    done
+}
+
+is_ready() {
+    local build
+    for build in ${builds_of[$1]}; do
+        [ -e "$state/$build.built" ] || return 1
+    done
+}
+
+# has_builds NAME: whether the builds of the stage have succeeded. Prints the output of one that has not.
+has_builds() {
+    local build
+    for build in ${builds_of[$1]}; do
+        [ "$(<"$state/$build.status")" = 0 ] && continue
+        cat "$state/$build.output"
+        echo "not ok the build \"$build\" has failed"
+        return 1
+    done
+}
+
+lower_priority() { renice -n "$1" -p "$BASHPID" >/dev/null; }
+
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
-run_stage() {
-    local current_stage=$1 log=$logs/$1.log start=$SECONDS p f s l status TIMEFORMAT="%U %S"
-    { time "stage_$1" >"$log" 2>&1; } 2>"$state/$1.cpu"
+run_stage() (
+    local log=$logs/$1.log start=$SECONDS p f s status verdict TIMEFORMAT="%U %S"
+    # The quick tier must also finish beside other work, so its priority stays close to the default.
+    [ "${lane_of[$1]}" != cpu ] || lower_priority "$([ "${tier_of[$1]}" = quick ] && echo 5 || echo 15)"
+    { time { has_builds "$1" && "stage_$1"; } >"$log" 2>&1; } 2>"$state/$1.cpu"
     status=$?
-    read -r p f s l < <(count "$log")
-    if [ "$f" -eq 0 ] && { [ "$status" -ne 0 ] || [ $((p + s + l)) -eq 0 ]; }; then f=1; fi
+    verdict=$(judge_stage "$1" "$status" "$log")
+    [ -z "$verdict" ] || echo "$verdict" >>"$log"
+    read -r p f s < <(count "$log")
     echo "$p $f $s" >"$state/$1.count"
     {
         echo "== $1: ${title_of[$1]}"
-        echo "   $p passed, $f failed, $s skipped$([ "$l" -eq 0 ] || echo ", $l to rerun") in" \
-            "$((SECONDS - start)) s, $(awk '{ print int($1 + $2) }' "$state/$1.cpu") s of CPU time"
+        echo "   $p passed, $f failed, $s skipped in $((SECONDS - start)) s," \
+            "$(awk '{ print int($1 + $2) }' "$state/$1.cpu") s of CPU time"
         if [ "$f" -gt 0 ]; then
             reasons "$log" | sed 's/^/   ! /'
             tail -n 40 "$log" | sed 's/^/   | /'
@@ -197,34 +204,37 @@ run_stage() {
         fi
     } >"$state/$1.report"
     cat "$state/$1.report"
-}
+)
 
-# run_lane LANE: runs the selected stages of that lane that no other process has taken. Run each lane in a
-# subshell of its own, or a stage would count the CPU time of another lane.
+# run_lane LANE: runs the selected stages of that lane that no other process has taken, each time the first one
+# whose builds are ready.
 run_lane() {
-    local name
-    for name in "${selected[@]}"; do
-        if [ "${lane_of[$name]}" = "$1" ] && mkdir "$state/$name.taken" 2>/dev/null; then
-            run_stage "$name"
-        fi
+    local name is_waiting=yes
+    while [ "$is_waiting" ]; do
+        is_waiting=
+        for name in "${selected[@]}"; do
+            if [ "${lane_of[$name]}" != "$1" ] || [ -e "$state/$name.taken" ]; then continue; fi
+            is_waiting=yes
+            if is_ready "$name" && mkdir "$state/$name.taken" 2>/dev/null; then
+                run_stage "$name"
+                continue 2
+            fi
+        done
+        [ -z "$is_waiting" ] || sleep 0.5
     done
 }
 
-stage_rerun() {
-    local name command status=0
-    while IFS=$'\t' read -r -u 3 name command; do
-        echo "rerun of $name"
-        eval "$command" 3<&- || status=1
-    done 3<"$state/late"
-    return "$status"
-}
-
-# total PASSED FAILED SKIPPED: prints the last line of a run.
-total() { echo "$1 passed, $2 failed$([ "$3" -eq 0 ] || echo ", $3 skipped")"; }
-
+# Prints the tests that were rerun or skipped, the failures, and the total.
 summarize() {
-    local name p f s passed=0 failed=0 skipped=0
-    [ ! -e "$state/late" ] || cut -f 1 "$state/late" | sed 's/^/rerun alone after a missed time bound: /'
+    local name p f s passed=0 failed=0 skipped=0 inconclusive=0
+    for name in "${selected[@]}"; do
+        grep -aE '^(inconclusive|skip) ' "$logs/$name.log" | sed "s/^/$name: /" | cut -c -200
+        inconclusive=$((inconclusive + $(grep -ac '^inconclusive ' "$logs/$name.log")))
+    done
+    if [ "$inconclusive" -gt "$inconclusive_max" ]; then
+        echo "failed: stalls of the machine made $inconclusive tests inconclusive; run the tests on a quieter machine"
+        failed=1
+    fi
     for name in "${selected[@]}"; do
         read -r p f s < <(cat "$state/$name.count" || echo 0 1 0) # a stage that never ended has failed
         passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
@@ -233,34 +243,23 @@ summarize() {
         reasons "$logs/$name.log" | grep --no-group-separator -A1 -E '^not ok |:[EFS]:' | cut -c -200 |
             sed 's/^/   /'
     done
-    echo "$passed $failed $skipped" >"$logs/total"
-    total "$passed" "$failed" "$skipped"
+    echo "$passed passed, $failed failed$([ "$skipped" -eq 0 ] || echo ", $skipped skipped")"
     [ "$failed" -eq 0 ]
 }
 
-# Creates `state`, the directory for the locks and counts of this run.
-begin_run() {
-    mkdir -p "$logs"
-    state=$(mktemp -d -p "$logs" run.XXXXXX)
-    trap 'rm -r "$state"' EXIT
-}
-
+# run_stages [BUILD]...: runs the selected stages. The builds are made one after the other, in this order.
 run_stages() {
+    local worker
+    mkdir -p "$logs"
+    state=$(mktemp -d -p "$logs" run.XXXXXX) # for the locks and counts of this run
+    trap 'rm -r "$state"' EXIT
     (
-        renice -n 10 -p "$BASHPID" >/dev/null
-        run_lane light
+        lower_priority 5
+        run_builds "$@"
     ) &
-    run_lane timed &
-    run_lane timed &
-    wait
-    run_lane heavy &
-    run_lane heavy &
+    for ((worker = 0; worker < 3; worker++)); do run_lane timed & done
+    for ((worker = 0; worker < 2; worker++)); do run_lane cpu & done
     wait
     run_lane alone
-    if [ -e "$state/late" ]; then
-        stage rerun alone rerun "tests that missed a time bound, once more and alone"
-        selected+=(rerun)
-        run_stage rerun
-    fi
     summarize
 }

@@ -196,7 +196,7 @@ static bool is_listed(const char *list, const char *name, size_t len)
     return false;
 }
 
-// Prints the differences as Check prints failures, so that ./check can tell a missed time bound.
+// Prints the differences as Check prints failures, so that ./check lists them.
 static void print_differences(const struct fault *fault, const char *found_by,
                               TestResult **failures, int count)
 {

@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Sourced by the scripts that plant faults. Their option --apply-only builds nothing, and only checks that each
+# fault still changes its file.
+option=${1:-}
+
+is_apply_only() { [ "$option" = --apply-only ]; }
+
+# applies FAULT FILE EXPRESSION
+applies() {
+    local changed
+    if changed=$(sed "$3" "$2") && [ "$changed" != "$(<"$2")" ]; then echo "ok applies: $1"; else
+        echo "not ok does not change $2: $1"
+        return 1
+    fi
+}
+
+# all_apply [RULE WHERE FAULT FILE EXPRESSION]...
+all_apply() {
+    local status=0
+    while [ $# -gt 0 ]; do
+        applies "${@:3:3}" || status=1
+        shift 5
+    done
+    return "$status"
+}
