@@ -146,10 +146,9 @@ judge_stage() {
 
 # run_build NAME: runs build_NAME, and records its output and status.
 run_build() {
-    local start=$SECONDS
-    "build_$1" >"$state/$1.output" 2>&1
+    local TIMEFORMAT="== build $1: %0R s, %0U + %0S s of CPU time"
+    time "build_$1" >"$state/$1.output" 2>&1
     echo $? >"$state/$1.status"
-    echo "== build $1: $((SECONDS - start)) s"
     touch "$state/$1.built"
 }
 
