@@ -11,7 +11,7 @@ sys.path.append(str(HERE.parent / "system"))
 
 import runner
 from cases import case
-from clock import PROBE, Skip, check, check_duration, now
+from clock import PROBES, Skip, check, check_duration, now
 from processes import Node
 from world import Timing, World, side_by_side
 
@@ -34,7 +34,7 @@ def run_node(world: World, name: str, script: str) -> Node:
 def stall(seconds: float) -> None:
     """Makes the probe report a stall that has just ended."""
     at = now()
-    PROBE.stalls.append((at - seconds, at))
+    PROBES[0].stalls.append((at - seconds, at))
 
 
 def report_role(world: World, kind: str, seconds: float) -> None:

@@ -171,10 +171,10 @@ def other_parameters_of_one_version(world: World) -> None:
     mixed.await_all_tagged()
     cycle = world.timing.cycle
     ours = [mixed.actord(name, 0, "--cycle", "3") for name in ("c0", "c1")]
-    for node in ours:
-        world.wait(f"setup of the Python node's at {node.name}", 5, lambda one=node: any(
-            setup["cycle"] == cycle for setup in world.events("setup", node=one)))
     mixed.await_all_tagged(ours)
+    for node in ours:  # V1: their own set wins if the Python node's response comes after their first beacon
+        world.check_unless_stalled(any(setup["cycle"] == cycle for setup in world.events("setup", node=node)),
+                                   f"{node.name} has not adopted the Python node's cycle", node.started_at)
     newcomer = mixed.python("p1", 0, "--cycle", "4")
     mixed.await_started([newcomer])
     world.await_turns(5, after=now())

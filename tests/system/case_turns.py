@@ -75,7 +75,7 @@ def newcomer(world: World) -> None:
         new = world.node(f"new{number}", "--value", str(1000 + number))
         first = world.await_event("tag", 15 * world.timing.turn_max, node=new)
         # Its predecessor's tag ends beside its own beacon, so it has been told by now.
-        world.check_undisturbed(nodes, tag.mono - 0.001, first.mono)
+        world.check_undisturbed(nodes, tag.mono - 0.001, first.mono + 0.001)
         world.await_turns(1, after=first.mono)
         new.terminate()
         new.wait(2)

@@ -58,7 +58,7 @@ def ipv6_udp(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=15, long_lease=True, partitioned=True)
 def snooping_switch_udp(world: World) -> None:
     """A switch that sends multicast only where somebody has joined, and no interface named: all
     lead, also after one was away."""
@@ -131,7 +131,7 @@ def check_back(world: World, node: Node, at: float) -> None:
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
 
 
-@case(seconds=30, long_lease=True)
+@case(seconds=30, long_lease=True, partitioned=True)
 def interfaces_udp(world: World) -> None:
     """The holder's interface is switched off, its cable unplugged: it says so and gives up, the
     others go on, and it comes back with the interface."""

@@ -51,16 +51,17 @@ def check(holds: object, why: str) -> None:
 
 
 class StallProbe:
-    """A periodic timer that records how late it fires, as every timer on this machine does."""
+    """A periodic timer on one CPU that records how late it fires. A hypervisor stalls each CPU separately."""
     PERIOD = 0.01
     NOTABLE = 0.01  # shorter delays are ordinary scheduling
 
-    def __init__(self) -> None:
+    def __init__(self, cpu: int) -> None:
         self.stalls: collections.deque[tuple[float, float]] = collections.deque(maxlen=100000)  # start, end
         self.due = now()
-        threading.Thread(target=self.run, daemon=True).start()
+        threading.Thread(target=self.run, args=(cpu,), daemon=True).start()
 
-    def run(self) -> None:
+    def run(self, cpu: int) -> None:
+        os.sched_setaffinity(0, {cpu})  # of this thread alone
         while True:
             time.sleep(self.PERIOD)
             if (at := now()) - self.due > self.NOTABLE:
@@ -74,11 +75,11 @@ class StallProbe:
         return [length for start, end in stalls.items() if (length := min(end, before) - max(start, after)) > 0]
 
 
-PROBE = StallProbe()
+PROBES = [StallProbe(cpu) for cpu in sorted(os.sched_getaffinity(0))[:8]]  # more would load the runner
 
 
 def longest_stall(after: float, before: float = math.inf) -> float:
-    return max(PROBE.lengths(after, before), default=0.0)
+    return max((length for probe in PROBES for length in probe.lengths(after, before)), default=0.0)
 
 
 def verdict(why: str, stall: float, needed: float) -> Failure:
@@ -96,7 +97,7 @@ def check_unless_stalled(holds: object, why: object, needed: float, after: float
 
 def overdue(why: object, took: float, expected: float) -> Failure:
     """The exception for something that has just taken too long. Stalls explain it only if they add up to the excess."""
-    return verdict(str(why), sum(PROBE.lengths(now() - took, math.inf)), took - expected)
+    return verdict(str(why), max(sum(probe.lengths(now() - took, math.inf)) for probe in PROBES), took - expected)
 
 
 def expired(why: str, seconds: float) -> Failure:
