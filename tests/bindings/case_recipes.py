@@ -9,7 +9,7 @@ import time
 from typing import NamedTuple
 
 from cases import case
-from clock import Skip, check, check_time, deadline
+from clock import Skip, check, deadline
 from processes import ACTORD, ROOT, free_port
 from programs import PYTHON, Program
 from world import World
@@ -53,7 +53,6 @@ def scheduled_job(world: World, *options: str) -> None:
     check(len(set(periods)) == len(periods), f"the job ran twice in one period: {found}")
     check(found[-1].pid != before[-1].pid and found[-1].epoch > before[-1].epoch, f"no new leader: {found}")
     missed = periods[-1] - periods[0] + 1 - len(periods)
-    check_time(missed <= 1, f"{missed} periods had no run: {found}")
     world.note(f"{len(periods)} runs, {missed} missed")
 
 

@@ -8,7 +8,7 @@ import tarfile
 import threading
 from typing import Any, Sequence
 
-from clock import Failure, Late, Skip, check
+from clock import Failure, Skip, check
 from processes import ACTORD, Node
 from world import World
 
@@ -56,7 +56,7 @@ class Puppet:
         found = [json.loads(line) for line in self.node.lines]
         for response in found:
             if "error" in response:
-                raise (Late if response["is_late"] else Failure)(f"{self.node.name}: {response['error']}")
+                raise Failure(f"{self.node.name}: {response['error']}")
         return found[-1]["value"]
 
     def do(self, code: str) -> Any:

@@ -38,8 +38,8 @@ def serve():
     for line in sys.stdin:
         try:
             response = {"value": run(json.loads(line)["code"])}
-        except Exception as error:
-            response = {"error": traceback.format_exc(), "is_late": isinstance(error, TimeoutError)}
+        except Exception:
+            response = {"error": traceback.format_exc()}
         print(json.dumps(response, default=repr), flush=True)
 
 
