@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Programs that were built against 0.2.0 run with this library."""
+"""Programs that were built against a release run with this library."""
 import json
 import platform
 import re
@@ -8,10 +8,9 @@ from xml.etree import ElementTree
 from cases import case
 from clock import Skip, check
 from processes import ROOT
-from release import LIBRARY, RELEASE, check_present, compile_c, execute, rows
+from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, Release, compile_c, execute, for_each_release
 from world import World
 
-DUMP = RELEASE / "libasyncactor.abi"
 ABI_ERROR, ABI_CHANGE, ABI_INCOMPATIBLE = 3, 4, 8  # bits of abidiff's status
 JSON_TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 
@@ -21,56 +20,62 @@ def require_dumped_platform() -> None:
         raise Skip("the ABI dump describes x86-64 with glibc")
 
 
-def assert_in_c(world: World, conditions: list[str]) -> None:
+def assert_in_c(world: World, release: Release, conditions: list[str]) -> None:
     source = world.dir / "assertions.c"
     headers = ["stddef.h", *(f"asyncactor/{name}.h" for name in ("actor", "core", "strict", "transport"))]
     source.write_text("".join([*(f"#include <{header}>\n" for header in headers),
-                               *(f'_Static_assert({holds}, "in 0.2.0, {holds}");\n' for holds in conditions)]))
+                               *(f'_Static_assert({holds}, "in {release.version}, {holds}");\n'
+                                 for holds in conditions)]))
     compile_c("-fsyntax-only", source)
 
 
 def library_events(world: World) -> dict[str, set[str]]:
     """Each event's fields, as KEY:TYPE."""
-    compile_c(RELEASE.parent / "print_events.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}", "-o", world.dir / "print")
+    compile_c(HERE / "print_events.c", *LINK_FLAGS, "-o", world.dir / "print")
     events = map(json.loads, execute(world.dir / "print").stdout.splitlines())
     return {event["event"]: {f"{key}:{JSON_TYPES.get(type(value))}" for key, value in event.items()}
             for event in events}
 
 
 @case(seconds=3)
-def abi_functions(world: World) -> None:
+@for_each_release
+def abi_functions(world: World, release: Release) -> None:
     """No function has gone or changed its types. New functions and new enumerators at the end pass."""
     require_dumped_platform()
 
     def compare(dump: object) -> tuple[int, str]:
-        done = execute("abidiff", "--no-added-syms", "--suppressions", RELEASE.parent / "abi.suppress",
+        done = execute("abidiff", "--no-added-syms", "--suppressions", HERE / "abi.suppress",
                        "--headers-dir2", ROOT / "include", dump, LIBRARY)
         check(not done.returncode & ABI_ERROR, f"abidiff has failed: {done.stderr}")
         return done.returncode, done.stdout
 
-    status, report = compare(DUMP)
-    check(not status & (ABI_CHANGE | ABI_INCOMPATIBLE), report)
+    frozen = release.dir / "libasyncactor.abi"
+    status, report = compare(frozen)
+    check(not status & (ABI_CHANGE | ABI_INCOMPATIBLE), f"the ABI differs from {release.version}:\n{report}")
     planted = world.dir / "planted.abi"
-    planted.write_text(DUMP.read_text().replace("actor_hand_over", "actor_removed"))
+    planted.write_text(frozen.read_text().replace("actor_hand_over", "actor_removed"))
     check(compare(planted)[0] & ABI_INCOMPATIBLE, "abidiff does not report a removed function")
 
 
 @case(seconds=1)
-def abi_constants(world: World) -> None:
+@for_each_release
+def abi_constants(world: World, release: Release) -> None:
     """Every enumerator keeps its value, including those that no function's signature mentions."""
-    assert_in_c(world, [" == ".join(row.split()) for row in rows("constants.txt")])
+    assert_in_c(world, release, [" == ".join(row.split()) for row in release.rows("constants.txt")])
 
 
 @case(seconds=1)
-def abi_offsets(world: World) -> None:
+@for_each_release
+def abi_offsets(world: World, release: Release) -> None:
     """Every member keeps its offset. abidiff overlooks a change in a structure that has also grown."""
     require_dumped_platform()
     offsets = {f"offsetof(struct {struct.get('name')}, {member[0].get('name')}) == "
                f"{int(member.get('layout-offset-in-bits')) // 8}"
-               for struct in ElementTree.parse(DUMP).iter("class-decl") if struct.get("name").startswith("actor_")
+               for struct in ElementTree.parse(release.dir / "libasyncactor.abi").iter("class-decl")
+               if struct.get("name").startswith("actor_")
                for member in struct.iter("data-member")}
     check(offsets, "the dump has no structure")
-    assert_in_c(world, sorted(offsets))
+    assert_in_c(world, release, sorted(offsets))
 
 
 @case(seconds=8)
@@ -82,7 +87,7 @@ def abi_shorter_event(world: World) -> None:
     (world.dir / "asyncactor").mkdir()
     (world.dir / "asyncactor/actor.h").write_text(shorter)
     program, output = world.dir / "leader", world.dir / "output"
-    compile_c(f"-I{world.dir}", ROOT / "examples/leader.c", LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}", "-o", program)
+    compile_c(f"-I{world.dir}", ROOT / "examples/leader.c", *LINK_FLAGS, "-o", program)
     with open(output, "wb") as file:
         world.spawn("old", ["env", f"XDG_RUNTIME_DIR={world.dir}", str(program), "old"], stdout=file)
     world.wait("turn of the program", 12, lambda: "it is me" in output.read_text())
@@ -92,5 +97,6 @@ def abi_shorter_event(world: World) -> None:
 def event_fields(world: World) -> None:
     """Every event keeps its name, its fields and their JSON types."""
     events = library_events(world)
-    for name, *expected in map(str.split, rows("events.txt")):
-        check_present(f"the event {name}", expected, events.get(name, ()))
+    for release in RELEASES:
+        for name, *expected in map(str.split, release.rows("events.txt")):
+            release.check_present(f"the event {name}", expected, events.get(name, ()))

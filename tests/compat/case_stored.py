@@ -11,10 +11,11 @@ from cases import case
 from clock import check
 from ctl import ask, ctl, start_agent
 from processes import ACTORD, Node
-from release import RELEASE, execute, rows
+from release import Release, execute
 from world import World
 
-STORED = RELEASE / "stored"
+RELEASE = Release("0.2.0")
+STORED = RELEASE.dir / "stored"
 CLUSTER = "9844697a83479059"
 MEMBERS = {"a": "a49e5531f95f7084", "b": "5ce2fe5be6711155", "c": "f6b48d44f9a7bc9f"}
 LOCK_TOKEN = 34
@@ -46,7 +47,8 @@ def check_same(what: str, found: Any, expected: Any) -> None:
 
 
 def check_values(node: Node) -> None:
-    expected = {query: json.loads(value) for query, value in (row.split(" -> ") for row in rows("values.txt"))}
+    rows = (row.split(" -> ") for row in RELEASE.rows("values.txt"))
+    expected = {query: json.loads(value) for query, value in rows}
     expected["dict/long get text"] = "0123456789" * 500
     for query, value in expected.items():
         check_same(query, ask(node, "read", *shlex.split(query)).get("answer"), value)

@@ -7,10 +7,10 @@ from case_stored import MEMBERS, administer, await_ready, check_calls, check_sam
 from cases import case
 from ctl import ask
 from processes import Node
-from release import RELEASE
+from release import Release
 from world import World
 
-STORED = RELEASE.with_name("0.3.0") / "stored"
+STORED = Release("0.3.0").dir / "stored"
 LARGE_COUNT = 40
 SMALL_LIMIT = ("--strict-memory", "1")  # less than the contents, which the logged limit must override
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Prints one event of each type of release 0.2.0 as JSON, with every member set. Agents format
+// Prints one event of each type that a release had as JSON, with every member set. Agents format
 // their events with the same function, but many types are hard to provoke.
 #include <asyncactor/actor.h>
 
@@ -37,8 +37,10 @@ int main(void)
         .slot = 1,
         .term = 1,
         .entry = 1,
+        .epoch = 1,
+        .ends_ns = 1,
     };
-    for (int type = 0; type <= ACTOR_EVENT_CHANGE; type++) {
+    for (int type = 0; type <= ACTOR_EVENT_TRANSPORT_DOWN; type++) {
         event.type = (enum actor_event_type)type;
         if (actor_event_json(&event, json, sizeof json) < 0) {
             return EXIT_FAILURE;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Prints every value that the agent reads from the given configuration files. Built from the
-// sources of release 0.2.0, it wrote 0.2.0/readings.txt.
+// sources of each release, it wrote that release's readings.txt.
 #include "daemon/config/config_file.h"
 
 #include <stdio.h>

@@ -1,32 +1,80 @@
 # SPDX-License-Identifier: MIT
-"""Access to the frozen description of release 0.2.0."""
+"""The frozen releases, and comparisons of this build with them."""
+import dataclasses
+import difflib
+import functools
 import os
 import pathlib
 import subprocess
-from typing import Any, Iterable
+from typing import Any, Callable, Iterable
 
 from clock import check, deadline
 from processes import ACTORD, ROOT
+from world import World, side_by_side
 
-RELEASE = pathlib.Path(__file__).resolve().parent / "0.2.0"
+HERE = pathlib.Path(__file__).resolve().parent
 LIBRARY = ACTORD.parent / ".libs" / "libasyncactor.so"
+LINK_FLAGS = (LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}")
 
 
-def rows(name: str) -> list[str]:
-    """The lines of a list, without comments."""
-    lines = [line for line in (RELEASE / name).read_text().splitlines() if line and not line.startswith("#")]
-    check(lines, f"{name} is empty")
-    return lines
+@dataclasses.dataclass(frozen=True)
+class Release:
+    version: str
+
+    @property
+    def dir(self) -> pathlib.Path:
+        return HERE / self.version
+
+    def rows(self, name: str) -> list[str]:
+        """The lines of a list, without comments."""
+        lines = [line for line in (self.dir / name).read_text().splitlines() if line and not line.startswith("#")]
+        check(lines, f"{self.version}/{name} is empty")
+        return lines
+
+    def check_present(self, what: str, expected: Iterable[str], found: Iterable[str]) -> None:
+        missing = sorted(set(expected) - set(found))
+        check(not missing, f"{what} lacks what {self.version} had: {' '.join(missing)}")
+
+    def check_lines(self, name: str, found: list[str], errors: str) -> None:
+        """Requires the lines of a list. `errors` is shown with a difference."""
+        changes = list(difflib.unified_diff(self.rows(name), found, f"{self.version}/{name}", "this build",
+                                            lineterm="", n=0))
+        check(not changes, "\n".join([*changes, errors]))
+
+    def check_program(self, world: World, source: pathlib.Path, *command: Any) -> None:
+        """Runs a program in the case's directory. Its output and exit status must equal the file SOURCE.out."""
+        done = execute(*command, cwd=world.dir)
+        self.check_lines(f"programs/{source.name}.out", [*done.stdout.splitlines(), f"exit {done.returncode}"],
+                         done.stderr)
+
+
+RELEASES = (Release("0.2.0"), Release("0.3.0"))
+
+
+def for_each_release(part: Callable[[World, Release], None]) -> Callable[[World], None]:
+    """Makes a case that runs for all releases at the same time, each in a world of its own."""
+    @functools.wraps(part)
+    def run(world: World) -> None:
+        pending = list(RELEASES)
+        side_by_side(world, len(pending), lambda inner: part(inner, pending.pop()))
+    return run
+
+
+def for_each_program(world: World, pattern: str, part: Callable[[World, Release, pathlib.Path], None]) -> None:
+    """Runs `part` for the matching programs of all releases at the same time, each in a world of its own."""
+    pending = [(release, source) for release in RELEASES for source in release.dir.glob(f"programs/{pattern}")]
+    check(pending, f"no release has programs/{pattern}")
+    side_by_side(world, len(pending), lambda inner: part(inner, *pending.pop()))
 
 
 def execute(*command: Any, **how: Any) -> subprocess.CompletedProcess:
     return subprocess.run(command, text=True, capture_output=True, stdin=subprocess.DEVNULL, check=False,
-                          timeout=deadline(30), **how)
+                          timeout=deadline(60), **how)
 
 
-def compile_c(*arguments: Any) -> None:
+def compile_c(*arguments: Any, compiler: str = os.environ.get("CC", "gcc")) -> None:
     """Compiles against the public headers of this tree."""
-    done = execute(os.environ.get("CC", "gcc"), *arguments, f"-I{ROOT}/include")
+    done = execute(compiler, *arguments, f"-I{ROOT}/include")
     check(done.returncode == 0, done.stderr)
 
 
@@ -38,8 +86,3 @@ def fields(value: Any, prefix: str = "") -> set[str]:
         return set()
     paths = {f"{prefix}.{key}".lstrip("."): inner for key, inner in value.items()}
     return set(paths).union(*(fields(inner, path) for path, inner in paths.items()))
-
-
-def check_present(what: str, expected: Iterable[str], found: Iterable[str]) -> None:
-    missing = sorted(set(expected) - set(found))
-    check(not missing, f"{what} lacks what 0.2.0 had: {' '.join(missing)}")

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: MIT
+"""The systemd units of each release keep their names, their files and their commands."""
+from cases import case
+from clock import check
+from release import Release, for_each_release
+from unit_files import UNITS, start_unit
+from world import World
+
+FILES = {"default/actord": 'ACTORD_OPTS="--prefer 5"', "actord/vip-my-web.conf": "ADDRESS=192.0.2.9/24\nDEVICE=eth0"}
+
+
+@case(seconds=1)
+@for_each_release
+def units(world: World, release: Release) -> None:
+    """Each unit has the settings that other units and scripts rely on, and starts the same command."""
+    for unit, expected in (row.split(" ", 1) for row in release.rows("units.txt")):
+        if expected.startswith("-> "):
+            done = start_unit(world.dir, unit, FILES)
+            check(done.stdout.splitlines() == expected.split()[1:],
+                  f"{unit} starts {done.stdout.splitlines()}; in {release.version} {expected} {done.stderr}")
+        else:
+            release.check_present(unit, [expected], (UNITS / unit).read_text().splitlines())
