@@ -4,6 +4,7 @@ import datetime
 import json
 import shlex
 import shutil
+import socket
 from typing import Any
 
 import api
@@ -21,7 +22,22 @@ MEMBERS = {"a": "a49e5531f95f7084", "b": "5ce2fe5be6711155", "c": "f6b48d44f9a7b
 LOCK_TOKEN = 34
 
 
+def reserve_cluster(world: World, release: Release) -> None:
+    """The stores name loopback ports, at which concurrent copies of one cluster would meet. This admits one copy on
+    the machine at a time."""
+    claim = world.stack.enter_context(socket.socket(socket.AF_UNIX))
+
+    def is_claimed() -> bool:
+        try:
+            claim.bind(f"\0actord-test-cluster-{release.version}")
+        except OSError:
+            return False
+        return True
+    world.wait(f"end of other cases with the stores of {release.version}", 60, is_claimed)
+
+
 def copy_stored(world: World) -> None:
+    reserve_cluster(world, RELEASE)
     for path in STORED.iterdir():
         shutil.copyfile(path, world.dir / path.name)
 

@@ -3,19 +3,23 @@
 
 import gzip
 
-from case_stored import MEMBERS, administer, await_ready, check_calls, check_same, check_values, start_member
+from case_stored import (
+    MEMBERS, administer, await_ready, check_calls, check_same, check_values, reserve_cluster, start_member,
+)
 from cases import case
 from ctl import ask
 from processes import Node
 from release import Release
 from world import World
 
-STORED = Release("0.3.0").dir / "stored"
+RELEASE = Release("0.3.0")
+STORED = RELEASE.dir / "stored"
 LARGE_COUNT = 40
 SMALL_LIMIT = ("--strict-memory", "1")  # less than the contents, which the logged limit must override
 
 
 def unpack_stored(world: World) -> None:
+    reserve_cluster(world, RELEASE)
     for path in STORED.iterdir():
         (world.dir / path.stem).write_bytes(gzip.decompress(path.read_bytes()))
 
