@@ -60,7 +60,8 @@ class Actor:
     name to log: the settings of that connection; see Link.
     value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
 
-    Nothing is opened before start() or `with`. Any thread may use a started actor.
+    Nothing is opened before start(), `with` or the first use. The node takes part in the group from start(), `with`
+    or the first wait for an event. Any thread may use a started actor.
     """
 
     def __init__(self, link: Text | Sequence[Text] | Link = "local:", group: Text = "default", *,
@@ -93,7 +94,6 @@ class Actor:
         self._handle = Handle(NOT_STARTED)
         self._steady_epoch = ffi.new("uint64_t *")  # written by the link's thread; 0 without the role
         self._strict: Strict | None = None
-        self._has_joined = False
         if self.link._handle:
             self._join()
         self.link._actors.append(self)
@@ -109,7 +109,12 @@ class Actor:
             check(lib.actor_new(made, link, self._config, ffi.addressof(lib, "note_epoch_and_keep"),
                                 self._steady_epoch), lib.actor_config_why(self._config))
         self._handle.set(made[0])
-        self._has_joined = True
+
+    def _opened(self) -> Handle:
+        """Returns the handle, after opening a link that was not used yet."""
+        if not self._handle:
+            self.link._open_if_unused()
+        return self._handle
 
     def _abandon(self) -> None:
         self._handle.abandon()
@@ -176,14 +181,12 @@ class Actor:
         return Leadership(self, timeout)
 
     def _ask_roles(self, function: Any, *arguments: int) -> int:
-        """An actor that was closed, or inherited through fork(), has no roles."""
+        """An actor that is not started, is closed, or was inherited through fork() has no roles."""
         try:
             with self._handle as actor:
                 return int(function(actor, *arguments))
         except Error:
-            if self._has_joined:
-                return 0
-            raise
+            return 0
 
     def may_act(self, roles: Role = Role.TURN, seconds: float = 0) -> bool:
         """Returns whether this node holds the roles for at least that long. Call it before each protected action."""
@@ -200,7 +203,7 @@ class Actor:
 
     def _name(self, getter: Any) -> str | None:
         name = ffi.new("char[65]")
-        with self._handle as actor:
+        with self._opened() as actor:
             return text(name) if check(getter(actor, name, len(name))) > 0 else None
 
     @property
@@ -215,7 +218,7 @@ class Actor:
     def index(self) -> tuple[int, int] | None:
         """This node's index and the number of members."""
         total = ffi.new("uint32_t *")
-        with self._handle as actor:
+        with self._opened() as actor:
             index = lib.actor_index(actor, total)
         return (index, total[0]) if index > 0 else None
 
@@ -223,7 +226,7 @@ class Actor:
     def members(self) -> list[str]:
         """The names of all members, including this node, in index order."""
         members: list[tuple[int, str]] = []
-        with self._handle as actor:
+        with self._opened() as actor:
             lib.actor_members(actor, lib.take_member, ffi.new_handle(members))
         return [name for _, name in sorted(members)]
 
@@ -247,7 +250,7 @@ class Actor:
     # --- Requests ---
 
     def _call(self, function: Any, *arguments: Any) -> None:
-        with self._handle as actor:
+        with self._opened() as actor:
             check(function(actor, *arguments))
 
     def enable(self) -> None:

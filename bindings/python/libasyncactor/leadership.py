@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from ._binding import lib
 from ._native import Error
 from ._waiting import cancel_when, wait_until, wait_until_async
+from .link import NOT_STARTED
 
 if TYPE_CHECKING:
     from .actor import Actor
@@ -41,7 +42,9 @@ class Leadership:
         return not wait_until(lambda: not self.may_act(), seconds)
 
     def _try_begin(self) -> bool:
-        with self._actor._handle as actor:  # raises unless the actor is running
+        with self._actor._handle as actor:  # raises unless the actor is open
+            if not self._actor.link._is_started:
+                raise Error(lib.ACTOR_ESTATE, NOT_STARTED)
             if self._actor.epoch is None:
                 return False
             with self._actor._retaining:

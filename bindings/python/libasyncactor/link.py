@@ -6,6 +6,7 @@ import atexit
 import logging
 import os
 import socket
+import threading
 import weakref
 from typing import TYPE_CHECKING, Any, AsyncIterator, Iterator, Mapping, Sequence
 
@@ -47,7 +48,7 @@ class Link:
     log: a logger for the library's messages.
     The other settings are those of actor_link_config_set_...() in actor.h.
 
-    Nothing is opened before start() or `with`, so the object may be created before a fork.
+    Nothing is opened before start(), `with` or the first use, so the object may be created before a fork.
     """
 
     def __init__(self, url: Text | Sequence[Text] = "local:", *, name: Text | None = None, prefix: Text | None = None,
@@ -79,10 +80,13 @@ class Link:
         self._handle = Handle(NOT_STARTED)
         self._actors: list[Actor] = []
         self._is_started = False
+        self._is_unused = True  # neither opened nor closed yet
+        self._opening = threading.RLock()
         _links.add(self)
 
     @property
     def name(self) -> str:
+        self._open_if_unused()
         with self._handle as link:
             return text(lib.actor_link_name(link))
 
@@ -104,6 +108,7 @@ class Link:
         if _inherits_mqtt and self._uses_mqtt:
             raise Error(lib.ACTOR_ESTATE, "MQTT cannot be used after fork() if the parent has an open MQTT link; "
                         "start actors after the fork")
+        self._is_unused = False
         try:
             if self._name_scope is not None:
                 groups = sorted(encode(actor.group) for actor in self._actors)
@@ -119,13 +124,24 @@ class Link:
             self.close()
             raise
 
+    def _open_if_unused(self) -> None:
+        """A link that was closed, or inherited through fork(), opens only by start()."""
+        with self._opening:
+            if self._is_unused:
+                self._open()
+
+    def _start_thread(self) -> None:
+        """Raises Error unless the link is open."""
+        with self._opening, self._handle as link:
+            if not self._is_started:
+                check(lib.actor_link_start(link))
+                self._is_started = True
+
     def start(self) -> None:
         """Connects and joins the groups. In a forked child, the link becomes a new node."""
-        self._open()
-        if not self._is_started:
-            with self._handle as link:
-                check(lib.actor_link_start(link))
-            self._is_started = True
+        with self._opening:
+            self._open()
+            self._start_thread()
 
     def close(self) -> None:
         """Gives up all roles, leaves all groups and disconnects. Takes at most 2 s."""
@@ -145,7 +161,7 @@ class Link:
         self._release()
 
     def _release(self) -> None:
-        self._is_started = False
+        self._is_started = self._is_unused = False
         _open_links.discard(self)
         if self._name_claim is not None:
             self._name_claim.close()
@@ -176,14 +192,16 @@ class Link:
             return None
 
     def __iter__(self) -> Iterator[Event]:
-        """Yields events until the link is closed."""
-        with self._handle:  # raises unless the link is open
-            pass
+        """Starts the link if necessary, and yields events until it is closed."""
+        self._open_if_unused()
+        self._start_thread()
         while self._handle:
             if event := self._next_event(0.2):  # the timeout lets signal handlers run
                 yield event
 
     async def __aiter__(self) -> AsyncIterator[Event]:
+        self._open_if_unused()
+        self._start_thread()
         with self._handle as link:
             fd = os.dup(check(lib.actor_link_events_fd(link)))  # close() must not take it from a waiting task
         try:
@@ -201,6 +219,7 @@ def _abandon_links() -> None:
     """Runs in a forked child, which must neither act in the parent's roles nor speak in its name."""
     global _inherits_mqtt
     for link in list(_links):
+        link._opening = threading.RLock()  # its owner may be a thread of the parent
         if link._handle:
             _inherits_mqtt |= link._uses_mqtt
             for actor in link._actors:

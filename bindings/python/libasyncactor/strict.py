@@ -123,7 +123,8 @@ class Strict:
 
     def _open(self, config: Any) -> None:
         made = ffi.new("struct actor_strict **")
-        self._actor.link._open()
+        with self._actor.link._opening:
+            self._actor.link._open()
         with self._actor._handle as actor:
             check(lib.actor_strict_new(made, actor, config), lib.actor_strict_config_why(config))
         self._handle.set(made[0])
