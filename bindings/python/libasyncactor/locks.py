@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import threading
+import weakref
 from typing import TYPE_CHECKING, Any
 
 from ._binding import ffi, lib
@@ -31,7 +32,8 @@ class CallError(RuntimeError):
 class _Request:
     """One acquisition. The link's thread reports its outcome."""
 
-    def __init__(self) -> None:
+    def __init__(self, lock: Lock) -> None:
+        self.lock = weakref.ref(lock)
         self.owner = current_task()
         self.context = ffi.new_handle(self)
         self.is_decided = threading.Event()
@@ -51,6 +53,9 @@ class Lock:
 
     The lock is not reentrant. A holder that is silent for `ttl` loses it. `with` raises CallError if the lock is not
     acquired within `timeout`.
+
+    A Lock that never requested the lock stands for another Lock of its name in release() and is_held, if the calling
+    thread or task acquired that one, or if the program has discarded it.
     """
 
     def __init__(self, strict: Strict, name: Text, ttl: float, timeout: float | None = None) -> None:
@@ -62,9 +67,13 @@ class Lock:
         self._ttl = ttl
         self._timeout = timeout
         self._granted: dict[object, _Request] = {}
+        self._has_requested = False
 
     def _own(self) -> _Request | None:
         """Returns the caller's acquisition, or else the latest one, because another thread may release a lock."""
+        if not self._has_requested:
+            other: _Request | None = self._strict._grants.get(self.name)
+            return other if other is not None and (other.owner == current_task() or other.lock() is None) else None
         return self._granted.get(current_task()) or next(reversed(self._granted.copy().values()), None)
 
     @property
@@ -84,7 +93,8 @@ class Lock:
     def _request(self, wait: bool, timeout: float | None) -> _Request:
         refuse_in_callback()
         timeout = self._timeout if timeout is None else timeout
-        request = _Request()
+        self._has_requested = True
+        request = _Request(self)
         with self._strict._handle as strict:
             self._strict._pending.add(request)  # the library has a pointer to it
             code = lib.actor_lock_request(strict, encode(self.name), nanoseconds(self._ttl), wait,
@@ -98,6 +108,8 @@ class Lock:
 
     def _withdraw(self, request: _Request) -> None:
         with contextlib.suppress(Error), self._strict._handle as strict:
+            if self._strict._grants.get(self.name) is request:
+                self._strict._grants.pop(self.name, None)
             lib.actor_lock_release(strict, encode(self.name), request.context)
             self._strict._pending.discard(request)
 
@@ -107,7 +119,7 @@ class Lock:
             self._withdraw(request)
             return False
         self._granted.pop(request.owner, None)
-        self._granted[request.owner] = request
+        self._granted[request.owner] = self._strict._grants[self.name] = request
         self.token = request.token
         return True
 
@@ -137,7 +149,7 @@ class Lock:
     def release(self) -> None:
         """Releases the lock without blocking. Has no effect if the lock was lost."""
         request = self._own()
-        if request is not None and self._granted.pop(request.owner, None) is request:
+        if request is not None and (not self._has_requested or self._granted.pop(request.owner, None) is request):
             self._reason = request.reason
             self._withdraw(request)
 

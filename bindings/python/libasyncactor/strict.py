@@ -119,6 +119,7 @@ class Strict:
         self._context = ffi.new_handle(self)
         self._closed = threading.Event()
         self._pending: set[Any] = set()
+        self._grants: dict[str, Any] = {}  # the request that was last granted each lock, until its release
         self._open(config)
 
     def _open(self, config: Any) -> None:
