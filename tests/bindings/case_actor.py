@@ -26,18 +26,44 @@ def program(world: World, name: str, code: str = "") -> Puppet:
 
 @case(seconds=2)
 def misuse_raises(world: World) -> None:
-    """An actor that was never started, and settings that cannot work, raise errors that name the cause."""
+    """An actor that cannot lead yet or is closed, and settings that cannot work, raise errors that name the cause."""
     one = program(world, "one", "actor = Actor(URL, **QUICK)")
-    for use in ("actor.may_act()", "actor.role", "actor.leader", "actor.members", "next(iter(actor))",
-                "actor.leadership().__enter__()", "asyncio.run(actor.__aiter__().__anext__())"):
+    for use in ("actor.leadership().__enter__()", "[actor.params, actor.leadership(1).__enter__()]"):
         one.expect_error(use, "Error: the actor was never started")
+    one.expect_error("Actor(URL, keys=DIR / 'absent').value", "Error.*absent")
     one.expect_error("Actor(URL, leese=3)", "TypeError.*leese")
     one.expect_error("Actor(URL, lease=0.001)", "Error.*lease")
     one.expect_error("Actor(Link(URL), user='u')", "TypeError: user is a setting of the shared link")
     one.expect_error("Actor(URL, keys=DIR / 'absent').start()", "Error.*absent")
     one.expect_error("Actor(URL, name='a\\0b')", "ValueError")
     one.expect("actor.start().close(); actor.may_act()", False)
-    one.expect_error("actor.leader", "closed")
+    for use in ("actor.leader", "next(iter(actor))", "[unused := Actor(URL), unused.close(), unused.link.name]"):
+        one.expect_error(use, "closed")
+
+
+@case(seconds=2)
+def role_queries_open_nothing(world: World) -> None:
+    """A parent may query the roles of an actor that only its children will start."""
+    one = program(world, "one", "actor = Actor(URL, **QUICK); before = os.listdir('/proc/self/fd')")
+    one.expect("[actor.may_act(Role.STEADY), actor.role, actor.epoch, actor.link.is_up]", [False, 0, None, False])
+    one.expect("os.listdir('/proc/self/fd') == before", True)
+
+
+@case(seconds=2)
+def first_use_in_threads(world: World) -> None:
+    """Threads that use a new actor at the same time share one link, which has the first default name."""
+    program(world, "one").expect("""
+        from concurrent.futures import ThreadPoolExecutor
+        names = set()
+        for _ in range(10):
+            actor, barrier = Actor(URL, DIR.name), threading.Barrier(4)
+            def use(number):
+                barrier.wait()
+                return (actor.start() if number % 2 else actor).members[0]
+            with ThreadPoolExecutor(4) as pool:
+                names.update(pool.map(use, range(4)))
+            actor.close()
+        names == {socket.gethostname().split(".")[0]}""", True)
 
 
 @case(seconds=4)
@@ -190,6 +216,29 @@ def locks(world: World) -> None:
             """)
     two.result()
     one.expect("shared.call('counter/c', 'get')", 2 * (15 + 5 + 1))
+
+
+@case(seconds=3)
+def second_lock_object(world: World) -> None:
+    """A second Lock object neither claims nor releases what another thread or task holds through a Lock of its own."""
+    one = program(world, "one", """
+        from concurrent.futures import ThreadPoolExecutor
+        shared = Strict(Actor(URL, name="one"), expect=1)
+        def interfere():
+            lock = shared.lock("l")
+            return [lock.is_held, lock.release()]
+        async def in_task():
+            return interfere()
+        used, held = shared.lock("l"), shared.lock("l")
+        used.acquire()
+        used.release()
+        held.acquire()
+        """)
+    one.expect("ThreadPoolExecutor().submit(interfere).result()", [False, None])
+    one.expect("asyncio.run(in_task())", [False, None])
+    one.expect("[used.is_held, used.release(), held.is_held]", [False, None, True])
+    one.expect("[interfere(), held.is_held]", [[True, None], False])
+    one.expect("used.acquire(); held.release(); used.is_held", True)
 
 
 @case(seconds=2)
