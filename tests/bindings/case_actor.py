@@ -181,6 +181,19 @@ def fork(world: World) -> None:
     one.until("lead.may_act() and lock.is_held and actor.link.name == host")
 
 
+@case(seconds=3)
+def fork_with_mqtt(world: World) -> None:
+    """With every scheme of MQTT, a child refuses to use the Paho threads that it has not inherited."""
+    for scheme in ("mqtt", "mqtts", "ws", "wss"):
+        program(world, scheme).expect(f"""
+            url = "{scheme}://127.0.0.1:{free_port()}"
+            with Actor(url, name="parent"):
+                if (pid := os.fork()) == 0:
+                    os._exit("after fork()" not in raised(Actor(url, name="child").start))
+                status = os.waitpid(pid, 0)[1]
+            status""", 0)
+
+
 @case(seconds=6)
 def locks(world: World) -> None:
     """Threads and tasks of two nodes take turns with one lock. A request can time out or be cancelled."""

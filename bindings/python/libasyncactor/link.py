@@ -99,7 +99,7 @@ class Link:
 
     @property
     def _uses_mqtt(self) -> bool:
-        return any(url.lower().startswith((b"mqtt", b"tcp:", b"ssl:")) for url in self._urls)
+        return any(url.lower().startswith((b"mqtt:", b"mqtts:", b"ws:", b"wss:")) for url in self._urls)
 
     def _open(self) -> None:
         """Opens the link and joins its groups, without starting the thread."""
