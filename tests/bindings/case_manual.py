@@ -6,7 +6,7 @@ import secrets
 import manual
 from case_recipes import end_group
 from cases import case
-from clock import check, deadline
+from clock import check, deadline, now, wait_until
 from processes import free_port
 from programs import VENV, Program
 from world import World, side_by_side
@@ -47,6 +47,23 @@ def manual_leader(world: World) -> None:
         first = inner.wait("successor", 20, lambda: copies[0].lines)[0]
         check(int(first.split()[-1]) > int(leader.lines[-1].split()[-1]), f"{first} follows {leader.lines}")
     side_by_side(world, len(sources), fail_over)
+
+
+@case(seconds=20)
+def manual_leader_outage(world: World) -> None:
+    """The program outlives the end of its term in a broker outage, and leads again."""
+    sources = manual.blocks("python-leader")
+
+    def restart_broker(inner: World) -> None:
+        broker = inner.start_broker()
+        program = start(inner, "a", sources.pop())
+        inner.wait("leader", 40, lambda: program.lines)
+        broker.kill()
+        wait_until(now() + 4)  # longer than the lease
+        count = len(program.lines)
+        broker.start()
+        inner.wait("leader after the outage", 40, lambda: len(program.lines) > count + 1)
+    side_by_side(world, len(sources), restart_broker)
 
 
 @case(seconds=5)

@@ -23,6 +23,7 @@ class Leadership:
 
     The end of the role cancels an `async with` block; a `with` block has to watch for it. After a hand-over or
     disable(), the successor waits until the block has ended. Leaving the block does not give up the role.
+    A lost connection ends the term too, so a program that is to lead again repeats the block in a loop.
     """
 
     epoch = 0
