@@ -105,6 +105,15 @@ def custom_serializer(world: World) -> None:
 
 
 @case(seconds=2)
+def lock_manager_timeout(world: World) -> None:
+    """`timeout=` sets the time after which a silent holder loses its locks."""
+    node = Puppet(world, "a")
+    node.send(NOTES)
+    node.do("locks = ReplLockManager(timeout=75); node = SyncObj('a', [], consumers=[locks], url=URL)")
+    node.expect("[locks.tryAcquire('l', sync=True), locks._locks['l']._ttl]", [True, 75])
+
+
+@case(seconds=2)
 def store_of_0_2_0(world: World) -> None:
     """A store of release 0.2.0 opens: a snapshot with a date and a local attribute, and a log after it."""
     shutil.copy(ROOT / "tests/compat/0.2.0/stored/python.db", world.dir / "a.db")

@@ -23,10 +23,13 @@ def _lock_name(lockID: object) -> str:
 
 
 class ReplLockManager(SyncObjConsumer):
-    """Locks that a node loses after `autoUnlockTime` seconds of silence, 1 to 3600. `selfID` has no effect."""
+    """Locks that a node loses after `autoUnlockTime` seconds of silence, 1 to 3600.
 
-    def __init__(self, autoUnlockTime: float = 10, selfID: str | None = None) -> None:
-        self._ttl = min(max(autoUnlockTime, 1), 3600)
+    `timeout` is the name that PySyncObj's README uses for that time. `selfID` has no effect.
+    """
+
+    def __init__(self, autoUnlockTime: float = 10, selfID: str | None = None, *, timeout: float | None = None) -> None:
+        self._ttl = min(max(autoUnlockTime if timeout is None else timeout, 1), 3600)
         self._locks: dict[str, Lock] = {}
         self._acquiring = threading.Lock()
         super().__init__()
