@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Actors, leadership and locks in Python."""
+import re
 import subprocess
 
 from cases import case
@@ -10,7 +11,7 @@ from world import World
 
 IMPORTS = """
 import asyncio, os, socket, threading, trio
-from libasyncactor import Actor, Link, Role, TransportUpEvent
+from libasyncactor import Actor, Link, Role, SteadyEvent, TransportUpEvent
 from libasyncactor.strict import Strict
 QUICK = {"cycle": 4, "gap": 0.15}  # a quick start, and a lease that outlasts a busy machine
 """
@@ -64,6 +65,29 @@ def first_use_in_threads(world: World) -> None:
                 names.update(pool.map(use, range(4)))
             actor.close()
         names == {socket.gethostname().split(".")[0]}""", True)
+
+
+@case(seconds=5)
+def profiles(world: World) -> None:
+    """A profile sets what `actord --profile` sets, also for the actors of a shared link. Keywords override it."""
+    local, broker = world.url, world.start_broker()
+    one = program(world, "one")
+    for url in (local, broker.url):
+        settings = world.run("--check", "--profile", "lan", "-t", url).stdout
+        expected = [float(re.search(rf"^ *{key} = (\S+)", settings, re.MULTILINE)[1]) for key in ("cycle", "gap")]
+        for actor in (f"Actor({url!r}, profile='lan')", f"Actor(Link({url!r}, profile='lan'))"):
+            one.expect(f"actor = {actor}; params = actor.params; actor.link.close(); [params.cycle, params.gap]",
+                       expected)
+    one.expect("""
+        with Actor(URL, name="lan", profile="lan", gap=0.75) as actor:
+            event = next(event for event in actor if isinstance(event, SteadyEvent))
+            gap = actor.params.gap
+        [gap, event.until - event.mono < 2.001 * gap]""", [0.75, True])
+    for name, keyword, keepalive in (("metered", "", 30), ("overridden", "keepalive=7", 7)):
+        one.do(f"with Actor(URL, name={name!r}, profile='metered', {keyword}) as actor: until(lambda: actor.link.is_up)")
+        check(f"k{keepalive}" in broker.connections(name)[0], f"the keepalive is wrong: {broker.connections(name)}")
+    one.expect_error("Actor(URL, profile='wan')", "ValueError: there is no profile 'wan'; use 'lan' or 'metered'")
+    one.expect_error("Actor(Link(URL), profile='lan')", "TypeError: profile is a setting of the shared link")
 
 
 @case(seconds=4)

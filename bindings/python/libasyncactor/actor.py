@@ -57,7 +57,7 @@ class Actor:
     """A node's membership in a group: `with Actor(url, group) as actor`, or `async with`.
 
     link: a URL or a list of URLs for a connection of its own, or a Link that several groups share.
-    name to log: the settings of that connection; see Link.
+    name to profile: the settings of that connection; see Link.
     value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
 
     Nothing is opened before start(), `with` or the first use. The node takes part in the group from start(), `with`
@@ -69,28 +69,29 @@ class Actor:
                  password: Text | None = None, password_file: FilePath | None = None, ca: FilePath | None = None,
                  cert: FilePath | None = None, key: FilePath | None = None, keys: FilePath | None = None,
                  client_id: Text | None = None, address: Text | None = None, keepalive: float | None = None,
-                 tags: Mapping[str, str] | None = None, log: logging.Logger | None = None,
+                 tags: Mapping[str, str] | None = None, log: logging.Logger | None = None, profile: str | None = None,
                  value: Value = 0, lease: float | None = None, version: int | None = None,
                  cycle: float | None = None, gap: float | None = None, nodes: int | None = None,
                  splits: int | None = None, n_hosts: int | None = None, settle: float | None = None,
                  drain: float | None = None, prefer: int | None = None, never: bool | None = None,
                  preempt: bool | None = None, locked: bool | None = None, enabled: bool | None = None) -> None:
         self.group = os.fsdecode(group)
-        self._config = config = ffi.gc(lib.actor_config_new(), lib.actor_config_free)
-        configure("actor_config", config, {
-            "group": group, "value": json.dumps(value), "lease": lease, "version": version, "cycle": cycle,
-            "gap": gap, "nodes": nodes, "splits": splits, "n_hosts": n_hosts, "settle": settle, "drain": drain,
-            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
-        check(lib.actor_config_check(config), lib.actor_config_why(config))
         connection: dict[str, Any] = {
             "prefix": prefix, "user": user, "password": password, "password_file": password_file, "ca": ca,
             "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
-            "keepalive": keepalive, "tags": tags, "log": log}
+            "keepalive": keepalive, "tags": tags, "log": log, "profile": profile}
         given = [setting for setting, choice in connection.items() if choice is not None]
         if isinstance(link, Link) and given:
             raise TypeError(f"{given[0]} is a setting of the shared link; pass it to Link()")
         self._owns_link = not isinstance(link, Link)
         self.link = link if isinstance(link, Link) else Link(link, name=name, **connection)
+        self._config = config = ffi.gc(lib.actor_config_new(), lib.actor_config_free)
+        self.link._apply_profile(config)
+        configure("actor_config", config, {
+            "group": group, "value": json.dumps(value), "lease": lease, "version": version, "cycle": cycle,
+            "gap": gap, "nodes": nodes, "splits": splits, "n_hosts": n_hosts, "settle": settle, "drain": drain,
+            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
+        check(lib.actor_config_check(config), lib.actor_config_why(config))
         self._handle = Handle(NOT_STARTED)
         self._steady_epoch = ffi.new("uint64_t *")  # written by the link's thread; 0 without the role
         self._strict: Strict | None = None

@@ -46,6 +46,7 @@ class Link:
         URLs uses them all at once, and needs `keys`; the login and TLS settings then apply to the first.
     name: the node's name. The default is the host name; further processes on the host get HOST-2, HOST-3, ...
     log: a logger for the library's messages.
+    profile: "lan" or "metered", the defaults of `actord --profile` for this link and its actors.
     The other settings are those of actor_link_config_set_...() in actor.h.
 
     Nothing is opened before start(), `with` or the first use, so the object may be created before a fork.
@@ -56,10 +57,15 @@ class Link:
                  ca: FilePath | None = None, cert: FilePath | None = None, key: FilePath | None = None,
                  keys: FilePath | None = None, client_id: Text | None = None, address: Text | None = None,
                  keepalive: float | None = None, tags: Mapping[str, str] | None = None,
-                 log: logging.Logger | None = None) -> None:
+                 log: logging.Logger | None = None, profile: str | None = None) -> None:
         self._urls = [encode(one) for one in ([url] if isinstance(url, (str, bytes)) else url)]
         if not self._urls:
             raise ValueError("the list of URLs is empty")
+        if profile not in (None, "lan", "metered"):
+            raise ValueError(f"there is no profile {profile!r}; use 'lan' or 'metered'")
+        self._profile = profile
+        if profile == "metered" and keepalive is None:
+            keepalive = 30
         self._config = config = ffi.gc(lib.actor_link_config_new(), lib.actor_link_config_free)
         configure("actor_link_config", config, {
             "url": self._urls[0], "name": name, "prefix": prefix, "password_file": password_file, "ca": ca,
@@ -100,6 +106,13 @@ class Link:
     @property
     def _uses_mqtt(self) -> bool:
         return any(url.lower().startswith((b"mqtt:", b"mqtts:", b"ws:", b"wss:")) for url in self._urls)
+
+    def _apply_profile(self, config: Any) -> None:
+        """Sets the profile's defaults in a group's configuration. "metered" keeps those of the library."""
+        if self._profile == "lan":
+            has_tcp = not all(url.startswith((b"udp:", b"local:")) for url in self._urls)
+            configure("actor_config", config, {"cycle": 5, "gap": 0.3 if has_tcp else 0.12})
+            lib.actor_config_set_lease(config, lib.ACTOR_LEASE_SHORTEST)
 
     def _open(self) -> None:
         """Opens the link and joins its groups, without starting the thread."""
