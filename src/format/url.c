@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "format/url.h"
+#include "util/utf8.h"
 
 #include <ctype.h>
 #include <stdint.h>
@@ -95,4 +96,25 @@ int url_parse_u16(const char *text, size_t len)
         number = number * 10 + (text[i] - '0');
     }
     return number <= UINT16_MAX ? number : -1;
+}
+
+const char *url_prefix_problem(const char *name)
+{
+    uint32_t code;
+    for (size_t len; *name != '\0' && (len = utf8_decode(name, &code)) > 0; name += len) {
+        if ((code >= 0xfdd0 && code <= 0xfdef) || (code & 0xfffe) == 0xfffe) {
+            return "this name cannot work in an MQTT topic, because brokers may disconnect a "
+                   "client that sends a Unicode noncharacter such as U+FFFF; remove that character";
+        }
+    }
+    return NULL;
+}
+
+const char *url_name_problem(const char *name)
+{
+    if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
+        return "this name cannot work in a URL, because HTTP clients remove . and .. from a path; "
+               "choose another name";
+    }
+    return url_prefix_problem(name);
 }

@@ -2,6 +2,7 @@
 // Connects a transport to the groups that share it: deadlines, deferred work, the callbacks of the
 // transport and of the peer table, opening and closing.
 #include "link.h"
+#include "format/url.h"
 #include "lib/seal/seal.h"
 
 #include <errno.h>
@@ -525,6 +526,18 @@ static void warn_if_open_to_forgery(struct actor_link *link)
     }
 }
 
+static void warn_of_unusable_names(struct actor_link *link)
+{
+    const char *problem = url_name_problem(link->config.name);
+    if (problem != NULL) {
+        link_log(link, ACTOR_LOG_WARNING, "node %s: %s", link->config.name, problem);
+    }
+    problem = url_prefix_problem(link->config.prefix);
+    if (problem != NULL) {
+        link_log(link, ACTOR_LOG_WARNING, "prefix %s: %s", link->config.prefix, problem);
+    }
+}
+
 static void free_link(struct actor_link *link)
 {
     group_table_free(&link->group_table);
@@ -581,6 +594,7 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         return error;
     }
     warn_if_open_to_forgery(link);
+    warn_of_unusable_names(link);
     *result = link;
     return ACTOR_OK;
 }
