@@ -257,6 +257,17 @@ void preflight_group(const struct group_settings *group, const struct settings *
     }
 }
 
+static void check_name(const char *kind, const char *name, const char *(*problem_of)(const char *),
+                       struct diagnostics *warnings)
+{
+    const char *problem = name != NULL ? problem_of(name) : NULL;
+    if (problem != NULL) {
+        char where[300];
+        snprintf(where, sizeof where, "%s %s", kind, name);
+        diagnostics_add(warnings, where, "%s", problem);
+    }
+}
+
 void preflight(const struct settings *settings, struct diagnostics *errors,
                struct diagnostics *warnings)
 {
@@ -265,6 +276,10 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
     preflight_duplicate_listeners(settings, errors);
     for (int i = 0; i < settings->group_count; i++) {
         preflight_group(&settings->groups[i], NULL, errors);
+        check_name("group", settings->groups[i].name, url_name_problem, warnings);
     }
+    check_name("node", raw_values_text(settings->raw_values, "name"), url_name_problem, warnings);
+    check_name("prefix", raw_values_text(settings->raw_values, "prefix"), url_prefix_problem,
+               warnings);
     preflight_files(settings, warnings);
 }

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Unusual names of groups and nodes."""
+import re
+
 from cases import case
 from clock import check
 from unit_files import instance_of, start_unit
@@ -23,3 +25,27 @@ def template_units_decode_names(world: World) -> None:
             check(done.stdout.splitlines() == expected, f"{template}@{group} starts {done.stdout!r}: {done.stderr}")
     done = start_unit(world.dir, "actord-vip@absent.service", {})
     check(done.returncode != 0 and "vip-absent.conf" in done.stderr, f"a missing file is not reported: {done}")
+
+
+@case(seconds=3)
+def unusable_names_warn(world: World) -> None:
+    """--check and a starting agent accept a name that cannot work in a URL or a topic, and warn of it."""
+    def warnings(node: str, group: str, prefix: str) -> list[list[tuple[str, str]]]:
+        done = world.run("--check", "-n", node, "-g", group, "-p", prefix)
+        check(done.returncode == 0, done.stderr)
+        agent = world.node(node, "-p", prefix, "--listen", "none", groups=[group])
+        world.await_event("setup", 10, node=agent)
+        agent.terminate()
+        agent.wait(10)
+        return [re.findall(r"warning: (.*): this name cannot work in an? (URL|MQTT topic)", log)
+                for log in (done.stderr, "\n".join(agent.log))]
+
+    for names, expected in (
+        (("a", ".", "actor"), [("group .", "URL")]),
+        (("..", "..", ".."), [("group ..", "URL"), ("node ..", "URL")]),
+        (("a\ufdd0", "g\uffff", "p/\U0010fffe"),
+         [("group g\uffff", "MQTT topic"), ("node a\ufdd0", "MQTT topic"), ("prefix p/\U0010fffe", "MQTT topic")]),
+        (("a.b", "...\ufffd\ufdf0küche", "."), []),
+    ):
+        for found in warnings(*names):
+            check(sorted(found) == expected, f"the warnings for {names} are {found}")
