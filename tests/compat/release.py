@@ -52,19 +52,19 @@ RELEASES = (Release("0.2.0"), Release("0.3.0"))
 
 
 def for_each_release(part: Callable[[World, Release], None]) -> Callable[[World], None]:
-    """Makes a case that runs for all releases at the same time, each in a world of its own."""
+    """Makes a case that runs for all releases at the same time, each in a world of its own. It reports the oldest
+    release that fails."""
     @functools.wraps(part)
     def run(world: World) -> None:
-        pending = list(RELEASES)
-        side_by_side(world, len(pending), lambda inner: part(inner, pending.pop()))
+        side_by_side(world, len(RELEASES), lambda inner: part(inner, RELEASES[world.inners.index(inner)]))
     return run
 
 
 def for_each_program(world: World, pattern: str, part: Callable[[World, Release, pathlib.Path], None]) -> None:
     """Runs `part` for the matching programs of all releases at the same time, each in a world of its own."""
-    pending = [(release, source) for release in RELEASES for source in release.dir.glob(f"programs/{pattern}")]
-    check(pending, f"no release has programs/{pattern}")
-    side_by_side(world, len(pending), lambda inner: part(inner, *pending.pop()))
+    programs = [(release, source) for release in RELEASES for source in sorted(release.dir.glob(f"programs/{pattern}"))]
+    check(programs, f"no release has programs/{pattern}")
+    side_by_side(world, len(programs), lambda inner: part(inner, *programs[world.inners.index(inner)]))
 
 
 def execute(*command: Any, **how: Any) -> subprocess.CompletedProcess:
