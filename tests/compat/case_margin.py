@@ -5,7 +5,7 @@ import pathlib
 import re
 
 from cases import case
-from clock import check
+from clock import check, check_duration
 from release import LINK_FLAGS, compile_c
 from world import Timing, World
 
@@ -15,8 +15,8 @@ SAMPLE_SECONDS = 24  # two renewals of the longest lease
 
 @case(seconds=35)
 def library_keeps_margin(world: World) -> None:
-    """On the local bus a program that leads may act for 10 s at any time, also when agents with their short
-    lease join."""
+    """On the local bus a program leads within 7 gap of a cold start. It may then act for 10 s at any
+    time, also when agents with their short lease join."""
     world.timing = DEFAULTS
     world.url = f"local:{world.dir}/bus"
     program, output = world.dir / "steady_margin", world.dir / "output"
@@ -29,6 +29,7 @@ def library_keeps_margin(world: World) -> None:
         return world.wait(pattern, seconds, lambda: re.search(pattern, output.read_text()))
 
     seconds = float(await_line(r"leads (\S+)\n", 20)[1])
+    check_duration(seconds, 7 * DEFAULTS.gap, f"the first steady leader took {seconds} s")
     for agent in world.group("ab"):
         check(world.await_event("steady-ping", 20, node=agent)["leader"] == "program", "another node leads")
     result = await_line(r"refused (\d+) of (\d+)\n", SAMPLE_SECONDS + 10)
