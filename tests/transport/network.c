@@ -5,10 +5,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -55,6 +57,19 @@ void network_need(void)
                child < 0 ? strerror(errno) : strerror(WEXITSTATUS(status)));
         exit(SKIPPED);
     }
+}
+
+// --- Socket buffers ----------------------------------------------------------------------------
+
+// Caps socket buffers at the usual net.core.rmem_max and wmem_max, whatever this host allows. Those
+// settings are global, so a network namespace cannot lower them.
+// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name)
+int setsockopt(int fd, int level, int name, const void *value, socklen_t len)
+{
+    static const int limit = 212992;
+    bool is_buffer = level == SOL_SOCKET && (name == SO_RCVBUF || name == SO_SNDBUF);
+    bool is_over = is_buffer && *(const int *)value > limit;
+    return (int)syscall(SYS_setsockopt, fd, level, name, is_over ? &limit : value, len);
 }
 
 // --- Commands ----------------------------------------------------------------------------------

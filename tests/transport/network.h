@@ -2,7 +2,7 @@
 // Two networks for a test, in namespaces that end with its process: "here", where the test runs,
 // and "far", a host at the other end of its cables. eth0 has 10.77.0.1 and fd77::1 here, 10.77.0.2
 // and fd77::2 far; eth1 has 10.78.0 and fd78; link-local addresses end alike. There are no routes
-// else.
+// else. In a program that links this file, socket buffers have the limits of most kernels.
 #ifndef TESTS_NETWORK_H
 #define TESTS_NETWORK_H
 
