@@ -24,6 +24,23 @@ struct udp_option {
     int level, name, value;
 };
 
+static inline bool udp_is_ipv6(const union udp_address *address)
+{
+    return address->any.sa_family == AF_INET6;
+}
+
+static inline socklen_t udp_address_len(const union udp_address *address)
+{
+    return udp_is_ipv6(address) ? sizeof address->v6 : sizeof address->v4;
+}
+
+// Returns whether the address is 0.0.0.0 or ::. Either one means listening on both IPv4 and IPv6.
+static inline bool udp_is_wildcard(const union udp_address *address)
+{
+    return udp_is_ipv6(address) ? IN6_IS_ADDR_UNSPECIFIED(&address->v6.sin6_addr)
+                                : address->v4.sin_addr.s_addr == htonl(INADDR_ANY);
+}
+
 // Returns the bytes of an IP address and sets *len. Returns NULL if `address` is NULL or is neither
 // IPv4 nor IPv6.
 const unsigned char *udp_ip_bytes(const struct sockaddr *address, size_t *len);

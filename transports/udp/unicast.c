@@ -11,26 +11,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-static bool is_ipv6(const union udp_address *address)
-{
-    return address->any.sa_family == AF_INET6;
-}
-
-static socklen_t address_len(const union udp_address *address)
-{
-    return is_ipv6(address) ? sizeof address->v6 : sizeof address->v4;
-}
-
-// Returns whether the address is 0.0.0.0 or ::. Either one means listening on both IPv4 and IPv6.
-static bool is_wildcard(const union udp_address *address)
-{
-    return is_ipv6(address) ? IN6_IS_ADDR_UNSPECIFIED(&address->v6.sin6_addr)
-                            : address->v4.sin_addr.s_addr == htonl(INADDR_ANY);
-}
-
 static bool has_family(const struct unicast *unicast, const union udp_address *address)
 {
-    return is_wildcard(&unicast->local) || is_ipv6(&unicast->local) == is_ipv6(address);
+    return udp_is_wildcard(&unicast->local) || udp_is_ipv6(&unicast->local) == udp_is_ipv6(address);
 }
 
 int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_REASON_MAX])
@@ -84,7 +67,7 @@ static const struct ifaddrs *find_owner(const struct scan *scan, const union udp
 static bool is_self(const struct scan *scan, const union udp_address *address)
 {
     const union udp_address *local = &scan->unicast->local;
-    if (!is_wildcard(local)) {
+    if (!udp_is_wildcard(local)) {
         return peer_address_equal(address, local);
     }
     return address->v4.sin_port == local->v4.sin_port &&
@@ -101,8 +84,9 @@ static int query_source(const struct unicast *unicast, const union udp_address *
     *source = unicast->local;
     source->v4.sin_port = 0;
     bool is_found =
-        fd >= 0 && (is_wildcard(source) || bind(fd, &source->any, address_len(source)) == 0) &&
-        connect(fd, &to->any, address_len(to)) == 0 && getsockname(fd, &source->any, &len) == 0;
+        fd >= 0 &&
+        (udp_is_wildcard(source) || bind(fd, &source->any, udp_address_len(source)) == 0) &&
+        connect(fd, &to->any, udp_address_len(to)) == 0 && getsockname(fd, &source->any, &len) == 0;
     int error = is_found ? 0 : errno;
     if (fd >= 0) {
         close(fd);
@@ -113,9 +97,9 @@ static int query_source(const struct unicast *unicast, const union udp_address *
 
 static bool is_same_scope(const union udp_address *one, const union udp_address *other)
 {
-    return is_ipv6(one) == is_ipv6(other) &&
+    return udp_is_ipv6(one) == udp_is_ipv6(other) &&
            endpoint_is_local(&one->any) == endpoint_is_local(&other->any) &&
-           (!is_ipv6(one) || one->v6.sin6_scope_id == other->v6.sin6_scope_id);
+           (!udp_is_ipv6(one) || one->v6.sin6_scope_id == other->v6.sin6_scope_id);
 }
 
 // Returns this node's own address in the peer list, for use as the source address when sending to
@@ -237,82 +221,7 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
     return unicast->target_count > 0 || !scan.has_others;
 }
 
-// --- The socket --------------------------------------------------------------------------------
-
-// Sets the socket options. The send buffer is large because datagrams for a dead host stay in it
-// until ARP gives up. Fragmentation is enabled because many networks filter the ICMP messages of
-// path MTU discovery.
-static bool set_up_socket(int fd, const union udp_address *at)
-{
-    const struct udp_option both[] = {
-        {SOL_SOCKET, SO_RCVBUF, UDP_BUFFER_BYTES},
-        {SOL_SOCKET, SO_SNDBUF, UDP_BUFFER_BYTES},
-        {IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT},
-    };
-    const struct udp_option v6[] = {
-        {IPPROTO_IPV6, IPV6_V6ONLY, 0},
-        {IPPROTO_IPV6, IPV6_MTU, UDP_IPV6_MTU_BYTES},
-    };
-    return udp_set_options(fd, both, sizeof both / sizeof *both) &&
-           (!is_ipv6(at) || udp_set_options(fd, v6, sizeof v6 / sizeof *v6));
-}
-
-// SO_REUSEADDR is deliberately not set: a second agent could then bind the same port and take the
-// first agent's datagrams.
-int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REASON_MAX])
-{
-    enum { TYPE = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC };
-    union udp_address at = unicast->local;
-    in_port_t port = at.v4.sin_port;
-    if (is_wildcard(&at)) {
-        at.v6 = (struct sockaddr_in6){.sin6_family = AF_INET6, .sin6_port = port};
-    }
-    int fd = socket(at.any.sa_family, TYPE, 0);
-    if (fd < 0 && errno == EAFNOSUPPORT && is_wildcard(&at)) { // the kernel has no IPv6: use IPv4
-        at.v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = port};
-        fd = socket(AF_INET, TYPE, 0);
-    }
-    if (fd < 0 || !set_up_socket(fd, &at)) {
-        host_error(error_text, "cannot create a socket: %s", strerror(errno));
-    } else if (bind(fd, &at.any, address_len(&at)) != 0) {
-        host_error(error_text, "cannot listen on port %d of %s: %s", ntohs(port),
-                   unicast->peers.config->address, strerror(errno));
-    } else {
-        return fd;
-    }
-    if (fd >= 0) {
-        close(fd);
-    }
-    return -1;
-}
-
-static void set_source(struct msghdr *message, const union udp_address *from)
-{
-    const struct in_pktinfo v4 = {.ipi_spec_dst = from->v4.sin_addr};
-    const struct in6_pktinfo v6 = {.ipi6_addr = from->v6.sin6_addr};
-    size_t len = is_ipv6(from) ? sizeof v6 : sizeof v4;
-    struct cmsghdr *info = message->msg_control;
-    message->msg_controllen = CMSG_SPACE(len);
-    info->cmsg_len = CMSG_LEN(len);
-    info->cmsg_level = is_ipv6(from) ? IPPROTO_IPV6 : IPPROTO_IP;
-    info->cmsg_type = is_ipv6(from) ? IPV6_PKTINFO : IP_PKTINFO;
-    memcpy(CMSG_DATA(info), is_ipv6(from) ? (const void *)&v6 : (const void *)&v4, len);
-}
-
-// IPv4 targets need no conversion: Linux accepts IPv4 destinations and control messages on a
-// dual-stack IPv6 socket.
-int unicast_send(const struct unicast_target *target, int fd, struct iovec parts[2])
-{
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};
-    union udp_address to = target->to;
-    struct msghdr message = {
-        .msg_name = &to, .msg_namelen = address_len(&to), .msg_iov = parts, .msg_iovlen = 2};
-    if (target->from.any.sa_family != AF_UNSPEC) {
-        message.msg_control = control;
-        set_source(&message, &target->from);
-    }
-    return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ? 0 : errno;
-}
+// --- Sending -----------------------------------------------------------------------------------
 
 // Skips an unlisted sender whose address a DNS lookup has since added to the listed peers, because
 // that node would get each datagram twice.
@@ -323,7 +232,8 @@ bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec 
     for (size_t i = 0; i < GUESTS_MAX; i++) {
         const struct guest *guest = &unicast->guests.list[i];
         if (guest->until_ms > now_ms && !peer_list_contains(&unicast->peers, &guest->address)) {
-            is_sent |= unicast_send(&(struct unicast_target){.to = guest->address}, fd, parts) == 0;
+            is_sent |=
+                unicast_socket_send(fd, &guest->address, &(union udp_address){0}, parts) == 0;
         }
     }
     return is_sent;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Unicast mode of the UDP transport: opens the socket, and computes the destinations from the
-// peers' addresses and this host's routes.
+// Unicast mode of the UDP transport: computes the destinations from the peers' addresses and this
+// host's routes.
 #ifndef TRANSPORTS_UDP_UNICAST_H
 #define TRANSPORTS_UDP_UNICAST_H
 
 #include "guests.h"
 #include "peer_list.h"
-
-#include <sys/uio.h>
+#include "unicast_socket.h"
 
 enum { UNICAST_TARGETS_MAX = 64 };
 
@@ -32,12 +31,6 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
 // Computes the list of destinations. Returns false, with an error message, if the link cannot be
 // used: an initial DNS lookup is still running, or other peers are listed and none can be reached.
 bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX]);
-
-// Returns a bound socket, or -1 with an error message.
-int unicast_open_socket(const struct unicast *unicast, char error_text[HOST_REASON_MAX]);
-
-// Sends one datagram, given in two parts, to one target. Returns 0 or an errno.
-int unicast_send(const struct unicast_target *target, int fd, struct iovec parts[2]);
 
 // Sends the datagram to each guest (an unlisted node that has recently sent to this one), ignoring
 // errors. Returns whether at least one send succeeded.
