@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // UDP with listed peers, in network and mount namespaces: the list, source addresses, name lookups
 // and reachability. conform_unicast.c covers what all transports have in common.
+#include "os/endpoint.h"
 #include "transport/host.h"
 #include "transport/network.h"
 #include "transports/transports.h"
@@ -98,24 +99,42 @@ static void use_hosts(const char *text, const char *sources)
 
 // --- A socket on the far host ------------------------------------------------------------------
 
-static int open_far(int family)
+static int far_saw_port; // source port of the last datagram that receive_far() returned
+
+static int open_far_port(int family, int port)
 {
-    const struct sockaddr_in6 at = {.sin6_family = (sa_family_t)family, .sin6_port = htons(PORT)};
+    const struct sockaddr_in6 at = {.sin6_family = (sa_family_t)family,
+                                    .sin6_port = htons((uint16_t)port)};
     int fd = network_far_socket(family);
     ck_assert_int_eq(bind(fd, (const struct sockaddr *)&at, sizeof at), 0);
     return fd;
+}
+
+static int open_far(int family)
+{
+    return open_far_port(family, PORT);
+}
+
+// Sends a packet for the group "g" to the default port of `ip`.
+static void send_far(int fd, const char *ip)
+{
+    static const char datagram[] = "actr\1far host\5actor\1ghello";
+    struct endpoint to;
+    ck_assert(endpoint_from_ip(&to, ip, PORT));
+    ck_assert_int_gt(sendto(fd, datagram, strlen(datagram), 0, &to.any, to.len), 0);
 }
 
 // Returns the length of the next datagram, and its source address without a zone.
 static ssize_t receive_far(int fd, char source[NI_MAXHOST])
 {
     static char bytes[8192];
-    struct sockaddr_storage from;
+    struct sockaddr_in6 from = {0};
     socklen_t len = sizeof from;
     RUN_UNTIL(recv(fd, bytes, 1, MSG_DONTWAIT | MSG_PEEK) > 0, SOON_MS);
     ssize_t size = recvfrom(fd, bytes, sizeof bytes, 0, (struct sockaddr *)&from, &len);
     getnameinfo((struct sockaddr *)&from, len, source, NI_MAXHOST, NULL, 0, NI_NUMERICHOST);
     source[strcspn(source, "%")] = '\0';
+    far_saw_port = ntohs(from.sin6_port);
     return size;
 }
 
@@ -198,6 +217,49 @@ START_TEST(a_full_packet_comes_from_the_listed_address)
     ck_assert_int_gt(receive_far(fd, source), sizeof packet);
     ck_assert_str_eq(source, sources[_i].source);
     host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
+// No host responds to ARP or neighbour discovery for the first two peers of each row.
+static const struct {
+    int family;
+    const char *address, *peers[4];
+} dead_peers[] = {
+    {AF_INET, "0.0.0.0", {"10.77.0.50", "10.77.0.51", "10.77.0.2"}},
+    {AF_INET, "10.77.0.1", {"10.77.0.50", "10.77.0.51", "10.77.0.2"}},
+    {AF_INET6, "::", {"fd77::50", "fd77::51", "fd77::2"}},
+};
+
+START_TEST(dead_peers_cost_a_living_peer_no_datagram)
+{
+    static const char packet[4096];
+    struct node a, second;
+    char source[NI_MAXHOST];
+    int fd = open_far(dead_peers[_i].family);
+    const char *own = dead_peers[_i].family == AF_INET ? "10.77.0.1" : "fd77::1";
+    network_run("cd /proc/sys/net; echo 1000000 | tee ipv?/neigh/eth0/unres_qlen_bytes >/dev/null");
+    start_up(&a, dead_peers[_i].address, 0, dead_peers[_i].peers);
+    for (int i = 0; i < 400; i++) {
+        ck_assert_int_eq(host_send(&a.host, "g", packet, i % 2 == 0 ? 100 : sizeof packet), 0);
+        receive_far(fd, source);
+        ck_assert_int_eq(far_saw_port, PORT);
+    }
+    ck_assert_msg(!contains(a.host.logs, "not sent"), "%s", a.host.logs);
+    // The node still receives everything, whichever socket the kernel's hash would select.
+    for (int port = PORT + 1; port <= PORT + 16; port++) {
+        int other = open_far_port(dead_peers[_i].family, port);
+        send_far(other, own);
+        close(other);
+    }
+    send_far(fd, own);
+    RUN_UNTIL(a.host.messages == 1, SOON_MS);
+    start(&second, dead_peers[_i].address, 0, dead_peers[_i].peers);
+    RUN_UNTIL(contains(second.host.reason, "cannot listen on port 7777"), SOON_MS);
+    host_stop(&a.host);
+    ck_assert_msg(contains(a.host.logs, "refused before closing: 15 "), "%s", a.host.logs);
+    RUN_UNTIL(second.host.is_up, 2 * SOON_MS);
+    host_stop(&second.host);
     close(fd);
 }
 END_TEST
@@ -362,6 +424,8 @@ int main(void)
     tcase_add_loop_test(tests, an_unlisted_sender_is_refused, 0, 2);
     tcase_add_loop_test(tests, a_full_packet_comes_from_the_listed_address, 0,
                         sizeof sources / sizeof *sources);
+    tcase_add_loop_test(tests, dead_peers_cost_a_living_peer_no_datagram, 0,
+                        sizeof dead_peers / sizeof *dead_peers);
     tcase_add_test(tests, a_guest_is_heard_and_answered);
     tcase_add_test(tests, a_quiet_guest_sends_keepalives);
     tcase_add_test(tests, a_full_list_of_guests_admits_one_when_another_closes);

@@ -225,15 +225,15 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
 
 // Skips an unlisted sender whose address a DNS lookup has since added to the listed peers, because
 // that node would get each datagram twice.
-bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
-                            uint64_t now_ms)
+bool unicast_send_to_guests(const struct unicast *unicast, struct unicast_socket *sockets,
+                            struct iovec parts[2], uint64_t now_ms)
 {
     bool is_sent = false;
     for (size_t i = 0; i < GUESTS_MAX; i++) {
         const struct guest *guest = &unicast->guests.list[i];
         if (guest->until_ms > now_ms && !peer_list_contains(&unicast->peers, &guest->address)) {
             is_sent |=
-                unicast_socket_send(fd, &guest->address, &(union udp_address){0}, parts) == 0;
+                unicast_socket_send(sockets, &guest->address, &(union udp_address){0}, parts) == 0;
         }
     }
     return is_sent;

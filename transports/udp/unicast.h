@@ -34,7 +34,7 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX]);
 
 // Sends the datagram to each guest (an unlisted node that has recently sent to this one), ignoring
 // errors. Returns whether at least one send succeeded.
-bool unicast_send_to_guests(const struct unicast *unicast, int fd, struct iovec parts[2],
-                            uint64_t now_ms);
+bool unicast_send_to_guests(const struct unicast *unicast, struct unicast_socket *sockets,
+                            struct iovec parts[2], uint64_t now_ms);
 
 #endif

@@ -4,13 +4,15 @@
 #include "os/endpoint.h"
 
 #include <errno.h>
+#include <linux/filter.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-// Sets the socket options. The send buffer is large because datagrams for a dead host stay in it
-// until ARP gives up. Fragmentation is enabled because many networks filter the ICMP messages of
-// path MTU discovery.
+enum { TYPE = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC };
+
+// Sets the socket options. Fragmentation is enabled because many networks filter the ICMP messages
+// of path MTU discovery.
 static bool set_up_socket(int fd, const union udp_address *at)
 {
     const struct udp_option both[] = {
@@ -26,11 +28,10 @@ static bool set_up_socket(int fd, const union udp_address *at)
            (!udp_is_ipv6(at) || udp_set_options(fd, v6, sizeof v6 / sizeof *v6));
 }
 
-// SO_REUSEADDR is deliberately not set: a second agent could then bind the same port and take the
-// first agent's datagrams.
+// The socket is bound without SO_REUSEADDR or SO_REUSEPORT, so that a second agent cannot bind the
+// same port and take the first agent's datagrams.
 int unicast_socket_open(const union udp_address *local, char error_text[HOST_REASON_MAX])
 {
-    enum { TYPE = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC };
     union udp_address at = *local;
     in_port_t port = at.v4.sin_port;
     if (udp_is_wildcard(&at)) {
@@ -59,6 +60,55 @@ int unicast_socket_open(const union udp_address *local, char error_text[HOST_REA
     return -1;
 }
 
+// Returns a send-only socket with the address and port of `fd`, or -1. The reuseport program
+// selects the port's first socket, `fd`, for every incoming datagram.
+static int open_sender(int fd)
+{
+    static const struct udp_option share = {SOL_SOCKET, SO_REUSEPORT, 1};
+    struct sock_filter first = BPF_STMT(BPF_RET | BPF_K, 0);
+    const struct sock_fprog program = {.len = 1, .filter = &first};
+    union udp_address at = {0};
+    socklen_t len = sizeof at;
+    int sender = getsockname(fd, &at.any, &len) == 0 ? socket(at.any.sa_family, TYPE, 0) : -1;
+    if (sender >= 0 &&
+        !(set_up_socket(sender, &at) && udp_set_options(fd, &share, 1) &&
+          udp_set_options(sender, &share, 1) && bind(sender, &at.any, len) == 0 &&
+          setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, &program, sizeof program) == 0)) {
+        close(sender);
+        return -1;
+    }
+    return sender;
+}
+
+void unicast_socket_close_sender(struct unicast_socket *sockets)
+{
+    if (sockets->sender_fd >= 0) {
+        close(sockets->sender_fd);
+        sockets->sender_fd = -1;
+    }
+}
+
+// Datagrams for a host that is switched off count against the send buffer until ARP or neighbour
+// discovery gives up, so a full buffer must not stop the datagrams for other hosts. Sending then
+// continues on a new socket. The kernel still bounds the queue of each neighbour and interface.
+static int send_message(struct unicast_socket *sockets, const struct msghdr *message)
+{
+    enum { FLAGS = MSG_DONTWAIT | MSG_NOSIGNAL };
+    if (sendmsg(sockets->sender_fd >= 0 ? sockets->sender_fd : sockets->fd, message, FLAGS) >= 0) {
+        return 0;
+    }
+    int error = errno;
+    if (error != EAGAIN && error != ENOBUFS) {
+        return error;
+    }
+    unicast_socket_close_sender(sockets);
+    sockets->sender_fd = open_sender(sockets->fd);
+    if (sockets->sender_fd < 0) {
+        return error;
+    }
+    return sendmsg(sockets->sender_fd, message, FLAGS) >= 0 ? 0 : errno;
+}
+
 static void set_source(struct msghdr *message, const union udp_address *from)
 {
     const struct in_pktinfo v4 = {.ipi_spec_dst = from->v4.sin_addr};
@@ -74,8 +124,8 @@ static void set_source(struct msghdr *message, const union udp_address *from)
 
 // IPv4 targets need no conversion: Linux accepts IPv4 destinations and control messages on a
 // dual-stack IPv6 socket.
-int unicast_socket_send(int fd, const union udp_address *target, const union udp_address *from,
-                        struct iovec parts[2])
+int unicast_socket_send(struct unicast_socket *sockets, const union udp_address *target,
+                        const union udp_address *from, struct iovec parts[2])
 {
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = {0};
     union udp_address to = *target;
@@ -85,5 +135,5 @@ int unicast_socket_send(int fd, const union udp_address *target, const union udp
         message.msg_control = control;
         set_source(&message, from);
     }
-    return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 ? 0 : errno;
+    return send_message(sockets, &message);
 }
