@@ -221,6 +221,69 @@ START_TEST(a_full_packet_comes_from_the_listed_address)
 }
 END_TEST
 
+// The peer list has only a loopback address of this host, and the kernel prefers `usual`.
+static const struct {
+    int family;
+    const char *address, *peer, *usual, *known;
+} aliases[] = {
+    {AF_INET, "10.77.0.9/24 dev eth0", "10.77.0.2", "10.77.0.1", "10.77.0.9"},
+    {AF_INET6, "fd77::9/64 dev eth0 nodad preferred_lft 0", "fd77::2", "fd77::1", "fd77::9"},
+};
+
+static void change_alias(const char *verb, int row)
+{
+    char line[128];
+    snprintf(line, sizeof line, "ip address %s %s", verb, aliases[row].address);
+    network_run(line);
+}
+
+static void check_source(struct node *node, int fd, const char *expected)
+{
+    char source[NI_MAXHOST];
+    host_say(&node->host, "g", "hello");
+    receive_far(fd, source);
+    ck_assert_str_eq(source, expected);
+}
+
+START_TEST(source_is_the_address_to_which_the_peer_sends)
+{
+    struct node a;
+    int fd = open_far(aliases[_i].family);
+    change_alias("add", _i);
+    start_up(&a, "0.0.0.0", 0, PEERS("127.0.1.1", aliases[_i].peer));
+    check_source(&a, fd, aliases[_i].usual);
+    send_far(fd, aliases[_i].known);
+    RUN_UNTIL(a.host.messages == 1, SOON_MS);
+    check_source(&a, fd, aliases[_i].known);
+    network_run("ip route add 10.99.0.0/24 via 10.77.0.2"); // causes a scan
+    hosts_run_for(300);
+    check_source(&a, fd, aliases[_i].known);
+    change_alias("delete", _i);
+    check_source(&a, fd, aliases[_i].usual);
+    host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
+// Each host sends from its first address, and the other host lists only the second.
+START_TEST(hosts_meet_though_both_default_to_an_unlisted_source)
+{
+    struct node a;
+    char source[NI_MAXHOST];
+    int fd = open_far(AF_INET);
+    network_run("ip address add 10.77.0.9/24 dev eth0");
+    network_run_far("ip address add 10.77.0.8/24 dev eth0");
+    start_up(&a, "0.0.0.0", 0, PEERS("127.0.1.1", "10.77.0.8"));
+    send_far(fd, "10.77.0.9");
+    RUN_UNTIL(contains(a.host.logs, "the last from 10.77.0.2"), SOON_MS);
+    check_source(&a, fd, "10.77.0.9");
+    receive_far(fd, source);
+    ck_assert_str_eq(source, "10.77.0.1");
+    host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
 // No host responds to ARP or neighbour discovery for the first two peers of each row.
 static const struct {
     int family;
@@ -426,6 +489,9 @@ int main(void)
                         sizeof sources / sizeof *sources);
     tcase_add_loop_test(tests, dead_peers_cost_a_living_peer_no_datagram, 0,
                         sizeof dead_peers / sizeof *dead_peers);
+    tcase_add_loop_test(tests, source_is_the_address_to_which_the_peer_sends, 0,
+                        sizeof aliases / sizeof *aliases);
+    tcase_add_test(tests, hosts_meet_though_both_default_to_an_unlisted_source);
     tcase_add_test(tests, a_guest_is_heard_and_answered);
     tcase_add_test(tests, a_quiet_guest_sends_keepalives);
     tcase_add_test(tests, a_full_list_of_guests_admits_one_when_another_closes);

@@ -73,9 +73,15 @@ static void read_packet_info(struct arrival *a, const struct cmsghdr *info)
     if (info->cmsg_level == IPPROTO_IP && info->cmsg_type == IP_PKTINFO) {
         memcpy(&v4, CMSG_DATA(info), sizeof v4);
         a->index = (unsigned)v4.ipi_ifindex;
+        a->to.v4 = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr = v4.ipi_addr};
     } else if (info->cmsg_level == IPPROTO_IPV6 && info->cmsg_type == IPV6_PKTINFO) {
         memcpy(&v6, CMSG_DATA(info), sizeof v6);
         a->index = v6.ipi6_ifindex;
+        a->to.v6 = (struct sockaddr_in6){
+            .sin6_family = AF_INET6,
+            .sin6_addr = v6.ipi6_addr,
+            .sin6_scope_id = IN6_IS_ADDR_LINKLOCAL(&v6.ipi6_addr) ? v6.ipi6_ifindex : 0};
+        peer_address_unmap(&a->to);
     }
 }
 
@@ -98,6 +104,7 @@ bool datagram_receive(int fd, struct arrival *a)
     a->len = (size_t)len;
     a->cut_off = (message.msg_flags & MSG_TRUNC) != 0;
     a->index = 0;
+    a->to = (union udp_address){0};
     peer_address_unmap(&a->from);
     struct cmsghdr *info = CMSG_FIRSTHDR(&message); // only IP(V6)_PKTINFO is enabled
     if (info != NULL) {

@@ -44,7 +44,8 @@ struct datagram_header {
 
 struct arrival {
     union udp_address from;
-    unsigned index; // index of the receiving interface
+    union udp_address to; // the destination address, without a port
+    unsigned index;       // index of the receiving interface
     bool cut_off;
     size_t len;
     uint8_t bytes[HEADER_BYTES + PACKET_BYTES];

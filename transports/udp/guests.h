@@ -12,7 +12,8 @@ enum { GUESTS_MAX = 32, GUEST_MS = 30000, KEEPALIVE_MS = 10000 };
 
 struct guest {
     union udp_address address;
-    uint64_t until_ms; // this node sends to `address` until then; 0: unused entry
+    union udp_address known_as; // the address of this host to which the guest sends
+    uint64_t until_ms;          // this node sends to `address` until then; 0: unused entry
 };
 
 struct guests {
@@ -22,7 +23,8 @@ struct guests {
 
 // Adds a sender that is not a configured peer (a "guest") to the list, or extends its expiry.
 // Returns false if the sender is new and the list is full; entries are never evicted early.
-bool guests_admit(struct guests *guests, const union udp_address *from, uint64_t now_ms);
+bool guests_admit(struct guests *guests, const union udp_address *from, const union udp_address *to,
+                  uint64_t now_ms);
 
 void guests_remove(struct guests *guests, const union udp_address *address);
 

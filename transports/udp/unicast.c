@@ -50,6 +50,7 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
 
 struct scan {
     struct unicast *unicast;
+    const struct unicast *before; // the state before this scan
     const struct ifaddrs *interfaces;
     bool has_others;  // the peer list contains an address other than this node's
     char *error_text; // the last reason why an address cannot be reached
@@ -136,18 +137,27 @@ static bool find_route(const struct scan *scan, struct unicast_target *target)
         return host_error(scan->error_text, "%s has no carrier; check the cable", owner->ifa_name);
     }
     const union udp_address *listed = find_listed_source(scan, &target->to);
-    if (listed != NULL && !peer_list_contains(&scan->unicast->peers, &source)) {
-        target->from = *listed;
-    }
+    bool is_source_listed = peer_list_contains(&scan->unicast->peers, &source);
+    target->from = listed != NULL && !is_source_listed ? *listed : source;
+    target->is_from_listed = listed != NULL || is_source_listed;
     return true;
+}
+
+static const struct unicast_target *find_target(const struct unicast *unicast,
+                                                const union udp_address *to)
+{
+    for (size_t i = 0; i < unicast->target_count; i++) {
+        if (peer_address_equal(&unicast->targets[i].to, to)) {
+            return &unicast->targets[i];
+        }
+    }
+    return NULL;
 }
 
 static void add_target(struct unicast *unicast, const struct unicast_target *target)
 {
-    for (size_t i = 0; i < unicast->target_count; i++) {
-        if (peer_address_equal(&unicast->targets[i].to, &target->to)) {
-            return;
-        }
+    if (find_target(unicast, &target->to) != NULL) {
+        return;
     }
     if (unicast->target_count == UNICAST_TARGETS_MAX) {
         char ip[INET6_ADDRSTRLEN];
@@ -182,6 +192,10 @@ static bool add_family(struct scan *scan, const struct listed_peer *peer, int fa
             continue;
         }
         scan->has_others |= has_family(scan->unicast, &target.to) || !is_own_name(scan, peer);
+        const struct unicast_target *old = find_target(scan->before, &target.to);
+        if (old != NULL) {
+            target.known_as = old->known_as;
+        }
         if (find_route(scan, &target)) {
             add_target(scan->unicast, &target);
             is_reachable = true;
@@ -200,7 +214,9 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
     if (getifaddrs(&interfaces) != 0) {
         return host_error(error_text, "the interfaces cannot be listed: %s", strerror(errno));
     }
-    struct scan scan = {.unicast = unicast, .interfaces = interfaces, .error_text = error_text};
+    const struct unicast before = *unicast;
+    struct scan scan = {
+        .unicast = unicast, .before = &before, .interfaces = interfaces, .error_text = error_text};
     unicast->target_count = 0;
     unicast->other_end[0] = '\0';
     for (size_t i = 0; i < unicast->peers.count; i++) {
@@ -223,6 +239,41 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
 
 // --- Sending -----------------------------------------------------------------------------------
 
+void unicast_learn_source(struct unicast *unicast, const union udp_address *sender,
+                          const union udp_address *receiver)
+{
+    unicast->known_as = *receiver;
+    for (size_t i = 0; i < unicast->target_count; i++) {
+        if (udp_is_same_ip(&unicast->targets[i].to.any, &sender->any)) {
+            unicast->targets[i].known_as = *receiver;
+        }
+    }
+}
+
+// Lets the kernel choose the source address if `from` fails, as when this host has lost it.
+static int send_preferring(struct unicast_socket *sockets, const union udp_address *to,
+                           const union udp_address *from, struct iovec parts[2])
+{
+    int error = unicast_socket_send(sockets, to, from, parts);
+    return error == 0 ? 0 : unicast_socket_send(sockets, to, &(union udp_address){0}, parts);
+}
+
+// The peer list lacks this host's address if its own name resolves to 127.0.1.1. A peer accepts the
+// address to which it sends. Until it has sent, it gets a second copy from the address that other
+// nodes use, so that two hosts that refuse each other's default source address still meet.
+int unicast_send(const struct unicast *unicast, struct unicast_socket *sockets,
+                 const struct unicast_target *target, struct iovec parts[2])
+{
+    const union udp_address *from = &target->from, *guess = &unicast->known_as;
+    if (!target->is_from_listed && target->known_as.any.sa_family != AF_UNSPEC) {
+        from = &target->known_as;
+    } else if (!target->is_from_listed && guess->any.sa_family != AF_UNSPEC &&
+               is_same_scope(guess, &target->to) && !udp_is_same_ip(&guess->any, &from->any)) {
+        unicast_socket_send(sockets, &target->to, guess, parts);
+    }
+    return send_preferring(sockets, &target->to, from, parts);
+}
+
 // Skips an unlisted sender whose address a DNS lookup has since added to the listed peers, because
 // that node would get each datagram twice.
 bool unicast_send_to_guests(const struct unicast *unicast, struct unicast_socket *sockets,
@@ -232,8 +283,7 @@ bool unicast_send_to_guests(const struct unicast *unicast, struct unicast_socket
     for (size_t i = 0; i < GUESTS_MAX; i++) {
         const struct guest *guest = &unicast->guests.list[i];
         if (guest->until_ms > now_ms && !peer_list_contains(&unicast->peers, &guest->address)) {
-            is_sent |=
-                unicast_socket_send(sockets, &guest->address, &(union udp_address){0}, parts) == 0;
+            is_sent |= send_preferring(sockets, &guest->address, &guest->known_as, parts) == 0;
         }
     }
     return is_sent;

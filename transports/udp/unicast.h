@@ -12,13 +12,16 @@ enum { UNICAST_TARGETS_MAX = 64 };
 
 struct unicast_target {
     union udp_address to;
-    union udp_address from; // source address; with AF_UNSPEC, the kernel chooses
+    union udp_address from;     // the source address that the peer list or the route selects
+    bool is_from_listed;        // the peer list contains `from`
+    union udp_address known_as; // the destination of this peer's last datagram, or AF_UNSPEC
 };
 
 struct unicast {
     union udp_address local; // the listening address given in the URL
     struct peer_list peers;
     struct guests guests;
+    union udp_address known_as; // the destination of the last datagram of any node, or AF_UNSPEC
     size_t target_count;
     struct unicast_target targets[UNICAST_TARGETS_MAX]; // all destinations except this node
     char other_end[INET6_ADDRSTRLEN]; // IP of the first non-loopback target, or ""
@@ -31,6 +34,14 @@ int unicast_configure(struct unicast *unicast, int port, char error_text[HOST_RE
 // Computes the list of destinations. Returns false, with an error message, if the link cannot be
 // used: an initial DNS lookup is still running, or other peers are listed and none can be reached.
 bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX]);
+
+// Records that `sender` has sent a datagram to this host's address `receiver`.
+void unicast_learn_source(struct unicast *unicast, const union udp_address *sender,
+                          const union udp_address *receiver);
+
+// Sends one datagram, given in two parts, to one target. Returns 0 or an errno.
+int unicast_send(const struct unicast *unicast, struct unicast_socket *sockets,
+                 const struct unicast_target *target, struct iovec parts[2]);
 
 // Sends the datagram to each guest (an unlisted node that has recently sent to this one), ignoring
 // errors. Returns whether at least one send succeeded.

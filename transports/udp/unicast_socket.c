@@ -19,9 +19,11 @@ static bool set_up_socket(int fd, const union udp_address *at)
         {SOL_SOCKET, SO_RCVBUF, UDP_BUFFER_BYTES},
         {SOL_SOCKET, SO_SNDBUF, UDP_BUFFER_BYTES},
         {IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT},
+        {IPPROTO_IP, IP_PKTINFO, !udp_is_ipv6(at)}, // an IPv6 socket reports IPv4 as mapped
     };
     const struct udp_option v6[] = {
         {IPPROTO_IPV6, IPV6_V6ONLY, 0},
+        {IPPROTO_IPV6, IPV6_RECVPKTINFO, 1},
         {IPPROTO_IPV6, IPV6_MTU, UDP_IPV6_MTU_BYTES},
     };
     return udp_set_options(fd, both, sizeof both / sizeof *both) &&
