@@ -194,6 +194,32 @@ START_TEST(an_unlisted_sender_is_refused)
 }
 END_TEST
 
+START_TEST(with_a_key_a_listed_host_may_send_from_any_port)
+{
+    struct node a, listed, translated, stranger;
+    prepare(&a, "127.0.0.1", 0, PEERS("127.0.0.2"));
+    a.host.config.is_encrypted = true;
+    host_open(&a.host);
+    host_join(&a.host, "g");
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    start_up(&listed, "127.0.0.2", 0, PEERS("127.0.0.1"));
+    start_up(&translated, "127.0.0.2", 7778, PEERS("127.0.0.1:7777"));
+    start_up(&stranger, "127.0.0.3", 0, PEERS("127.0.0.1"));
+    host_say(&stranger.host, "g", "unlisted");
+    RUN_UNTIL(contains(a.host.logs, "127.0.0.3 port 7777"), SOON_MS);
+    check_heard(&a, &translated);
+    check_heard(&translated, &a);
+    RUN_UNTIL(listed.host.messages == 1, SOON_MS);
+    ck_assert_int_eq(a.host.messages, 1);
+    ck_assert(!contains(a.host.logs, "without a key"));
+    ck_assert(contains(listed.host.logs, "without a key"));
+    host_stop(&a.host);
+    host_stop(&listed.host);
+    host_stop(&translated.host);
+    host_stop(&stranger.host);
+}
+END_TEST
+
 // The kernel would choose the host's other address in the first two rows.
 static const struct {
     int family;
@@ -492,6 +518,7 @@ int main(void)
     tcase_add_loop_test(tests, source_is_the_address_to_which_the_peer_sends, 0,
                         sizeof aliases / sizeof *aliases);
     tcase_add_test(tests, hosts_meet_though_both_default_to_an_unlisted_source);
+    tcase_add_test(tests, with_a_key_a_listed_host_may_send_from_any_port);
     tcase_add_test(tests, a_guest_is_heard_and_answered);
     tcase_add_test(tests, a_quiet_guest_sends_keepalives);
     tcase_add_test(tests, a_full_list_of_guests_admits_one_when_another_closes);

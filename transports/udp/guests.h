@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tracks guests: nodes that are not in the peer list but have recently sent to this node. A unicast
-// link sends to them too if its URL has `guests=yes`.
+// link sends to them too if its URL has `guests=yes`, or if it has a key and only their port is
+// unlisted.
 #ifndef TRANSPORTS_UDP_GUESTS_H
 #define TRANSPORTS_UDP_GUESTS_H
 

@@ -263,3 +263,15 @@ bool peer_list_contains(const struct peer_list *list, const union udp_address *a
     }
     return false;
 }
+
+bool peer_list_has_host(const struct peer_list *list, const union udp_address *address)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        for (size_t j = 0; j < list->peers[i].address_count; j++) {
+            if (udp_is_same_ip(&list->peers[i].addresses[j].any, &address->any)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

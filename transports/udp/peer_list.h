@@ -51,6 +51,9 @@ const struct listed_peer *peer_list_unknown(const struct peer_list *list);
 // Returns whether a listed peer has this address and port.
 bool peer_list_contains(const struct peer_list *list, const union udp_address *address);
 
+// Returns whether a listed peer has this IP address, with any port.
+bool peer_list_has_host(const struct peer_list *list, const union udp_address *address);
+
 // Returns whether both the IP addresses and the ports are equal.
 bool peer_address_equal(const union udp_address *one, const union udp_address *other);
 

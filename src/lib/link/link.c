@@ -444,7 +444,8 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                                   .name = config->name,
                                                   .prefix = config->prefix,
                                                   .incarnation = link->nonce,
-                                                  .keepalive_ns = config->keepalive_ns};
+                                                  .keepalive_ns = config->keepalive_ns,
+                                                  .is_encrypted = link->seal != NULL};
     for (unsigned i = 0; i < config->transport_count; i++) {
         transport_slot_init(&link->slots[i], config, i);
     }
@@ -513,18 +514,6 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     return error == ACTOR_OK ? open_transports(link, error_text, error_size) : error;
 }
 
-// Warns about UDP unicast without encryption: unlike multicast, it is reachable from outside the
-// LAN.
-static void warn_if_open_to_forgery(struct actor_link *link)
-{
-    const struct url *url = &link->config.transports[0].url;
-    if (link->seal == NULL && strcmp(url->scheme, "udp") == 0 && url_peer_count(url) > 0) {
-        link_log(link, ACTOR_LOG_WARNING,
-                 "unicast without a key: any host that forges a peer's address can take the role; "
-                 "use --key-file");
-    }
-}
-
 static void free_link(struct actor_link *link)
 {
     group_table_free(&link->group_table);
@@ -580,7 +569,6 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         free_link(link);
         return error;
     }
-    warn_if_open_to_forgery(link);
     *result = link;
     return ACTOR_OK;
 }
