@@ -106,7 +106,8 @@ struct actor_transport_config {
     const char *prefix;                         // the prefix of all group names
     uint64_t incarnation; // random; distinguishes this process from others with the same name
     int64_t keepalive_ns;
-    bool is_encrypted; // the host authenticates every packet, and drops copies
+    bool is_encrypted;           // the host authenticates every packet, and drops copies
+    const char *state_directory; // for files that outlive the process; NULL: none
 };
 
 // The packet encoding. Python nodes use CBOR on MQTT and MessagePack on Serf.

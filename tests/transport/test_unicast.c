@@ -444,6 +444,74 @@ START_TEST(without_a_name_service_a_node_does_not_start_alone)
 }
 END_TEST
 
+static void start_with_state(struct node *node, const char *directory)
+{
+    prepare(node, "127.0.0.2", 0, PEERS("a", "b"));
+    node->host.config.state_directory = directory;
+    host_open(&node->host);
+    host_join(&node->host, "g");
+}
+
+static bool file_contains(const char *path, const char *part)
+{
+    char text[256] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    ck_assert_int_ge(read(fd, text, sizeof text - 1), 0);
+    close(fd);
+    return contains(text, part);
+}
+
+// The name server of the second start receives queries and never responds.
+START_TEST(stored_addresses_start_the_link_without_a_name_service)
+{
+    struct node a, b;
+    struct endpoint server;
+    char directory[] = "/tmp/test_unicast.XXXXXX", path[128];
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    snprintf(path, sizeof path, "%s/127.0.0.2+127.0.0.2+7777.addresses", directory);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    rewrite(fd, "\n\377\nb\nb nonsense\nb 127.0.0.9\nother 127.0.0.8\nb 127.0");
+    close(fd);
+    use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files dns\n");
+    rewrite(cover("/etc/resolv.conf"), "nameserver 127.0.0.1\noptions timeout:30 attempts:1\n");
+    start_with_state(&a, directory);
+    RUN_UNTIL(file_contains(path, "a 127.0.0.2\nb 127.0.0.3\n"), SOON_MS);
+    ck_assert(!file_contains(path, "127.0.0.9"));
+    host_stop(&a.host);
+
+    fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    ck_assert(endpoint_from_ip(&server, "127.0.0.1", 53));
+    ck_assert_int_eq(bind(fd, &server.any, server.len), 0);
+    rewrite(hosts_fd, "");
+    start_with_state(&a, directory);
+    start_up(&b, "127.0.0.3", 0, PEERS("127.0.0.2"));
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    check_heard(&a, &b);
+    check_heard(&b, &a);
+    host_stop(&a.host);
+    host_stop(&b.host);
+    close(fd);
+    ck_assert(remove_tree(directory));
+}
+END_TEST
+
+START_TEST(unwritable_state_directory_is_logged_and_the_link_works)
+{
+    struct node a, stranger;
+    use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files\n");
+    start_with_state(&a, "/dev/null");
+    start_up(&stranger, "127.0.0.4", 0, PEERS("127.0.0.2")); // its packets cause new lookups
+    RUN_UNTIL(!is_heard(&a, &stranger, 0) && contains(a.host.logs, "cannot write /dev/null/"),
+              SOON_MS);
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    host_stop(&a.host);
+    host_stop(&stranger.host);
+}
+END_TEST
+
 static void start_with_guests(struct node *node)
 {
     prepare(node, "127.0.0.1", PORT, PEERS("127.0.0.1"));
@@ -528,6 +596,8 @@ int main(void)
     tcase_add_test(tests, names_are_resolved_again_and_a_failure_keeps_the_address);
     tcase_add_test(tests, a_host_with_both_families_gets_one_copy);
     tcase_add_test(tests, without_a_name_service_a_node_does_not_start_alone);
+    tcase_add_test(tests, stored_addresses_start_the_link_without_a_name_service);
+    tcase_add_test(tests, unwritable_state_directory_is_logged_and_the_link_works);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

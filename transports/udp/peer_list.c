@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "peer_list.h"
 
+#include "address_file.h"
 #include "format/url.h"
 #include "os/endpoint.h"
 #include "os/resolver.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,8 +57,83 @@ static void add_address(struct listed_peer *peer, const struct sockaddr *from, s
     memset(&address, 0, sizeof address);
     memcpy(&address, from, len < sizeof address ? len : sizeof address);
     peer_address_unmap(&address);
-    if (is_unicast(&address) && peer->address_count < PEER_ADDRESSES_MAX) {
+    if (is_unicast(&address) && !has_address(peer, &address) &&
+        peer->address_count < PEER_ADDRESSES_MAX) {
         peer->addresses[peer->address_count++] = address;
+    }
+}
+
+// --- Stored addresses --------------------------------------------------------------------------
+
+// A link-local address is of no use without its interface, whose index may change at a restart.
+static void on_stored(void *context, const char *name, const char *ip)
+{
+    struct peer_list *list = context;
+    for (struct listed_peer *peer = list->peers; peer < list->peers + list->count; peer++) {
+        struct endpoint stored;
+        if (peer->is_name && strcmp(peer->host, name) == 0 &&
+            endpoint_from_ip(&stored, ip, peer->port) &&
+            !(stored.any.sa_family == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&stored.v6.sin6_addr))) {
+            add_address(peer, &stored.any, stored.len);
+        }
+    }
+}
+
+// The file's name identifies the node and the link, because several may share the directory.
+static int load_addresses(struct peer_list *list, int port, char error_text[HOST_REASON_MAX])
+{
+    const struct actor_transport_config *config = list->config;
+    char path[PATH_MAX];
+    if (config->state_directory == NULL || !peer_list_has_names(list)) {
+        return 0;
+    }
+    snprintf(path, sizeof path, "%s/%s+%s+%d.addresses", config->state_directory, config->name,
+             config->address, port);
+    list->file = address_file_new(path);
+    if (list->file == NULL) {
+        host_error(error_text, "out of memory");
+        return -ENOMEM;
+    }
+    address_file_read(list->file, on_stored, list);
+    return 0;
+}
+
+// Returns the content of the address file, which the caller frees, or NULL if out of memory.
+static char *format_addresses(const struct peer_list *list)
+{
+    char *text = NULL, ip[INET6_ADDRSTRLEN];
+    size_t len;
+    FILE *stream = open_memstream(&text, &len);
+    if (stream == NULL) {
+        return NULL;
+    }
+    for (const struct listed_peer *peer = list->peers; peer < list->peers + list->count; peer++) {
+        for (size_t i = 0; peer->is_name && i < peer->address_count; i++) {
+            endpoint_format_ip(&peer->addresses[i].any, ip);
+            fprintf(stream, "%s %s\n", peer->host, ip);
+        }
+    }
+    fclose(stream);
+    return text;
+}
+
+// Call after each successful lookup, so that a failed write is logged and repeated.
+static void store_addresses(struct peer_list *list, bool has_changed)
+{
+    if (list->file == NULL) {
+        return;
+    }
+    int error = address_file_error(list->file);
+    if (error != 0 && error != list->file_error) {
+        host_log(list->config, ACTOR_LOG_WARNING,
+                 "cannot write %s: %s; until the state directory is writable, a restart needs the "
+                 "name service",
+                 address_file_path(list->file), strerror(error));
+    }
+    list->file_error = error;
+    char *text = has_changed || error != 0 ? format_addresses(list) : NULL;
+    if (text != NULL) {
+        address_file_write(list->file, text);
     }
 }
 
@@ -129,7 +206,7 @@ int peer_list_open(struct peer_list *list, int port, char error_text[HOST_REASON
             return -EINVAL;
         }
     }
-    return 0;
+    return load_addresses(list, port, error_text);
 }
 
 void peer_list_close(struct peer_list *list)
@@ -137,6 +214,8 @@ void peer_list_close(struct peer_list *list)
     for (size_t i = 0; i < list->count; i++) {
         resolver_cancel(list->peers[i].resolver);
     }
+    address_file_free(list->file);
+    list->file = NULL;
     free(list->peers);
     list->peers = NULL;
     list->count = 0;
@@ -181,7 +260,9 @@ static void on_resolved(void *context, int error, struct addrinfo *found)
     peer->resolver = NULL;
     peer->error = error;
     if (found != NULL) {
-        has_changed |= replace_addresses(peer, found);
+        bool has_moved = replace_addresses(peer, found);
+        has_changed |= has_moved;
+        store_addresses(peer->list, has_moved);
         freeaddrinfo(found);
     }
     if (has_changed) {
@@ -221,7 +302,7 @@ bool peer_list_has_names(const struct peer_list *list)
 const struct listed_peer *peer_list_pending(const struct peer_list *list)
 {
     for (size_t i = 0; i < list->count; i++) {
-        if (list->peers[i].is_pending) {
+        if (list->peers[i].is_pending && list->peers[i].address_count == 0) {
             return &list->peers[i];
         }
     }

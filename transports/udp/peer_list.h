@@ -27,10 +27,13 @@ struct peer_list {
     void *context;
     size_t count;
     struct listed_peer *peers;
+    struct address_file *file; // NULL: addresses are not stored
+    int file_error;            // the last write error that was logged
 };
 
-// Parses the `peer` options in list->config. `port` is used for peers that name no port. Returns 0,
-// -EINVAL with a message, or -ENOMEM. Call peer_list_close() even after an error.
+// Parses the `peer` options in list->config. `port` is used for peers that name no port. Names
+// start with the addresses in the state directory, if any. Returns 0, -EINVAL with a message, or
+// -ENOMEM. Call peer_list_close() even after an error.
 int peer_list_open(struct peer_list *list, int port, char error_text[HOST_REASON_MAX]);
 
 // Cancels the DNS lookups and frees the peers. Safe to call on a zero-initialized list.
@@ -41,7 +44,8 @@ void peer_list_resolve(struct peer_list *list);
 
 bool peer_list_has_names(const struct peer_list *list);
 
-// Returns the first peer whose initial DNS lookup has not finished, or NULL.
+// Returns the first peer that has no stored address and whose initial DNS lookup has not finished,
+// or NULL.
 const struct listed_peer *peer_list_pending(const struct peer_list *list);
 
 // Returns the first peer that has no address because the name service has failed, or NULL. A reply

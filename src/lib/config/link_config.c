@@ -254,6 +254,11 @@ int actor_link_config_set_keys(struct actor_link_config *config, const char *pat
     return set_file(config, __func__, offsetof(struct actor_link_config, keys_file), path);
 }
 
+int actor_link_config_set_state_directory(struct actor_link_config *config, const char *path)
+{
+    return set_file(config, __func__, offsetof(struct actor_link_config, state_directory), path);
+}
+
 int actor_link_config_set_ca(struct actor_link_config *config, const char *path)
 {
     return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].ca_file),

@@ -42,9 +42,10 @@ struct transport_settings {
 struct actor_link_config {
     char name[NAME_MAX_BYTES + 1];
     char prefix[PREFIX_MAX + 1];
-    char keys_file[FILE_MAX + 1];  // the keys for packet encryption; "": none
-    char address[ADDRESS_MAX + 1]; // the announced address or its interface; "": automatic
-    char uuid[NAME_MAX_BYTES + 1]; // "": the node's name
+    char keys_file[FILE_MAX + 1];       // the keys for packet encryption; "": none
+    char state_directory[FILE_MAX + 1]; // "": none
+    char address[ADDRESS_MAX + 1];      // the announced address or its interface; "": automatic
+    char uuid[NAME_MAX_BYTES + 1];      // "": the node's name
     int64_t keepalive_ns;
     int tag_count;
     struct tag tags[TAGS_MAX];

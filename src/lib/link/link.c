@@ -438,6 +438,7 @@ static int open_bond(struct actor_link *link, char *error_text, size_t error_siz
 static int open_transports(struct actor_link *link, char *error_text, size_t error_size)
 {
     const struct actor_link_config *config = &link->config;
+    const char *directory = config->state_directory;
     const struct actor_transport_config common = {.loop = &link->loop,
                                                   .host_ops = &host_ops,
                                                   .host = link,
@@ -445,7 +446,9 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                                   .prefix = config->prefix,
                                                   .incarnation = link->nonce,
                                                   .keepalive_ns = config->keepalive_ns,
-                                                  .is_encrypted = link->seal != NULL};
+                                                  .is_encrypted = link->seal != NULL,
+                                                  .state_directory =
+                                                      directory[0] != '\0' ? directory : NULL};
     for (unsigned i = 0; i < config->transport_count; i++) {
         transport_slot_init(&link->slots[i], config, i);
     }
