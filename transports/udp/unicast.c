@@ -138,7 +138,10 @@ static bool find_route(const struct scan *scan, struct unicast_target *target)
     }
     const union udp_address *listed = find_listed_source(scan, &target->to);
     bool is_source_listed = peer_list_contains(&scan->unicast->peers, &source);
-    target->from = listed != NULL && !is_source_listed ? *listed : source;
+    if (listed != NULL && !is_source_listed) {
+        target->from = *listed;
+    }
+    target->usual = source;
     target->is_from_listed = listed != NULL || is_source_listed;
     return true;
 }
@@ -255,7 +258,9 @@ static int send_preferring(struct unicast_socket *sockets, const union udp_addre
                            const union udp_address *from, struct iovec parts[2])
 {
     int error = unicast_socket_send(sockets, to, from, parts);
-    return error == 0 ? 0 : unicast_socket_send(sockets, to, &(union udp_address){0}, parts);
+    return error == 0 || from->any.sa_family == AF_UNSPEC
+               ? error
+               : unicast_socket_send(sockets, to, &(union udp_address){0}, parts);
 }
 
 // The peer list lacks this host's address if its own name resolves to 127.0.1.1. A peer accepts the
@@ -268,7 +273,8 @@ int unicast_send(const struct unicast *unicast, struct unicast_socket *sockets,
     if (!target->is_from_listed && target->known_as.any.sa_family != AF_UNSPEC) {
         from = &target->known_as;
     } else if (!target->is_from_listed && guess->any.sa_family != AF_UNSPEC &&
-               is_same_scope(guess, &target->to) && !udp_is_same_ip(&guess->any, &from->any)) {
+               is_same_scope(guess, &target->to) &&
+               !udp_is_same_ip(&guess->any, &target->usual.any)) {
         unicast_socket_send(sockets, &target->to, guess, parts);
     }
     return send_preferring(sockets, &target->to, from, parts);

@@ -12,8 +12,9 @@ enum { UNICAST_TARGETS_MAX = 64 };
 
 struct unicast_target {
     union udp_address to;
-    union udp_address from;     // the source address that the peer list or the route selects
-    bool is_from_listed;        // the peer list contains `from`
+    union udp_address usual;    // the source address that the kernel selects
+    union udp_address from;     // a listed source address to use instead, or AF_UNSPEC
+    bool is_from_listed;        // the peer list contains `usual` or `from`
     union udp_address known_as; // the destination of this peer's last datagram, or AF_UNSPEC
 };
 
