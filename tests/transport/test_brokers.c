@@ -7,20 +7,25 @@
 #include "fake_broker.h"
 #include "host.h"
 #include "mosquitto.h"
+#include "os/endpoint.h"
 #include "process.h"
 #include "transports/transports.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 
 static struct host a;
 static struct fake_broker fake;
 
 // --- Names: each "dead" in front stands for an address at which nobody listens -------------------
+
+static atomic_int paho_lookups; // of names, by the thread that serves all of Paho's clients
 
 static struct addrinfo *add_address(const char *text, const char *service, struct addrinfo *next)
 {
@@ -38,7 +43,10 @@ static struct addrinfo *add_address(const char *text, const char *service, struc
 int getaddrinfo(const char *restrict host, const char *restrict service,
                 const struct addrinfo *restrict hints, struct addrinfo **restrict found)
 {
+    char thread[16] = "";
     (void)hints;
+    prctl(PR_GET_NAME, thread);
+    paho_lookups += contains(thread, "MQTTAsync") && !endpoint_is_ip(host);
     *found = add_address("127.0.0.1", service, NULL);
     for (; strncmp(host, "dead.", 5) == 0; host += 5) {
         *found = add_address("127.0.0.2", service, *found);
@@ -557,6 +565,74 @@ START_TEST(a_websocket_may_have_tls_and_a_protocol_be_named)
 }
 END_TEST
 
+// --- Two links in one process --------------------------------------------------------------------
+
+static const char *const schemes[] = {"mqtt", "ws", "mqtts", "wss"};
+
+static void run_for_scheme(const char *scheme)
+{
+    bool is_websocket = scheme[0] == 'w';
+    if (strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0) {
+        run_with_tls(-1, 1, true, is_websocket ? websockets() : "");
+    } else {
+        mosquitto_run(&broker, is_websocket ? websockets() : "allow_anonymous true\n");
+    }
+    a.config.scheme = scheme;
+}
+
+// Opens a link to a port where no broker listens.
+static void open_other_link(struct host *other)
+{
+    host_prepare(other, &transport_mqtt, "other");
+    other->config.address = "127.0.0.1";
+    other->config.port = free_port(SOCK_STREAM);
+    host_open(other);
+}
+
+// Without this lookup, the count in the next test would prove nothing.
+START_TEST(single_tls_link_lets_paho_resolve_the_name)
+{
+    run_for_scheme("mqtts");
+    come_up();
+    ck_assert_int_gt(paho_lookups, 0);
+}
+END_TEST
+
+// A lookup in Paho's thread stalls every link for as long as the name server takes.
+START_TEST(paho_resolves_no_name_beside_another_link)
+{
+    static const char packet[4096];
+    struct host other;
+    run_for_scheme(schemes[_i]);
+    open_other_link(&other);
+    come_up();
+    for (int i = 0; i < 10; i++) {
+        ck_assert_int_eq(host_send(&a, "g", packet, sizeof packet), 0);
+    }
+    settle();
+    mosquitto_kill(&broker);
+    RUN_UNTIL(contains(a.reasons, "Connection refused"), 2 * SOON_MS);
+    run_for_scheme(schemes[_i]);
+    RUN_UNTIL(a.is_up, 3 * SOON_MS);
+    ck_assert_int_eq(paho_lookups, 0);
+    host_stop(&other);
+}
+END_TEST
+
+START_TEST(tls_verifies_the_name_beside_another_link)
+{
+    struct host other;
+    run_for_scheme(schemes[_i]);
+    open_other_link(&other);
+    a.config.address = "wrong.localhost";
+    host_open(&a);
+    RUN_UNTIL(contains(a.reasons, "the certificate is for another name"), 2 * SOON_MS);
+    ck_assert_int_eq(a.ups, 0);
+    ck_assert_int_eq(paho_lookups, 0);
+    host_stop(&other);
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name, void (*before)(void), void (*after)(void))
 {
     TCase *tests = tcase_create(name);
@@ -605,6 +681,10 @@ int main(void)
     tcase_add_loop_test(tests, each_fault_of_tls_has_its_name, 0, COUNT(faults));
     tcase_add_test(tests, a_port_without_tls_is_told);
     tcase_add_loop_test(tests, a_websocket_may_have_tls_and_a_protocol_be_named, 0, 2);
+    tests = add_case(suite, "two links", setup_real, teardown_real);
+    tcase_add_test(tests, single_tls_link_lets_paho_resolve_the_name);
+    tcase_add_loop_test(tests, paho_resolves_no_name_beside_another_link, 0, COUNT(schemes));
+    tcase_add_loop_test(tests, tls_verifies_the_name_beside_another_link, 2, COUNT(schemes));
 
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

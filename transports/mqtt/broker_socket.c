@@ -38,15 +38,15 @@ static int next_socket(DIR *descriptors, unsigned *port)
     return -1;
 }
 
-static bool is_connected_to(int fd, const struct mqtt_addresses *broker)
+static bool is_connected_to(int fd, const struct mqtt_address *peers, size_t count)
 {
     struct sockaddr_storage peer = {0};
     socklen_t len = sizeof peer;
     if (getpeername(fd, (struct sockaddr *)&peer, &len) != 0) {
         return false;
     }
-    for (size_t i = 0; i < broker->count; i++) {
-        if (broker->list[i].len == len && memcmp(&broker->list[i].socket, &peer, len) == 0) {
+    for (size_t i = 0; i < count; i++) {
+        if (peers[i].len == len && memcmp(&peers[i].socket, &peer, len) == 0) {
             return true;
         }
     }
@@ -57,6 +57,11 @@ static void enable(int fd, int tcp_option)
 {
     const int on = 1;
     setsockopt(fd, IPPROTO_TCP, tcp_option, &on, sizeof on);
+}
+
+void mqtt_socket_disable_delay(int fd)
+{
+    enable(fd, TCP_NODELAY);
 }
 
 void mqtt_socket_prepare(struct mqtt_socket *socket)
@@ -74,7 +79,8 @@ void mqtt_socket_prepare(struct mqtt_socket *socket)
     closedir(descriptors);
 }
 
-void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_addresses *broker)
+void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
+                           size_t count)
 {
     unsigned port;
     int fd, found = 0;
@@ -84,19 +90,19 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
     }
     while ((fd = next_socket(descriptors, &port)) >= 0) {
         bool is_old = (socket->old_ports[port / 8] & 1U << port % 8) != 0;
-        if (!is_old && is_connected_to(fd, broker)) {
+        if (!is_old && is_connected_to(fd, peers, count)) {
             fcntl(fd, F_SETFD, FD_CLOEXEC);
-            enable(fd, TCP_NODELAY);
+            mqtt_socket_disable_delay(fd);
             socket->fd = ++found == 1 ? fd : -1;
         }
     }
     closedir(descriptors);
 }
 
-void mqtt_socket_acknowledge(const struct mqtt_socket *socket)
+void mqtt_socket_acknowledge(int fd)
 {
-    if (socket->fd >= 0) {
+    if (fd >= 0) {
         // TCP_QUICKACK is not permanent, so it must be set again each time.
-        enable(socket->fd, TCP_QUICKACK);
+        enable(fd, TCP_QUICKACK);
     }
 }

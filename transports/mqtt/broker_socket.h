@@ -18,13 +18,17 @@ struct mqtt_socket {
 // connecting.
 void mqtt_socket_prepare(struct mqtt_socket *socket);
 
-// Finds the socket that Paho has just connected to the broker, and sets close-on-exec and
+// Finds the socket that Paho has just connected to one of `peers`, and sets close-on-exec and
 // TCP_NODELAY on it. If several new sockets match, all get the options, and `socket->fd` stays -1.
-void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_addresses *broker);
+void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
+                           size_t count);
+
+// Sets TCP_NODELAY.
+void mqtt_socket_disable_delay(int fd);
 
 // Makes the kernel send a TCP ACK for received data now, instead of up to 40 ms later. Most brokers
 // hold a small packet back until the previous packet is acknowledged (Nagle's algorithm). Call only
-// while the connection is open.
-void mqtt_socket_acknowledge(const struct mqtt_socket *socket);
+// while the connection is open. Ignores -1.
+void mqtt_socket_acknowledge(int fd);
 
 #endif

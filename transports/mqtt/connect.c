@@ -9,8 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { CONNECT_MS = 1000 };
-
 static void add_family(struct mqtt_addresses *addresses, const struct addrinfo *found, bool ipv4)
 {
     for (; found != NULL && addresses->count < MQTT_ADDRESSES_MAX; found = found->ai_next) {
@@ -71,7 +69,7 @@ void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answe
     addresses->chosen += !has_answered;
 }
 
-int mqtt_connect_socket(const struct mqtt_address *address)
+int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms)
 {
     int fd = socket(address->socket.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
@@ -83,7 +81,7 @@ int mqtt_connect_socket(const struct mqtt_address *address)
     if (connect(fd, (const struct sockaddr *)&address->socket, address->len) != 0 &&
         errno != EINPROGRESS) {
         error = errno;
-    } else if (poll(&pending, 1, CONNECT_MS) == 0) {
+    } else if (poll(&pending, 1, timeout_ms) == 0) {
         error = ETIMEDOUT;
     } else {
         getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -98,7 +96,7 @@ int mqtt_connect_socket(const struct mqtt_address *address)
 
 int mqtt_connect_probe(const struct mqtt_address *address)
 {
-    int fd = mqtt_connect_socket(address);
+    int fd = mqtt_connect_socket(address, MQTT_PROBE_MS);
     if (fd < 0) {
         return errno;
     }

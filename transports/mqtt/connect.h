@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-enum { MQTT_ADDRESSES_MAX = 16 };
+enum { MQTT_ADDRESSES_MAX = 16, MQTT_PROBE_MS = 1000 };
 
 struct mqtt_address {
     struct sockaddr_storage socket;
@@ -36,8 +36,8 @@ void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answe
 
 // Probes an address by connecting and closing at once. Returns 0 or an errno.
 int mqtt_connect_probe(const struct mqtt_address *address);
-// Connects with a timeout of one second. Returns a non-blocking socket, or -1 with errno set.
-int mqtt_connect_socket(const struct mqtt_address *address);
+// Returns a connected, non-blocking socket, or -1 with errno set.
+int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms);
 // Formats the address in numeric form.
 void mqtt_address_format(const struct mqtt_address *address, char *text, size_t size);
 

@@ -483,6 +483,7 @@ static void free_secret(char *secret)
 
 static void dispose(struct mqtt_worker *worker)
 {
+    mqtt_paho_count_user(-1);
     free_all(&worker->requests);
     free_all(&worker->in_flight);
     free_all(&worker->results);
@@ -585,6 +586,7 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     if (worker == NULL) {
         return NULL;
     }
+    mqtt_paho_count_user(1);
     init_lock(worker);
     TAILQ_INIT(&worker->requests);
     TAILQ_INIT(&worker->in_flight);
