@@ -4,27 +4,38 @@
 
 #include <string.h>
 
-static const struct actor_transport_ops *const built_in[] = {
-    &transport_local,
+static const struct actor_transport_info *const built_in[] = {
+    &transport_local_info,
 #ifdef HAVE_MQTT
-    &transport_mqtt,
+    &transport_mqtt_info,
 #endif
 #ifdef HAVE_SERF
-    &transport_serf,
+    &transport_serf_info,
 #endif
 #ifdef HAVE_UDP
-    &transport_udp,
+    &transport_udp_info,
 #endif
 };
 
-const struct actor_transport_ops *actor_transport_find(const char *scheme)
+static const struct actor_transport_info *find(const char *scheme, size_t len)
 {
     for (size_t i = 0; i < sizeof built_in / sizeof *built_in; i++) {
-        for (const char *const *known = built_in[i]->schemes; *known != NULL; known++) {
-            if (strcmp(*known, scheme) == 0) {
+        for (const char *const *known = built_in[i]->ops->schemes; *known != NULL; known++) {
+            if (strlen(*known) == len && memcmp(*known, scheme, len) == 0) {
                 return built_in[i];
             }
         }
     }
     return NULL;
+}
+
+const struct actor_transport_ops *actor_transport_find(const char *scheme)
+{
+    const struct actor_transport_info *info = find(scheme, strlen(scheme));
+    return info != NULL ? info->ops : NULL;
+}
+
+const struct actor_transport_info *actor_transport_describe(const char *url)
+{
+    return url != NULL ? find(url, strcspn(url, ":")) : NULL;
 }

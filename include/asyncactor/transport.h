@@ -179,6 +179,27 @@ struct actor_transport_ops {
 // Returns the built-in transport for a URL scheme, or NULL if this build has none.
 const struct actor_transport_ops *actor_transport_find(const char *scheme);
 
+// Facts about a built-in transport that a program needs before it opens a link. They are separate
+// from actor_transport_ops, which programs allocate and which therefore cannot grow. Only the
+// library allocates this struct. For each flag, false is the cautious value.
+struct actor_transport_info {
+    const struct actor_transport_ops *ops;
+    // The transport reports at once that a node's process has died, so a failover need not wait for
+    // the lease to expire.
+    bool detects_crashes;
+    // A lost packet does not delay later ones, as it does over TCP, so a shorter gap is enough.
+    bool is_datagram;
+    // Validates the settings without connecting. Returns a static error message, or NULL. May be
+    // NULL only if open() disturbs no running node as long as no group is joined.
+    const char *(*check)(const struct actor_transport_config *config);
+    // Returns a static warning about a known limit of the scheme, or NULL. May be NULL.
+    const char *(*warning)(const char *scheme);
+};
+
+// Returns the facts about the built-in transport for `url`, of which only the scheme is read, or
+// NULL if this build has no such transport.
+const struct actor_transport_info *actor_transport_describe(const char *url);
+
 #ifdef __cplusplus
 }
 #endif

@@ -40,27 +40,13 @@ static void close_stub(struct actor_transport *transport, bool orderly)
     uv_close((uv_handle_t *)&transport->handle, on_stub_closed);
 }
 
-// Replaces open() of the MQTT and Serf transports, and only validates the options. The real open()
-// connects at once, and a second connection with the same client identifier would make the broker
-// disconnect the running agent.
+// Replaces a transport's open(), and only validates the settings. The real open() connects at once,
+// and a second connection with the same client identifier would make a broker disconnect the
+// running agent.
 static int open_stub(struct actor_transport **transport,
                      const struct actor_transport_config *config, char *why, size_t why_size)
 {
-    const char *scheme = config->scheme, *error = NULL;
-    bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
-    if (strcmp(scheme, "serf") == 0 && config->user != NULL) {
-        error = "Serf takes a key but no user name: serf://:KEY@HOST";
-    }
-    for (const struct actor_transport_option *option = config->options; option->key != NULL;
-         option++) {
-        const char *value = option->value;
-        if (strcmp(option->key, "alpn") == 0 && (!has_tls || value[0] == '\0')) {
-            error = "alpn must be a protocol name, and requires mqtts or wss";
-        } else if (strcmp(option->key, "path") == 0 &&
-                   (scheme[0] != 'w' || value[0] != '/' || strpbrk(value, " \r\n") != NULL)) {
-            error = "path must begin with a slash, must not contain spaces, and requires ws or wss";
-        }
-    }
+    const char *error = actor_transport_describe(config->scheme)->check(config);
     *transport = error == NULL ? calloc(1, sizeof **transport) : NULL;
     if (*transport == NULL) {
         snprintf(why, why_size, "%s", error != NULL ? error : "out of memory");
@@ -70,17 +56,14 @@ static int open_stub(struct actor_transport **transport,
     return uv_idle_init(config->loop, &(*transport)->handle);
 }
 
-// Replaces the transport of `url` with a stub that never connects. The schemes "udp" and "local"
-// need no stub, because they send nothing until a group is joined. One static stub is enough,
-// because the transports that need it, MQTT and Serf, cannot be combined.
+// Replaces the transport of `url` with a stub that never connects, if it has a check() function.
+// One static stub is enough, because the transports that have one cannot be combined.
 static void install_stub(struct actor_link_config *config, const char *url)
 {
     static struct actor_transport_ops stub_ops;
-    char scheme[16];
-    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
-    const struct actor_transport_ops *ops = actor_transport_find(scheme);
-    if (ops != NULL && strcmp(scheme, "udp") != 0 && strcmp(scheme, "local") != 0) {
-        stub_ops = *ops; // only open() and close() are called during the check
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    if (info != NULL && info->check != NULL) {
+        stub_ops = *info->ops; // only open() and close() are called during the check
         stub_ops.open = open_stub;
         stub_ops.close = close_stub;
         actor_link_config_set_transport(config, &stub_ops);

@@ -149,16 +149,19 @@ static const char *link_error(const struct settings *settings, int error)
 // message, or NULL.
 static const char *note_url(struct settings *settings, const char *url, int error)
 {
-    static char message[96];
-    char scheme[16];
     if (error != ACTOR_OK) {
         return actor_link_config_why(settings->link);
     }
-    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
-    settings->lacks_crash_detection |= strcmp(scheme, "udp") == 0 || strcmp(scheme, "serf") == 0;
-    snprintf(message, sizeof message,
-             "URL %s: this build has no such transport; check the spelling", scheme);
-    return actor_transport_find(scheme) != NULL ? NULL : message;
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    if (info == NULL) {
+        static char message[96];
+        snprintf(message, sizeof message,
+                 "URL %.*s: this build has no such transport; check the spelling",
+                 (int)strcspn(url, ":"), url);
+        return message;
+    }
+    settings->lacks_crash_detection |= !info->detects_crashes;
+    return NULL;
 }
 
 const char *option_set_transport(const struct option_value *value)
@@ -264,7 +267,8 @@ const char *option_set_topics(const struct option_value *value)
 
 const char *option_check_broker(const struct option_value *value)
 {
-    return strncmp(value->text, "mqtt", 4) == 0 || strncmp(value->text, "ws", 2) == 0
+    const struct actor_transport_info *info = actor_transport_describe(value->text);
+    return info != NULL && info->ops->publish != NULL
                ? NULL
                : "must be mqtt://, mqtts://, ws:// or wss://";
 }

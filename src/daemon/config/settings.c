@@ -6,6 +6,8 @@
 #include "raw_values.h"
 #include "util/time_units.h"
 
+#include "asyncactor/transport.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +27,8 @@ static const struct {
 
 static bool is_tcp_url(const char *url)
 {
-    return url != NULL && strncmp(url, "udp:", 4) != 0 && strncmp(url, "local:", 6) != 0;
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    return info != NULL && !info->is_datagram;
 }
 
 // Whether the main transport or any redundant link uses TCP. One such link is enough to need the
