@@ -98,6 +98,29 @@ void preflight_links(const struct settings *settings, struct diagnostics *errors
     }
 }
 
+static void warn_about_url(const char *url, const char *where, struct diagnostics *warnings)
+{
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    if (info == NULL || info->warning == NULL) {
+        return;
+    }
+    char scheme[16];
+    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
+    const char *warning = info->warning(scheme);
+    if (warning != NULL) {
+        diagnostics_add(warnings, where, "%s", warning);
+    }
+}
+
+static void warn_about_links(const struct settings *settings, struct diagnostics *warnings)
+{
+    warn_about_url(raw_values_text(settings->raw_values, "transport"), "transport", warnings);
+    for (int i = 0; i < settings->added_link_count; i++) {
+        warn_about_url(settings->added_links[i], "link", warnings);
+    }
+    warn_about_url(settings->events_to, "events-to", warnings);
+}
+
 // --- Listeners -----------------------------------------------------------------------------------
 
 void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors)
@@ -244,6 +267,7 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
                struct diagnostics *warnings)
 {
     preflight_links(settings, errors);
+    warn_about_links(settings, warnings);
     listener_check(settings, errors);
     preflight_duplicate_listeners(settings, errors);
     for (int i = 0; i < settings->group_count; i++) {
