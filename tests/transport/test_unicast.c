@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // UDP with listed peers, in network and mount namespaces: the list, source addresses, name lookups
 // and reachability. conform_unicast.c covers what all transports have in common.
+#include "os/endpoint.h"
 #include "transport/host.h"
 #include "transport/network.h"
 #include "transports/transports.h"
@@ -98,24 +99,42 @@ static void use_hosts(const char *text, const char *sources)
 
 // --- A socket on the far host ------------------------------------------------------------------
 
-static int open_far(int family)
+static int far_saw_port; // source port of the last datagram that receive_far() returned
+
+static int open_far_port(int family, int port)
 {
-    const struct sockaddr_in6 at = {.sin6_family = (sa_family_t)family, .sin6_port = htons(PORT)};
+    const struct sockaddr_in6 at = {.sin6_family = (sa_family_t)family,
+                                    .sin6_port = htons((uint16_t)port)};
     int fd = network_far_socket(family);
     ck_assert_int_eq(bind(fd, (const struct sockaddr *)&at, sizeof at), 0);
     return fd;
+}
+
+static int open_far(int family)
+{
+    return open_far_port(family, PORT);
+}
+
+// Sends a packet for the group "g" to the default port of `ip`.
+static void send_far(int fd, const char *ip)
+{
+    static const char datagram[] = "actr\1far host\5actor\1ghello";
+    struct endpoint to;
+    ck_assert(endpoint_from_ip(&to, ip, PORT));
+    ck_assert_int_gt(sendto(fd, datagram, strlen(datagram), 0, &to.any, to.len), 0);
 }
 
 // Returns the length of the next datagram, and its source address without a zone.
 static ssize_t receive_far(int fd, char source[NI_MAXHOST])
 {
     static char bytes[8192];
-    struct sockaddr_storage from;
+    struct sockaddr_in6 from = {0};
     socklen_t len = sizeof from;
     RUN_UNTIL(recv(fd, bytes, 1, MSG_DONTWAIT | MSG_PEEK) > 0, SOON_MS);
     ssize_t size = recvfrom(fd, bytes, sizeof bytes, 0, (struct sockaddr *)&from, &len);
     getnameinfo((struct sockaddr *)&from, len, source, NI_MAXHOST, NULL, 0, NI_NUMERICHOST);
     source[strcspn(source, "%")] = '\0';
+    far_saw_port = ntohs(from.sin6_port);
     return size;
 }
 
@@ -175,6 +194,32 @@ START_TEST(an_unlisted_sender_is_refused)
 }
 END_TEST
 
+START_TEST(with_a_key_a_listed_host_may_send_from_any_port)
+{
+    struct node a, listed, translated, stranger;
+    prepare(&a, "127.0.0.1", 0, PEERS("127.0.0.2"));
+    a.host.config.is_encrypted = true;
+    host_open(&a.host);
+    host_join(&a.host, "g");
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    start_up(&listed, "127.0.0.2", 0, PEERS("127.0.0.1"));
+    start_up(&translated, "127.0.0.2", 7778, PEERS("127.0.0.1:7777"));
+    start_up(&stranger, "127.0.0.3", 0, PEERS("127.0.0.1"));
+    host_say(&stranger.host, "g", "unlisted");
+    RUN_UNTIL(contains(a.host.logs, "127.0.0.3 port 7777"), SOON_MS);
+    check_heard(&a, &translated);
+    check_heard(&translated, &a);
+    RUN_UNTIL(listed.host.messages == 1, SOON_MS);
+    ck_assert_int_eq(a.host.messages, 1);
+    ck_assert(!contains(a.host.logs, "without a key"));
+    ck_assert(contains(listed.host.logs, "without a key"));
+    host_stop(&a.host);
+    host_stop(&listed.host);
+    host_stop(&translated.host);
+    host_stop(&stranger.host);
+}
+END_TEST
+
 // The kernel would choose the host's other address in the first two rows.
 static const struct {
     int family;
@@ -198,6 +243,112 @@ START_TEST(a_full_packet_comes_from_the_listed_address)
     ck_assert_int_gt(receive_far(fd, source), sizeof packet);
     ck_assert_str_eq(source, sources[_i].source);
     host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
+// The peer list has only a loopback address of this host, and the kernel prefers `usual`.
+static const struct {
+    int family;
+    const char *address, *peer, *usual, *known;
+} aliases[] = {
+    {AF_INET, "10.77.0.9/24 dev eth0", "10.77.0.2", "10.77.0.1", "10.77.0.9"},
+    {AF_INET6, "fd77::9/64 dev eth0 nodad preferred_lft 0", "fd77::2", "fd77::1", "fd77::9"},
+};
+
+static void change_alias(const char *verb, int row)
+{
+    char line[128];
+    snprintf(line, sizeof line, "ip address %s %s", verb, aliases[row].address);
+    network_run(line);
+}
+
+static void check_source(struct node *node, int fd, const char *expected)
+{
+    char source[NI_MAXHOST];
+    host_say(&node->host, "g", "hello");
+    receive_far(fd, source);
+    ck_assert_str_eq(source, expected);
+}
+
+START_TEST(source_is_the_address_to_which_the_peer_sends)
+{
+    struct node a;
+    int fd = open_far(aliases[_i].family);
+    change_alias("add", _i);
+    start_up(&a, "0.0.0.0", 0, PEERS("127.0.1.1", aliases[_i].peer));
+    check_source(&a, fd, aliases[_i].usual);
+    send_far(fd, aliases[_i].known);
+    RUN_UNTIL(a.host.messages == 1, SOON_MS);
+    check_source(&a, fd, aliases[_i].known);
+    network_run("ip route add 10.99.0.0/24 via 10.77.0.2"); // causes a scan
+    hosts_run_for(300);
+    check_source(&a, fd, aliases[_i].known);
+    change_alias("delete", _i);
+    check_source(&a, fd, aliases[_i].usual);
+    host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
+// Each host sends from its first address, and the other host lists only the second.
+START_TEST(hosts_meet_though_both_default_to_an_unlisted_source)
+{
+    struct node a;
+    char source[NI_MAXHOST];
+    int fd = open_far(AF_INET);
+    network_run("ip address add 10.77.0.9/24 dev eth0");
+    network_run_far("ip address add 10.77.0.8/24 dev eth0");
+    start_up(&a, "0.0.0.0", 0, PEERS("127.0.1.1", "10.77.0.8"));
+    send_far(fd, "10.77.0.9");
+    RUN_UNTIL(contains(a.host.logs, "the last from 10.77.0.2"), SOON_MS);
+    check_source(&a, fd, "10.77.0.9");
+    receive_far(fd, source);
+    ck_assert_str_eq(source, "10.77.0.1");
+    host_stop(&a.host);
+    close(fd);
+}
+END_TEST
+
+// No host responds to ARP or neighbour discovery for the first two peers of each row.
+static const struct {
+    int family;
+    const char *address, *peers[4];
+} dead_peers[] = {
+    {AF_INET, "0.0.0.0", {"10.77.0.50", "10.77.0.51", "10.77.0.2"}},
+    {AF_INET, "10.77.0.1", {"10.77.0.50", "10.77.0.51", "10.77.0.2"}},
+    {AF_INET6, "::", {"fd77::50", "fd77::51", "fd77::2"}},
+};
+
+START_TEST(dead_peers_cost_a_living_peer_no_datagram)
+{
+    static const char packet[4096];
+    struct node a, second;
+    char source[NI_MAXHOST];
+    int fd = open_far(dead_peers[_i].family);
+    const char *own = dead_peers[_i].family == AF_INET ? "10.77.0.1" : "fd77::1";
+    network_run("cd /proc/sys/net; echo 1000000 | tee ipv?/neigh/eth0/unres_qlen_bytes >/dev/null");
+    start_up(&a, dead_peers[_i].address, 0, dead_peers[_i].peers);
+    for (int i = 0; i < 400; i++) {
+        ck_assert_int_eq(host_send(&a.host, "g", packet, i % 2 == 0 ? 100 : sizeof packet), 0);
+        receive_far(fd, source);
+        ck_assert_int_eq(far_saw_port, PORT);
+    }
+    ck_assert_msg(!contains(a.host.logs, "not sent"), "%s", a.host.logs);
+    // The node still receives everything, whichever socket the kernel's hash would select.
+    for (int port = PORT + 1; port <= PORT + 16; port++) {
+        int other = open_far_port(dead_peers[_i].family, port);
+        send_far(other, own);
+        close(other);
+    }
+    send_far(fd, own);
+    RUN_UNTIL(a.host.messages == 1, SOON_MS);
+    start(&second, dead_peers[_i].address, 0, dead_peers[_i].peers);
+    RUN_UNTIL(contains(second.host.reason, "cannot listen on port 7777"), SOON_MS);
+    host_stop(&a.host);
+    ck_assert_msg(contains(a.host.logs, "refused before closing: 15 "), "%s", a.host.logs);
+    RUN_UNTIL(second.host.is_up, 2 * SOON_MS);
+    host_stop(&second.host);
     close(fd);
 }
 END_TEST
@@ -293,6 +444,74 @@ START_TEST(without_a_name_service_a_node_does_not_start_alone)
 }
 END_TEST
 
+static void start_with_state(struct node *node, const char *directory)
+{
+    prepare(node, "127.0.0.2", 0, PEERS("a", "b"));
+    node->host.config.state_directory = directory;
+    host_open(&node->host);
+    host_join(&node->host, "g");
+}
+
+static bool file_contains(const char *path, const char *part)
+{
+    char text[256] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    ck_assert_int_ge(read(fd, text, sizeof text - 1), 0);
+    close(fd);
+    return contains(text, part);
+}
+
+// The name server of the second start receives queries and never responds.
+START_TEST(stored_addresses_start_the_link_without_a_name_service)
+{
+    struct node a, b;
+    struct endpoint server;
+    char directory[] = "/tmp/test_unicast.XXXXXX", path[128];
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    snprintf(path, sizeof path, "%s/127.0.0.2+127.0.0.2+7777.addresses", directory);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    rewrite(fd, "\n\377\nb\nb nonsense\nb 127.0.0.9\nother 127.0.0.8\nb 127.0");
+    close(fd);
+    use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files dns\n");
+    rewrite(cover("/etc/resolv.conf"), "nameserver 127.0.0.1\noptions timeout:30 attempts:1\n");
+    start_with_state(&a, directory);
+    RUN_UNTIL(file_contains(path, "a 127.0.0.2\nb 127.0.0.3\n"), SOON_MS);
+    ck_assert(!file_contains(path, "127.0.0.9"));
+    host_stop(&a.host);
+
+    fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    ck_assert(endpoint_from_ip(&server, "127.0.0.1", 53));
+    ck_assert_int_eq(bind(fd, &server.any, server.len), 0);
+    rewrite(hosts_fd, "");
+    start_with_state(&a, directory);
+    start_up(&b, "127.0.0.3", 0, PEERS("127.0.0.2"));
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    check_heard(&a, &b);
+    check_heard(&b, &a);
+    host_stop(&a.host);
+    host_stop(&b.host);
+    close(fd);
+    ck_assert(remove_tree(directory));
+}
+END_TEST
+
+START_TEST(unwritable_state_directory_is_logged_and_the_link_works)
+{
+    struct node a, stranger;
+    use_hosts("127.0.0.2 a\n127.0.0.3 b\n", "hosts: files\n");
+    start_with_state(&a, "/dev/null");
+    start_up(&stranger, "127.0.0.4", 0, PEERS("127.0.0.2")); // its packets cause new lookups
+    RUN_UNTIL(!is_heard(&a, &stranger, 0) && contains(a.host.logs, "cannot write /dev/null/"),
+              SOON_MS);
+    RUN_UNTIL(a.host.is_up, SOON_MS);
+    host_stop(&a.host);
+    host_stop(&stranger.host);
+}
+END_TEST
+
 static void start_with_guests(struct node *node)
 {
     prepare(node, "127.0.0.1", PORT, PEERS("127.0.0.1"));
@@ -362,6 +581,12 @@ int main(void)
     tcase_add_loop_test(tests, an_unlisted_sender_is_refused, 0, 2);
     tcase_add_loop_test(tests, a_full_packet_comes_from_the_listed_address, 0,
                         sizeof sources / sizeof *sources);
+    tcase_add_loop_test(tests, dead_peers_cost_a_living_peer_no_datagram, 0,
+                        sizeof dead_peers / sizeof *dead_peers);
+    tcase_add_loop_test(tests, source_is_the_address_to_which_the_peer_sends, 0,
+                        sizeof aliases / sizeof *aliases);
+    tcase_add_test(tests, hosts_meet_though_both_default_to_an_unlisted_source);
+    tcase_add_test(tests, with_a_key_a_listed_host_may_send_from_any_port);
     tcase_add_test(tests, a_guest_is_heard_and_answered);
     tcase_add_test(tests, a_quiet_guest_sends_keepalives);
     tcase_add_test(tests, a_full_list_of_guests_admits_one_when_another_closes);
@@ -371,6 +596,8 @@ int main(void)
     tcase_add_test(tests, names_are_resolved_again_and_a_failure_keeps_the_address);
     tcase_add_test(tests, a_host_with_both_families_gets_one_copy);
     tcase_add_test(tests, without_a_name_service_a_node_does_not_start_alone);
+    tcase_add_test(tests, stored_addresses_start_the_link_without_a_name_service);
+    tcase_add_test(tests, unwritable_state_directory_is_logged_and_the_link_works);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
