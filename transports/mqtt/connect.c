@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: MIT
 #include "connect.h"
 
+#include "format/url.h"
+
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 static void add_family(struct mqtt_addresses *addresses, const struct addrinfo *found, bool ipv4)
@@ -67,6 +72,55 @@ void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answe
 {
     addresses->works = has_answered;
     addresses->chosen += !has_answered;
+}
+
+static bool is_in_network(const char *host, const char *network, int bits)
+{
+    uint8_t ours[16], theirs[16];
+    int family = strchr(network, ':') != NULL ? AF_INET6 : AF_INET;
+    bool matches = bits >= 0 && bits <= (family == AF_INET6 ? 128 : 32) &&
+                   inet_pton(family, host, ours) == 1 && inet_pton(family, network, theirs) == 1;
+    for (int bit = 0; matches && bit < bits; bit++) {
+        matches = ((ours[bit / 8] ^ theirs[bit / 8]) & (0x80 >> bit % 8)) == 0;
+    }
+    return matches;
+}
+
+// Changes `entry`, one element of no_proxy.
+static bool exempts(char *entry, const char *host, int port)
+{
+    char *slash = strchr(entry, '/');
+    if (slash != NULL) {
+        *slash = '\0';
+        return is_in_network(host, entry, url_parse_u16(slash + 1, strlen(slash + 1)));
+    }
+    if (strcmp(entry, "*") == 0 || strcasecmp(entry, host) == 0) {
+        return true;
+    }
+    entry += strspn(entry, "*.");
+    struct url_authority listed = url_split_authority(entry, strlen(entry));
+    size_t len = listed.host.len, host_len = strlen(host);
+    if (len == 0 || len > host_len || (listed.port != 0 && listed.port != port)) {
+        return false;
+    }
+    const char *domain = host + host_len - len;
+    return strncasecmp(domain, listed.host.at, len) == 0 && (domain == host || domain[-1] == '.');
+}
+
+bool mqtt_connect_is_proxy_exempt(const char *host, int port)
+{
+    const char *list = getenv("no_proxy");
+    list = list != NULL ? list : getenv("NO_PROXY");
+    while (list != NULL && *list != '\0') {
+        char entry[300];
+        size_t len = strcspn(list, ", ");
+        snprintf(entry, sizeof entry, "%.*s", (int)len, list);
+        if (exempts(entry, host, port)) {
+            return true;
+        }
+        list += len + strspn(list + len, ", ");
+    }
+    return false;
 }
 
 int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms)

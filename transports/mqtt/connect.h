@@ -34,6 +34,10 @@ int mqtt_connect_choose_address(struct mqtt_addresses *addresses, bool any);
 // Records the outcome of a connect. If the broker did not respond, moves on to the next address.
 void mqtt_connect_record_result(struct mqtt_addresses *addresses, bool has_answered);
 
+// Returns whether no_proxy, or else NO_PROXY, lists the broker: as "*", as a host or a domain with
+// an optional port, or as a network such as 10.0.0.0/8 that contains a numeric `host`.
+bool mqtt_connect_is_proxy_exempt(const char *host, int port);
+
 // Probes an address by connecting and closing at once. Returns 0 or an errno.
 int mqtt_connect_probe(const struct mqtt_address *address);
 // Returns a connected, non-blocking socket, or -1 with errno set.
