@@ -22,7 +22,7 @@ def raised(function):
     """Returns the class and the text of the function's exception."""
     try:
         function()
-    except Exception:
+    except Exception as error:
         return f"{type(error).__name__}: {error}"
     return "nothing"
 
