@@ -21,7 +21,6 @@ try -s a.sock -g s is-leader --turn
 
 try -s a.sock -g g run --no-wait -- sh -c 'test "$ACTOR_EPOCH" -gt 0 && test -n "$ACTOR_UNTIL" && echo "the job runs"'
 try -s b.sock -g g run --no-wait -- echo "the job runs twice"
-try -s b.sock -g g run --timeout 0.2 -- echo "the job runs twice"
 try -s a.sock -g g run --no-wait -- sh -c 'exit 7'
 try -s a.sock -g g run --no-wait -- sh -c 'kill -TERM $$'
 try -s a.sock -g g run --no-wait -- ./a.conf
@@ -30,4 +29,5 @@ try -s a.sock -g g is-leader
 
 actorctl -s b.sock disable >/dev/null
 try -s b.sock -g g is-leader --turn
+try -s b.sock -g g run --timeout 3 -- echo "the job runs twice"
 actorctl -s b.sock -g g is-leader && echo "the job runs twice"
