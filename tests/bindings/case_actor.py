@@ -84,7 +84,8 @@ def profiles(world: World) -> None:
             gap = actor.params.gap
         [gap, event.until - event.mono < 2.001 * gap]""", [0.75, True])
     for name, keyword, keepalive in (("metered", "", 30), ("overridden", "keepalive=7", 7)):
-        one.do(f"with Actor(URL, name={name!r}, profile='metered', {keyword}) as actor: until(lambda: actor.link.is_up)")
+        one.do(f"link = Actor(URL, name={name!r}, profile='metered', {keyword}).start().link")
+        one.do("until(lambda: link.is_up); link.close()")
         check(f"k{keepalive}" in broker.connections(name)[0], f"the keepalive is wrong: {broker.connections(name)}")
     one.expect_error("Actor(URL, profile='wan')", "ValueError: there is no profile 'wan'; use 'lan' or 'metered'")
     one.expect_error("Actor(Link(URL), profile='lan')", "TypeError: profile is a setting of the shared link")
