@@ -40,27 +40,13 @@ static void close_stub(struct actor_transport *transport, bool orderly)
     uv_close((uv_handle_t *)&transport->handle, on_stub_closed);
 }
 
-// Replaces open() of the MQTT and Serf transports, and only validates the options. The real open()
-// connects at once, and a second connection with the same client identifier would make the broker
-// disconnect the running agent.
+// Replaces a transport's open(), and only validates the settings. The real open() connects at once,
+// and a second connection with the same client identifier would make a broker disconnect the
+// running agent.
 static int open_stub(struct actor_transport **transport,
                      const struct actor_transport_config *config, char *why, size_t why_size)
 {
-    const char *scheme = config->scheme, *error = NULL;
-    bool has_tls = strcmp(scheme, "mqtts") == 0 || strcmp(scheme, "wss") == 0;
-    if (strcmp(scheme, "serf") == 0 && config->user != NULL) {
-        error = "Serf takes a key but no user name: serf://:KEY@HOST";
-    }
-    for (const struct actor_transport_option *option = config->options; option->key != NULL;
-         option++) {
-        const char *value = option->value;
-        if (strcmp(option->key, "alpn") == 0 && (!has_tls || value[0] == '\0')) {
-            error = "alpn must be a protocol name, and requires mqtts or wss";
-        } else if (strcmp(option->key, "path") == 0 &&
-                   (scheme[0] != 'w' || value[0] != '/' || strpbrk(value, " \r\n") != NULL)) {
-            error = "path must begin with a slash, must not contain spaces, and requires ws or wss";
-        }
-    }
+    const char *error = actor_transport_describe(config->scheme)->check(config);
     *transport = error == NULL ? calloc(1, sizeof **transport) : NULL;
     if (*transport == NULL) {
         snprintf(why, why_size, "%s", error != NULL ? error : "out of memory");
@@ -70,17 +56,14 @@ static int open_stub(struct actor_transport **transport,
     return uv_idle_init(config->loop, &(*transport)->handle);
 }
 
-// Replaces the transport of `url` with a stub that never connects. The schemes "udp" and "local"
-// need no stub, because they send nothing until a group is joined. One static stub is enough,
-// because the transports that need it, MQTT and Serf, cannot be combined.
+// Replaces the transport of `url` with a stub that never connects, if it has a check() function.
+// One static stub is enough, because the transports that have one cannot be combined.
 static void install_stub(struct actor_link_config *config, const char *url)
 {
     static struct actor_transport_ops stub_ops;
-    char scheme[16];
-    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
-    const struct actor_transport_ops *ops = actor_transport_find(scheme);
-    if (ops != NULL && strcmp(scheme, "udp") != 0 && strcmp(scheme, "local") != 0) {
-        stub_ops = *ops; // only open() and close() are called during the check
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    if (info != NULL && info->check != NULL) {
+        stub_ops = *info->ops; // only open() and close() are called during the check
         stub_ops.open = open_stub;
         stub_ops.close = close_stub;
         actor_link_config_set_transport(config, &stub_ops);
@@ -113,6 +96,29 @@ void preflight_links(const struct settings *settings, struct diagnostics *errors
         check_link(config, settings->events_to, "events-to", errors);
         actor_link_config_free(config);
     }
+}
+
+static void warn_about_url(const char *url, const char *where, struct diagnostics *warnings)
+{
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    if (info == NULL || info->warning == NULL) {
+        return;
+    }
+    char scheme[16];
+    snprintf(scheme, sizeof scheme, "%.*s", (int)strcspn(url, ":"), url);
+    const char *warning = info->warning(scheme);
+    if (warning != NULL) {
+        diagnostics_add(warnings, where, "%s", warning);
+    }
+}
+
+static void warn_about_links(const struct settings *settings, struct diagnostics *warnings)
+{
+    warn_about_url(raw_values_text(settings->raw_values, "transport"), "transport", warnings);
+    for (int i = 0; i < settings->added_link_count; i++) {
+        warn_about_url(settings->added_links[i], "link", warnings);
+    }
+    warn_about_url(settings->events_to, "events-to", warnings);
 }
 
 // --- Listeners -----------------------------------------------------------------------------------
@@ -257,14 +263,30 @@ void preflight_group(const struct group_settings *group, const struct settings *
     }
 }
 
+static void check_name(const char *kind, const char *name, const char *(*problem_of)(const char *),
+                       struct diagnostics *warnings)
+{
+    const char *problem = name != NULL ? problem_of(name) : NULL;
+    if (problem != NULL) {
+        char where[300];
+        snprintf(where, sizeof where, "%s %s", kind, name);
+        diagnostics_add(warnings, where, "%s", problem);
+    }
+}
+
 void preflight(const struct settings *settings, struct diagnostics *errors,
                struct diagnostics *warnings)
 {
     preflight_links(settings, errors);
+    warn_about_links(settings, warnings);
     listener_check(settings, errors);
     preflight_duplicate_listeners(settings, errors);
     for (int i = 0; i < settings->group_count; i++) {
         preflight_group(&settings->groups[i], NULL, errors);
+        check_name("group", settings->groups[i].name, url_name_problem, warnings);
     }
+    check_name("node", raw_values_text(settings->raw_values, "name"), url_name_problem, warnings);
+    check_name("prefix", raw_values_text(settings->raw_values, "prefix"), url_prefix_problem,
+               warnings);
     preflight_files(settings, warnings);
 }

@@ -6,7 +6,7 @@ import re
 
 from cases import case
 from clock import check, check_duration
-from release import LIBRARY, compile_c
+from release import LINK_FLAGS, compile_c
 from world import Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)
@@ -21,7 +21,7 @@ def library_keeps_margin(world: World) -> None:
     world.url = f"local:{world.dir}/bus"
     program, output = world.dir / "steady_margin", world.dir / "output"
     source = pathlib.Path(__file__).with_name("steady_margin.c")
-    compile_c(source, LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}", "-o", program)
+    compile_c(source, *LINK_FLAGS, "-o", program)
     with open(output, "wb") as file:
         world.spawn("program", [str(program), world.url, str(SAMPLE_SECONDS)], stdout=file).may_end = True
 

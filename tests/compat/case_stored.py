@@ -4,6 +4,7 @@ import datetime
 import json
 import shlex
 import shutil
+import socket
 from typing import Any
 
 import api
@@ -11,16 +12,32 @@ from cases import case
 from clock import check
 from ctl import ask, ctl, start_agent
 from processes import ACTORD, Node
-from release import RELEASE, execute, rows
+from release import Release, execute
 from world import World
 
-STORED = RELEASE / "stored"
+RELEASE = Release("0.2.0")
+STORED = RELEASE.dir / "stored"
 CLUSTER = "9844697a83479059"
 MEMBERS = {"a": "a49e5531f95f7084", "b": "5ce2fe5be6711155", "c": "f6b48d44f9a7bc9f"}
 LOCK_TOKEN = 34
 
 
+def reserve_cluster(world: World, release: Release) -> None:
+    """The stores name loopback ports, at which concurrent copies of one cluster would meet. This admits one copy on
+    the machine at a time."""
+    claim = world.stack.enter_context(socket.socket(socket.AF_UNIX))
+
+    def is_claimed() -> bool:
+        try:
+            claim.bind(f"\0actord-test-cluster-{release.version}")
+        except OSError:
+            return False
+        return True
+    world.wait(f"end of other cases with the stores of {release.version}", 60, is_claimed)
+
+
 def copy_stored(world: World) -> None:
+    reserve_cluster(world, RELEASE)
     for path in STORED.iterdir():
         shutil.copyfile(path, world.dir / path.name)
 
@@ -46,7 +63,8 @@ def check_same(what: str, found: Any, expected: Any) -> None:
 
 
 def check_values(node: Node) -> None:
-    expected = {query: json.loads(value) for query, value in (row.split(" -> ") for row in rows("values.txt"))}
+    rows = (row.split(" -> ") for row in RELEASE.rows("values.txt"))
+    expected = {query: json.loads(value) for query, value in rows}
     expected["dict/long get text"] = "0123456789" * 500
     for query, value in expected.items():
         check_same(query, ask(node, "read", *shlex.split(query)).get("answer"), value)

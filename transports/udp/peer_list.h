@@ -27,10 +27,13 @@ struct peer_list {
     void *context;
     size_t count;
     struct listed_peer *peers;
+    struct address_file *file; // NULL: addresses are not stored
+    int file_error;            // the last write error that was logged
 };
 
-// Parses the `peer` options in list->config. `port` is used for peers that name no port. Returns 0,
-// -EINVAL with a message, or -ENOMEM. Call peer_list_close() even after an error.
+// Parses the `peer` options in list->config. `port` is used for peers that name no port. Names
+// start with the addresses in the state directory, if any. Returns 0, -EINVAL with a message, or
+// -ENOMEM. Call peer_list_close() even after an error.
 int peer_list_open(struct peer_list *list, int port, char error_text[HOST_REASON_MAX]);
 
 // Cancels the DNS lookups and frees the peers. Safe to call on a zero-initialized list.
@@ -41,7 +44,8 @@ void peer_list_resolve(struct peer_list *list);
 
 bool peer_list_has_names(const struct peer_list *list);
 
-// Returns the first peer whose initial DNS lookup has not finished, or NULL.
+// Returns the first peer that has no stored address and whose initial DNS lookup has not finished,
+// or NULL.
 const struct listed_peer *peer_list_pending(const struct peer_list *list);
 
 // Returns the first peer that has no address because the name service has failed, or NULL. A reply
@@ -50,6 +54,9 @@ const struct listed_peer *peer_list_unknown(const struct peer_list *list);
 
 // Returns whether a listed peer has this address and port.
 bool peer_list_contains(const struct peer_list *list, const union udp_address *address);
+
+// Returns whether a listed peer has this IP address, with any port.
+bool peer_list_has_host(const struct peer_list *list, const union udp_address *address);
 
 // Returns whether both the IP addresses and the ports are equal.
 bool peer_address_equal(const union udp_address *one, const union udp_address *other);

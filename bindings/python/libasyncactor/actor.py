@@ -57,10 +57,11 @@ class Actor:
     """A node's membership in a group: `with Actor(url, group) as actor`, or `async with`.
 
     link: a URL or a list of URLs for a connection of its own, or a Link that several groups share.
-    name to log: the settings of that connection; see Link.
+    name to profile: the settings of that connection; see Link.
     value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
 
-    Nothing is opened before start() or `with`. Any thread may use a started actor.
+    Nothing is opened before start(), `with` or the first use. The node takes part in the group from start(), `with`
+    or the first wait for an event. Any thread may use a started actor.
     """
 
     def __init__(self, link: Text | Sequence[Text] | Link = "local:", group: Text = "default", *,
@@ -68,32 +69,32 @@ class Actor:
                  password: Text | None = None, password_file: FilePath | None = None, ca: FilePath | None = None,
                  cert: FilePath | None = None, key: FilePath | None = None, keys: FilePath | None = None,
                  client_id: Text | None = None, address: Text | None = None, keepalive: float | None = None,
-                 tags: Mapping[str, str] | None = None, log: logging.Logger | None = None,
+                 tags: Mapping[str, str] | None = None, log: logging.Logger | None = None, profile: str | None = None,
                  value: Value = 0, lease: float | None = None, version: int | None = None,
                  cycle: float | None = None, gap: float | None = None, nodes: int | None = None,
                  splits: int | None = None, n_hosts: int | None = None, settle: float | None = None,
                  drain: float | None = None, prefer: int | None = None, never: bool | None = None,
                  preempt: bool | None = None, locked: bool | None = None, enabled: bool | None = None) -> None:
         self.group = os.fsdecode(group)
-        self._config = config = ffi.gc(lib.actor_config_new(), lib.actor_config_free)
-        configure("actor_config", config, {
-            "group": group, "value": json.dumps(value), "lease": lease, "version": version, "cycle": cycle,
-            "gap": gap, "nodes": nodes, "splits": splits, "n_hosts": n_hosts, "settle": settle, "drain": drain,
-            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
-        check(lib.actor_config_check(config), lib.actor_config_why(config))
         connection: dict[str, Any] = {
             "prefix": prefix, "user": user, "password": password, "password_file": password_file, "ca": ca,
             "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
-            "keepalive": keepalive, "tags": tags, "log": log}
+            "keepalive": keepalive, "tags": tags, "log": log, "profile": profile}
         given = [setting for setting, choice in connection.items() if choice is not None]
         if isinstance(link, Link) and given:
             raise TypeError(f"{given[0]} is a setting of the shared link; pass it to Link()")
         self._owns_link = not isinstance(link, Link)
         self.link = link if isinstance(link, Link) else Link(link, name=name, **connection)
+        self._config = config = ffi.gc(lib.actor_config_new(), lib.actor_config_free)
+        self.link._apply_profile(config)
+        configure("actor_config", config, {
+            "group": group, "value": json.dumps(value), "lease": lease, "version": version, "cycle": cycle,
+            "gap": gap, "nodes": nodes, "splits": splits, "n_hosts": n_hosts, "settle": settle, "drain": drain,
+            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
+        check(lib.actor_config_check(config), lib.actor_config_why(config))
         self._handle = Handle(NOT_STARTED)
         self._steady_epoch = ffi.new("uint64_t *")  # written by the link's thread; 0 without the role
         self._strict: Strict | None = None
-        self._has_joined = False
         if self.link._handle:
             self._join()
         self.link._actors.append(self)
@@ -109,7 +110,12 @@ class Actor:
             check(lib.actor_new(made, link, self._config, ffi.addressof(lib, "note_epoch_and_keep"),
                                 self._steady_epoch), lib.actor_config_why(self._config))
         self._handle.set(made[0])
-        self._has_joined = True
+
+    def _opened(self) -> Handle:
+        """Returns the handle, after opening a link that was not used yet."""
+        if not self._handle:
+            self.link._open_if_unused()
+        return self._handle
 
     def _abandon(self) -> None:
         self._handle.abandon()
@@ -176,14 +182,12 @@ class Actor:
         return Leadership(self, timeout)
 
     def _ask_roles(self, function: Any, *arguments: int) -> int:
-        """An actor that was closed, or inherited through fork(), has no roles."""
+        """An actor that is not started, is closed, or was inherited through fork() has no roles."""
         try:
             with self._handle as actor:
                 return int(function(actor, *arguments))
         except Error:
-            if self._has_joined:
-                return 0
-            raise
+            return 0
 
     def may_act(self, roles: Role = Role.TURN, seconds: float = 0) -> bool:
         """Returns whether this node holds the roles for at least that long. Call it before each protected action."""
@@ -200,7 +204,7 @@ class Actor:
 
     def _name(self, getter: Any) -> str | None:
         name = ffi.new("char[65]")
-        with self._handle as actor:
+        with self._opened() as actor:
             return text(name) if check(getter(actor, name, len(name))) > 0 else None
 
     @property
@@ -215,7 +219,7 @@ class Actor:
     def index(self) -> tuple[int, int] | None:
         """This node's index and the number of members."""
         total = ffi.new("uint32_t *")
-        with self._handle as actor:
+        with self._opened() as actor:
             index = lib.actor_index(actor, total)
         return (index, total[0]) if index > 0 else None
 
@@ -223,7 +227,7 @@ class Actor:
     def members(self) -> list[str]:
         """The names of all members, including this node, in index order."""
         members: list[tuple[int, str]] = []
-        with self._handle as actor:
+        with self._opened() as actor:
             lib.actor_members(actor, lib.take_member, ffi.new_handle(members))
         return [name for _, name in sorted(members)]
 
@@ -247,7 +251,7 @@ class Actor:
     # --- Requests ---
 
     def _call(self, function: Any, *arguments: Any) -> None:
-        with self._handle as actor:
+        with self._opened() as actor:
             check(function(actor, *arguments))
 
     def enable(self) -> None:

@@ -6,6 +6,7 @@ import atexit
 import logging
 import os
 import socket
+import threading
 import weakref
 from typing import TYPE_CHECKING, Any, AsyncIterator, Iterator, Mapping, Sequence
 
@@ -45,9 +46,10 @@ class Link:
         URLs uses them all at once, and needs `keys`; the login and TLS settings then apply to the first.
     name: the node's name. The default is the host name; further processes on the host get HOST-2, HOST-3, ...
     log: a logger for the library's messages.
+    profile: "lan" or "metered", the defaults of `actord --profile` for this link and its actors.
     The other settings are those of actor_link_config_set_...() in actor.h.
 
-    Nothing is opened before start() or `with`, so the object may be created before a fork.
+    Nothing is opened before start(), `with` or the first use, so the object may be created before a fork.
     """
 
     def __init__(self, url: Text | Sequence[Text] = "local:", *, name: Text | None = None, prefix: Text | None = None,
@@ -55,10 +57,15 @@ class Link:
                  ca: FilePath | None = None, cert: FilePath | None = None, key: FilePath | None = None,
                  keys: FilePath | None = None, client_id: Text | None = None, address: Text | None = None,
                  keepalive: float | None = None, tags: Mapping[str, str] | None = None,
-                 log: logging.Logger | None = None) -> None:
+                 log: logging.Logger | None = None, profile: str | None = None) -> None:
         self._urls = [encode(one) for one in ([url] if isinstance(url, (str, bytes)) else url)]
         if not self._urls:
             raise ValueError("the list of URLs is empty")
+        if profile not in (None, "lan", "metered"):
+            raise ValueError(f"there is no profile {profile!r}; use 'lan' or 'metered'")
+        self._profile = profile
+        if profile == "metered" and keepalive is None:
+            keepalive = 30
         self._config = config = ffi.gc(lib.actor_link_config_new(), lib.actor_link_config_free)
         configure("actor_link_config", config, {
             "url": self._urls[0], "name": name, "prefix": prefix, "password_file": password_file, "ca": ca,
@@ -79,10 +86,13 @@ class Link:
         self._handle = Handle(NOT_STARTED)
         self._actors: list[Actor] = []
         self._is_started = False
+        self._is_unused = True  # neither opened nor closed yet
+        self._opening = threading.RLock()
         _links.add(self)
 
     @property
     def name(self) -> str:
+        self._open_if_unused()
         with self._handle as link:
             return text(lib.actor_link_name(link))
 
@@ -95,7 +105,14 @@ class Link:
 
     @property
     def _uses_mqtt(self) -> bool:
-        return any(url.lower().startswith((b"mqtt", b"tcp:", b"ssl:")) for url in self._urls)
+        return any(url.lower().startswith((b"mqtt:", b"mqtts:", b"ws:", b"wss:")) for url in self._urls)
+
+    def _apply_profile(self, config: Any) -> None:
+        """Sets the profile's defaults in a group's configuration. "metered" keeps those of the library."""
+        if self._profile == "lan":
+            has_tcp = not all(url.startswith((b"udp:", b"local:")) for url in self._urls)
+            configure("actor_config", config, {"cycle": 5, "gap": 0.3 if has_tcp else 0.12})
+            lib.actor_config_set_lease(config, lib.ACTOR_LEASE_SHORTEST)
 
     def _open(self) -> None:
         """Opens the link and joins its groups, without starting the thread."""
@@ -104,6 +121,7 @@ class Link:
         if _inherits_mqtt and self._uses_mqtt:
             raise Error(lib.ACTOR_ESTATE, "MQTT cannot be used after fork() if the parent has an open MQTT link; "
                         "start actors after the fork")
+        self._is_unused = False
         try:
             if self._name_scope is not None:
                 groups = sorted(encode(actor.group) for actor in self._actors)
@@ -119,13 +137,24 @@ class Link:
             self.close()
             raise
 
+    def _open_if_unused(self) -> None:
+        """A link that was closed, or inherited through fork(), opens only by start()."""
+        with self._opening:
+            if self._is_unused:
+                self._open()
+
+    def _start_thread(self) -> None:
+        """Raises Error unless the link is open."""
+        with self._opening, self._handle as link:
+            if not self._is_started:
+                check(lib.actor_link_start(link))
+                self._is_started = True
+
     def start(self) -> None:
         """Connects and joins the groups. In a forked child, the link becomes a new node."""
-        self._open()
-        if not self._is_started:
-            with self._handle as link:
-                check(lib.actor_link_start(link))
-            self._is_started = True
+        with self._opening:
+            self._open()
+            self._start_thread()
 
     def close(self) -> None:
         """Gives up all roles, leaves all groups and disconnects. Takes at most 2 s."""
@@ -145,7 +174,7 @@ class Link:
         self._release()
 
     def _release(self) -> None:
-        self._is_started = False
+        self._is_started = self._is_unused = False
         _open_links.discard(self)
         if self._name_claim is not None:
             self._name_claim.close()
@@ -176,14 +205,16 @@ class Link:
             return None
 
     def __iter__(self) -> Iterator[Event]:
-        """Yields events until the link is closed."""
-        with self._handle:  # raises unless the link is open
-            pass
+        """Starts the link if necessary, and yields events until it is closed."""
+        self._open_if_unused()
+        self._start_thread()
         while self._handle:
             if event := self._next_event(0.2):  # the timeout lets signal handlers run
                 yield event
 
     async def __aiter__(self) -> AsyncIterator[Event]:
+        self._open_if_unused()
+        self._start_thread()
         with self._handle as link:
             fd = os.dup(check(lib.actor_link_events_fd(link)))  # close() must not take it from a waiting task
         try:
@@ -201,6 +232,7 @@ def _abandon_links() -> None:
     """Runs in a forked child, which must neither act in the parent's roles nor speak in its name."""
     global _inherits_mqtt
     for link in list(_links):
+        link._opening = threading.RLock()  # its owner may be a thread of the parent
         if link._handle:
             _inherits_mqtt |= link._uses_mqtt
             for actor in link._actors:

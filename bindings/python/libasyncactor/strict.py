@@ -119,11 +119,13 @@ class Strict:
         self._context = ffi.new_handle(self)
         self._closed = threading.Event()
         self._pending: set[Any] = set()
+        self._grants: dict[str, Any] = {}  # the request that was last granted each lock, until its release
         self._open(config)
 
     def _open(self, config: Any) -> None:
         made = ffi.new("struct actor_strict **")
-        self._actor.link._open()
+        with self._actor.link._opening:
+            self._actor.link._open()
         with self._actor._handle as actor:
             check(lib.actor_strict_new(made, actor, config), lib.actor_strict_config_why(config))
         self._handle.set(made[0])

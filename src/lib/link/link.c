@@ -2,6 +2,7 @@
 // Connects a transport to the groups that share it: deadlines, deferred work, the callbacks of the
 // transport and of the peer table, opening and closing.
 #include "link.h"
+#include "format/url.h"
 #include "lib/seal/seal.h"
 
 #include <errno.h>
@@ -438,13 +439,17 @@ static int open_bond(struct actor_link *link, char *error_text, size_t error_siz
 static int open_transports(struct actor_link *link, char *error_text, size_t error_size)
 {
     const struct actor_link_config *config = &link->config;
+    const char *directory = config->state_directory;
     const struct actor_transport_config common = {.loop = &link->loop,
                                                   .host_ops = &host_ops,
                                                   .host = link,
                                                   .name = config->name,
                                                   .prefix = config->prefix,
                                                   .incarnation = link->nonce,
-                                                  .keepalive_ns = config->keepalive_ns};
+                                                  .keepalive_ns = config->keepalive_ns,
+                                                  .is_encrypted = link->seal != NULL,
+                                                  .state_directory =
+                                                      directory[0] != '\0' ? directory : NULL};
     for (unsigned i = 0; i < config->transport_count; i++) {
         transport_slot_init(&link->slots[i], config, i);
     }
@@ -513,15 +518,15 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     return error == ACTOR_OK ? open_transports(link, error_text, error_size) : error;
 }
 
-// Warns about UDP unicast without encryption: unlike multicast, it is reachable from outside the
-// LAN.
-static void warn_if_open_to_forgery(struct actor_link *link)
+static void warn_of_unusable_names(struct actor_link *link)
 {
-    const struct url *url = &link->config.transports[0].url;
-    if (link->seal == NULL && strcmp(url->scheme, "udp") == 0 && url_peer_count(url) > 0) {
-        link_log(link, ACTOR_LOG_WARNING,
-                 "unicast without a key: any host that forges a peer's address can take the role; "
-                 "use --key-file");
+    const char *problem = url_name_problem(link->config.name);
+    if (problem != NULL) {
+        link_log(link, ACTOR_LOG_WARNING, "node %s: %s", link->config.name, problem);
+    }
+    problem = url_prefix_problem(link->config.prefix);
+    if (problem != NULL) {
+        link_log(link, ACTOR_LOG_WARNING, "prefix %s: %s", link->config.prefix, problem);
     }
 }
 
@@ -580,7 +585,7 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         free_link(link);
         return error;
     }
-    warn_if_open_to_forgery(link);
+    warn_of_unusable_names(link);
     *result = link;
     return ACTOR_OK;
 }
