@@ -158,14 +158,15 @@ def peers_file(world: World) -> None:
 
 @case(seconds=1)
 def record(world: World) -> None:
-    """The record prints every input and decision as 0.2.0 did, also if its state has another layout."""
-    original = STORED / "gw-01.record"
-    other_layout = world.dir / "other.record"
-    other_layout.write_text(original.read_text().replace('"form": "', '"form": "0', 1))
-    for path, statuses in ((original, (0, 1)), (other_layout, (1,))):
-        done = execute(ACTORD.with_name("actor-sim"), "--replay", path)
-        check(done.returncode in statuses, f"{path.name}: status {done.returncode}: {done.stderr}")
-        steps = [line for line in done.stdout.splitlines() if line[:1].isdigit()]
-        check_same(path.name, steps, (STORED / "gw-01.trace").read_text().splitlines())
-        verdict = "cannot be re-executed" if done.returncode else "the same decisions"
-        check("50 inputs" in done.stdout and verdict in done.stdout, done.stdout[-300:])
+    """A record prints every input and decision as its release did, also if its state has another layout."""
+    for release, inputs in ((RELEASE, 50), (Release("0.3.0"), 68)):
+        original = release.dir / "stored" / "gw-01.record"
+        other_layout = world.dir / "other.record"
+        other_layout.write_text(original.read_text().replace('"form": "', '"form": "0', 1))
+        for path, statuses in ((original, (0, 1)), (other_layout, (1,))):
+            done = execute(ACTORD.with_name("actor-sim"), "--replay", path)
+            check(done.returncode in statuses, f"{path}: status {done.returncode}: {done.stderr}")
+            steps = [line for line in done.stdout.splitlines() if line[:1].isdigit()]
+            check_same(str(path), steps, original.with_suffix(".trace").read_text().splitlines())
+            verdict = "cannot be re-executed" if done.returncode else "the same decisions"
+            check(f"{inputs} inputs" in done.stdout and verdict in done.stdout, done.stdout[-300:])
