@@ -2,9 +2,9 @@
 // Copies a database with SQLite's backup API into a temporary file, then renames the file.
 #include "backup.h"
 #include "database.h"
+#include "files.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,20 +63,6 @@ static int begin(struct backup *copy, sqlite3 *from)
     return copy->backup == NULL ? fail(copy, sqlite3_errcode(copy->to)) : 0;
 }
 
-// Calls fsync() on the backup's directory, which makes the rename durable.
-static bool flush_folder(const struct backup *copy)
-{
-    const char *name = strrchr(copy->file, '/') + 1; // backup_new() ensures a slash
-    char *path = strndup(copy->file, (size_t)(name - copy->file));
-    int fd = path == NULL ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool flushed = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    free(path);
-    return flushed;
-}
-
 static int finish(struct backup *copy)
 {
     int code = sqlite3_backup_finish(copy->backup);
@@ -86,7 +72,7 @@ static int finish(struct backup *copy)
     }
     sqlite3_close(copy->to);
     copy->to = NULL;
-    if (rename(copy->unfinished, copy->file) != 0 || !flush_folder(copy)) {
+    if (rename(copy->unfinished, copy->file) != 0 || !flush_directory(copy->file)) {
         snprintf(copy->errmsg, sizeof copy->errmsg, "cannot rename the temporary file: %s",
                  strerror(errno));
         return -1;

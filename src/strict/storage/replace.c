@@ -3,29 +3,17 @@
 // takes the store's name.
 #include "replace.h"
 #include "database.h"
+#include "files.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct path {
-    char text[PATH_MAX + 32];
-};
-
 // --- Files ---------------------------------------------------------------------------------------
-
-static struct path path_of(const char *file, const char *suffix)
-{
-    struct path path;
-    snprintf(path.text, sizeof path.text, "%.*s%s", PATH_MAX + 16, file, suffix);
-    return path;
-}
 
 static bool remove_file(const char *file, const char *suffix)
 {
@@ -49,17 +37,6 @@ static bool create_temporary(struct path *temporary, const char *file)
     *temporary = path_of(file, "-new-XXXXXX");
     int fd = mkostemp(temporary->text, O_CLOEXEC);
     return fd >= 0 && close(fd) == 0;
-}
-
-static bool flush_directory(const char *file)
-{
-    struct path path = path_of(file, "");
-    int fd = open(dirname(path.text), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_flushed = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return is_flushed;
 }
 
 static bool copy_bytes(FILE *from, FILE *to)
