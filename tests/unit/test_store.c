@@ -91,17 +91,19 @@ static void tear_down(void)
     ck_assert_int_eq(uv_loop_close(&loop), 0);
 }
 
+// The store creates some files without SQLite, so these tests need a real directory too.
 static void set_up_disk(void)
 {
-    ck_assert_int_eq(uv_loop_init(&loop), 0);
+    set_up();
+    ck_assert_int_eq(chdir(folder), 0);
     disk_set_up();
 }
 
 static void tear_down_disk(void)
 {
     disk_tear_down();
-    uv_run(&loop, UV_RUN_DEFAULT);
-    ck_assert_int_eq(uv_loop_close(&loop), 0);
+    ck_assert_int_eq(chdir("/"), 0);
+    tear_down();
 }
 
 // --- A member's life, in which the term is the number of the transaction -------------------------

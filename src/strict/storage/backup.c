@@ -50,9 +50,14 @@ static int begin(struct backup *copy, sqlite3 *from)
         return -1;
     }
     unlink(copy->unfinished);
+    if (!create_private(copy->unfinished)) {
+        snprintf(copy->errmsg, sizeof copy->errmsg,
+                 "cannot create the file: %s; use a writable directory", strerror(errno));
+        return -1;
+    }
     int code =
         sqlite3_open_v2(copy->unfinished, &copy->to,
-                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
+                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (code == SQLITE_OK) { // a temporary file needs no rollback journal
         code = sqlite3_exec(copy->to, "PRAGMA journal_mode = OFF", NULL, NULL, NULL);
     }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The store's SQLite statements and transactions.
 #include "database.h"
+#include "files.h"
 #include "store_schema.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum {
     PART_BYTES = 256 * 1024,
@@ -210,6 +210,7 @@ static bool query_number(struct database *d, const char *text, uint64_t *result)
 // special names such as ":memory:".
 static bool open_file(struct database *d, const char *file)
 {
+    (void)create_private(file); // the file usually exists, and SQLite reports any other failure
     char *path = sqlite3_mprintf("%s%s", file[0] == '/' ? "" : "./", file);
     const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
     int code = path == NULL ? SQLITE_NOMEM : sqlite3_open_v2(path, &d->handle, flags, NULL);
@@ -266,6 +267,16 @@ static bool migrate(struct database *d)
            run_text(d, "BEGIN") && run_text(d, schema_migrate);
 }
 
+// Restricts the store to its owner, because it may hold secrets and may have been copied into place
+// with any permissions. SQLite gives the files that it creates later the same permissions.
+static void restrict_access(struct database *d)
+{
+    const char *file = sqlite3_db_filename(d->handle, "main");
+    make_private(file);
+    make_private(sqlite3_filename_journal(file));
+    make_private(sqlite3_filename_wal(file));
+}
+
 static bool recognize(struct database *d)
 {
     uint64_t application, format, objects;
@@ -274,14 +285,14 @@ static bool recognize(struct database *d)
         !query_number(d, "SELECT count(*) FROM sqlite_schema", &objects)) {
         return false;
     }
-    if (objects == 0 && application == 0) {
-        // Owner only: the store may hold secrets.
-        chmod(sqlite3_db_filename(d->handle, "main"), S_IRUSR | S_IWUSR);
-        return run_text(d, schema_create) && run_text(d, schema_migrate);
-    }
-    if (application != SCHEMA_APPLICATION) {
+    bool is_new = objects == 0 && application == 0;
+    if (!is_new && application != SCHEMA_APPLICATION) {
         return set_error(
             d, "the database belongs to another program; use an existing store or a new file name");
+    }
+    restrict_access(d);
+    if (is_new) {
+        return run_text(d, schema_create) && run_text(d, schema_migrate);
     }
     if (format == 1) {
         return migrate(d);

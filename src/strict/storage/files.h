@@ -14,5 +14,10 @@ struct path {
 struct path path_of(const char *file, const char *suffix);
 // Calls fsync() on the directory of `file`. Returns false and sets errno on failure.
 bool flush_directory(const char *file);
+// Creates an empty file that only its owner can open. Returns false and sets errno on failure,
+// which includes an existing file.
+bool create_private(const char *file);
+// Revokes all permissions of the group and of others, if the file exists and this user owns it.
+void make_private(const char *file);
 
 #endif

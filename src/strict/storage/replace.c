@@ -52,10 +52,11 @@ static bool copy_bytes(FILE *from, FILE *to)
     return fflush(to) == 0 && fsync(fileno(to)) == 0;
 }
 
+// Copies into an existing file, which keeps its permissions.
 static bool copy_file(const char *from, const char *to)
 {
     FILE *in = fopen(from, "re"), *out = in != NULL ? fopen(to, "we") : NULL;
-    bool ok = out != NULL && fchmod(fileno(out), S_IRUSR | S_IWUSR) == 0 && copy_bytes(in, out);
+    bool ok = out != NULL && copy_bytes(in, out);
     int error = errno;
     if (in != NULL) {
         fclose(in);
@@ -132,14 +133,20 @@ static bool check_backup_file(const char *backup, const char *file, char *errmsg
     return true;
 }
 
+// Copies the file with this suffix beside `from`, if there is one, to the same place beside `to`.
+static bool copy_companion(const char *from, const char *to, const char *suffix)
+{
+    struct path source = path_of(from, suffix), target = path_of(to, suffix);
+    struct stat status;
+    return stat(source.text, &status) != 0 || !S_ISREG(status.st_mode) ||
+           (create_private(target.text) && copy_file(source.text, target.text));
+}
+
 // Copies a backup, including its write-ahead log: if the backup is the store of a killed member,
 // its latest transactions are there.
 static bool copy_backup(const char *backup, const char *to, char *errmsg, size_t errmsg_size)
 {
-    struct path wal = path_of(backup, "-wal");
-    struct stat status;
-    bool has_wal = stat(wal.text, &status) == 0 && S_ISREG(status.st_mode);
-    return (copy_file(backup, to) && (!has_wal || copy_file(wal.text, path_of(to, "-wal").text))) ||
+    return (copy_file(backup, to) && copy_companion(backup, to, "-wal")) ||
            fail("copy the file", errmsg, errmsg_size);
 }
 
