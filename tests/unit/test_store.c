@@ -735,6 +735,7 @@ static bool survives(long at, unsigned seed)
     }
     disk_lose_power(seed);
     ck_assert_msg(open_store("g") == 0, "%s", why);
+    ck_assert_msg(store_is_behind(store) == (me.term < stored), "power lost at %ld", at);
     live_until(&left, me.term);
     bool is_good = (me.term == stored || me.term == stored + 1) && holds(&left) &&
                    run_life(&left, me.term + 14) == me.term + 14;

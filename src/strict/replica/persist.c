@@ -4,6 +4,7 @@
 #include "raft_codec.h"
 #include "replica_internal.h"
 #include "util/byte_order.h"
+#include "util/hash.h"
 
 #include <assert.h>
 #include <limits.h>
@@ -14,6 +15,10 @@
 
 // The stored value STORE_COMPACTED begins with a log index and a term, which take this many bytes.
 enum { POSITION_BYTES = 16 };
+
+// The commit mark is flushed this long after a transaction. Flushing it with each transaction would
+// double the number of flushes (rule Q23).
+enum { MARK_DELAY_MS = 200 };
 
 // --- Saving --------------------------------------------------------------------------------------
 
@@ -48,7 +53,21 @@ static void on_stored(void *context, int error)
         return;
     }
     r->stored_bootstrap_vote = r->me.bootstrap_vote;
+    if (r->mark_due_ns == 0) {
+        r->mark_due_ns = clock_boottime_ns() + MARK_DELAY_MS * NS_PER_MS;
+    }
     finish_save(r);
+}
+
+void persist_poll_mark(struct replica *r)
+{
+    int64_t now_ns = clock_boottime_ns();
+    if (r->mark_due_ns != 0 && now_ns >= r->mark_due_ns) {
+        r->mark_due_ns = store_flush_mark(r->store) ? 0 : now_ns + MARK_DELAY_MS * NS_PER_MS;
+    }
+    if (r->mark_due_ns != 0) {
+        replica_schedule_poll(r, r->mark_due_ns);
+    }
 }
 
 // Collects the entries for the next transaction, starting at `first`. Returns their count.
@@ -98,6 +117,9 @@ static void write_file(struct replica *r)
     struct store_batch batch = {.me = &r->me, .entries = r->to_store};
     batch.from = r->save.from > done ? r->save.from : done + 1;
     batch.count = choose_entries(r, batch.from);
+    for (size_t i = 0; i < batch.count; i++) {
+        batch.changes_members |= batch.entries[i].type == RAFT_MEMBERS;
+    }
     record_compaction(r);
     batch.values = r->values.list;
     batch.value_count = r->values.changed;
@@ -107,6 +129,9 @@ static void write_file(struct replica *r)
         snapshot.members_len =
             raft_codec_encode_members(&r->snapshots.metadata.members, snapshot.members);
         batch.snapshot = &snapshot;
+        uint64_t members = fnv1a(FNV1A_BASIS, snapshot.members, snapshot.members_len);
+        batch.changes_members |= members != r->stored_members;
+        r->stored_members = members;
         snapshots_on_store_begin(&r->snapshots);
     }
     r->is_writing = true;
@@ -290,15 +315,16 @@ static void pin_default_limit(struct replica *r, bool has_log)
     replica_set_meta(r, STORE_MEMORY, bytes, sizeof bytes);
 }
 
+// Starts Raft and the objects from the snapshot and the log. The named values must have been read.
 static bool read_state(struct restore_state *restore, const struct store_snapshot *snapshot)
 {
     struct replica *r = restore->replica;
     struct raft_snapshot base;
     bool is_committed;
-    if (store_read_values(r->store, restore_value, restore) != 0 ||
-        !read_base(r, snapshot, &base)) {
+    if (!read_base(r, snapshot, &base)) {
         return false;
     }
+    r->compaction = (struct compaction){0};
     pin_default_limit(r, snapshot->index > 0);
     raft_driver_init(r, &base, false);
     r->stored_snapshot = restore->last = snapshot->index;
@@ -353,12 +379,44 @@ static int fail_to_load(const struct replica *r, const char *cause, bool is_dama
     return -1;
 }
 
+// Handles a store that is intact, but lacks its last transactions (rule Q23). One of only two
+// members may still vote: the other has every committed entry, and elects no shorter log.
+static int recover_lost_tail(struct replica *r, const struct raft_members *members,
+                             const struct store_snapshot *snapshot, char *errmsg, size_t size)
+{
+    static const char cause[] = "it lacks its last transactions, because its write-ahead log is "
+                                "damaged or missing, or it is an old copy";
+    char text[sizeof r->errmsg + PATH_MAX];
+    if (!has_other_voter(r, members)) {
+        snprintf(text, sizeof text,
+                 "%s; restore a backup, or delete its " STORE_MARK_SUFFIX
+                 " file to continue without them",
+                 cause);
+        return fail_to_load(r, text, false, errmsg, size);
+    }
+    snprintf(text, sizeof text,
+             "the store %s is incomplete: %s; the data will come from the other members",
+             r->config.file, cause);
+    r->config.callbacks->log(r->config.context, LOG_ERR, text);
+    if (members->count == 2 && members->list[0].votes && members->list[1].votes) {
+        return 0;
+    }
+    replica_set_meta(r, "catching-up", "1", 1);
+    // Raft takes that value only when it starts.
+    return read_state(&(struct restore_state){.replica = r}, snapshot)
+               ? 0
+               : fail_to_load(r, store_error(r->store), false, errmsg, size);
+}
+
 static int read_store(struct replica *r, const struct store_snapshot *snapshot, char *errmsg,
                       size_t size)
 {
     struct restore_state restore = {.replica = r};
-    if (read_state(&restore, snapshot)) {
-        return 0;
+    if (store_read_values(r->store, restore_value, &restore) == 0 &&
+        read_state(&restore, snapshot)) {
+        return store_is_behind(r->store)
+                   ? recover_lost_tail(r, &restore.members, snapshot, errmsg, size)
+                   : 0;
     }
     bool is_damaged = store_is_damaged(r->store);
     if (is_damaged && !r->is_restored && has_other_voter(r, &restore.members) && salvage(r)) {

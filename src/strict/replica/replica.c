@@ -87,6 +87,7 @@ static void run(struct replica *r)
     r->wake_ns = INT64_MAX;
     if (!r->is_closing && !r->has_failed) {
         raft_driver_send_held(r);
+        persist_poll_mark(r);
         r->config.callbacks->poll(r->config.context, clock_boottime_ns());
     }
     if (has_more_work) {

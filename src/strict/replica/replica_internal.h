@@ -78,6 +78,8 @@ struct replica {
     // The member's identity, term or vote (`me`) has changes that are not yet stored.
     bool is_metadata_dirty;
     uint64_t stored_snapshot; // the last log index that the snapshot in the store covers
+    uint64_t stored_members;  // a hash of the member list in the last snapshot that was written
+    int64_t mark_due_ns;      // when to flush the store's commit mark; 0: it is flushed
     struct named_values values;
     bool is_writing_values; // the running transaction changes the store's named values (metadata)
     // Whether this member was recovering from data loss, and whether its disk was stalled, at the
@@ -139,6 +141,7 @@ void memory_limit_poll(struct replica *r);
 int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
 void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
 void persist_poll_incoming(struct replica *r);
+void persist_poll_mark(struct replica *r); // flushes the store's commit mark when that is due
 
 // Defined in identity.c. Records this node's name in the store. Returns false, with a message in
 // `errmsg`, if the store belongs to another node.

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The store's SQLite statements and transactions.
 #include "database.h"
+#include "commit_mark.h"
 #include "files.h"
 #include "store_schema.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
     PART_BYTES = 256 * 1024,
@@ -27,6 +30,7 @@ enum statement {
     BEGIN,
     COMMIT,
     PUT_METADATA,
+    PUT_GENERATION,
     PUT_VALUE,
     DELETE_VALUE,
     TRUNCATE_LOG,
@@ -43,6 +47,7 @@ static const char *const texts[STATEMENTS] = {
     [COMMIT] = "COMMIT",
     [PUT_METADATA] = ("UPDATE me SET id = ?1, cluster = ?2, promise = ?3, term = ?4, vote = ?5,"
                       " sum = checksum(?1, ?2, ?3, ?4, ?5)"),
+    [PUT_GENERATION] = "REPLACE INTO meta VALUES ('generation', ?1, checksum('generation', ?1))",
     [PUT_VALUE] = "REPLACE INTO meta VALUES (?1, ?2, checksum(?1, ?2))",
     [DELETE_VALUE] = "DELETE FROM meta WHERE name = ?1",
     [TRUNCATE_LOG] = "DELETE FROM log WHERE i >= ?1",
@@ -71,6 +76,9 @@ struct database {
     struct parts parts, prepared;
     uint64_t next_part;
     bool has_dead;
+    int mark_fd;         // the commit mark; -1: not open
+    uint64_t generation; // see struct commit_mark
+    bool is_behind;      // the commit mark names a transaction that the file lacks
 };
 
 // --- Error messages ------------------------------------------------------------------------------
@@ -314,6 +322,14 @@ static int on_commit(void *context, sqlite3 *handle, const char *name, int pages
     return SQLITE_OK;
 }
 
+// Moves the whole write-ahead log into the file, and empties the log.
+static bool empty_wal(struct database *d)
+{
+    d->wal_pages = 0;
+    return check(
+        d, sqlite3_wal_checkpoint_v2(d->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL));
+}
+
 // Enables the write-ahead log (WAL) and flushes it with a full checkpoint. A killed process may
 // have left log entries there that are readable but not yet on disk. This member would acknowledge
 // them, although a power failure could still lose them.
@@ -329,8 +345,7 @@ static bool flush_wal(struct database *d)
     skip_close_checkpoint(d, false);
     // Checkpoint explicitly, because SQLite's automatic checkpoints do not report errors.
     sqlite3_wal_hook(d->handle, on_commit, d);
-    return check(
-        d, sqlite3_wal_checkpoint_v2(d->handle, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL));
+    return empty_wal(d);
 }
 
 static bool prepare_statements(struct database *d)
@@ -391,6 +406,32 @@ static bool read_snapshot_metadata(struct database *d, struct store_snapshot *sn
     return ok || set_corrupt(d, "the snapshot's header fails its checksum");
 }
 
+static struct commit_mark current_mark(const struct database *d)
+{
+    return (struct commit_mark){.id = d->me.id,
+                                .generation = d->generation,
+                                .index = d->last > d->snapshot ? d->last : d->snapshot};
+}
+
+// Compares the file with its commit mark. Stores of release 0.3.0 have no generation.
+static bool check_mark(struct database *d)
+{
+    struct commit_mark stored;
+    if (!query_number(d, "SELECT coalesce(max(data), 0) FROM meta WHERE name = 'generation'",
+                      &d->generation)) {
+        return false;
+    }
+    d->mark_fd = commit_mark_open(sqlite3_db_filename(d->handle, "main"), &stored);
+    if (d->mark_fd < 0) {
+        return set_error(d, "cannot open the store's " STORE_MARK_SUFFIX " file: %s",
+                         strerror(errno));
+    }
+    const struct commit_mark found = current_mark(d);
+    d->is_behind = commit_mark_is_before(&found, &stored);
+    d->generation = d->is_behind ? stored.generation : d->generation;
+    return true;
+}
+
 int database_open(struct database **database, const char *file, struct store_metadata *me,
                   struct store_snapshot *snapshot, char *errmsg, size_t errmsg_size)
 {
@@ -399,12 +440,14 @@ int database_open(struct database **database, const char *file, struct store_met
         snprintf(errmsg, errmsg_size, "out of memory");
         return -1;
     }
+    d->mark_fd = -1;
     d->has_dead = true; // assume that obsolete rows exist until the next transaction checks
     if (open_file(d, file) && lock(d) && recognize(d) && check_tables(d) && run_text(d, "COMMIT") &&
         flush_wal(d) && prepare_statements(d) && read_metadata(d, me) &&
         read_snapshot_metadata(d, snapshot) &&
         query_number(d, "SELECT coalesce(max(i), 0) FROM log", &d->last) &&
-        query_number(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part)) {
+        query_number(d, "SELECT coalesce(max(i), 0) + 1 FROM part", &d->next_part) &&
+        check_mark(d)) {
         *database = d;
         return 0;
     }
@@ -414,8 +457,21 @@ int database_open(struct database **database, const char *file, struct store_met
     return result;
 }
 
+// Closes the commit mark. Without a write-ahead log the mark has nothing to guard, so it is deleted
+// and a stopped member's store is a single file.
+static void close_mark(struct database *d)
+{
+    if (!d->is_broken && !d->is_behind && empty_wal(d)) {
+        unlink(path_of(sqlite3_db_filename(d->handle, "main"), STORE_MARK_SUFFIX).text);
+    }
+    close(d->mark_fd);
+}
+
 void database_close(struct database *d)
 {
+    if (d->mark_fd >= 0) {
+        close_mark(d);
+    }
     for (int i = 0; i < STATEMENTS; i++) {
         sqlite3_finalize(d->statements[i]);
     }
@@ -518,7 +574,9 @@ bool database_read_values(struct database *d,
         struct store_value value = {.data = data != NULL ? data : (const uint8_t *)"",
                                     .len = (size_t)sqlite3_column_bytes(rows, 1)};
         sqlite3_snprintf(sizeof value.name, value.name, "%s", sqlite3_column_text(rows, 0));
-        on_value(context, &value);
+        if (strcmp(value.name, "generation") != 0) {
+            on_value(context, &value);
+        }
     }
     bool all = !d->is_broken && check(d, code);
     sqlite3_finalize(rows);
@@ -612,12 +670,37 @@ static bool trim(struct database *d, uint64_t entries)
     return trimmed;
 }
 
+static bool only_appends(const struct database *d, const struct store_batch *batch)
+{
+    return (batch->me == NULL || memcmp(batch->me, &d->me, sizeof d->me) == 0) &&
+           batch->value_count == 0 && batch->snapshot == NULL &&
+           (batch->from == 0 || batch->from > d->last);
+}
+
+static bool next_generation(struct database *d)
+{
+    set_number(d, PUT_GENERATION, 1, ++d->generation);
+    return run(d, PUT_GENERATION);
+}
+
+static bool write_mark(struct database *d)
+{
+    const struct commit_mark mark = current_mark(d);
+    d->is_behind = false;
+    return commit_mark_write(d->mark_fd, &mark) ||
+           set_error(d, "cannot write the store's " STORE_MARK_SUFFIX " file: %s", strerror(errno));
+}
+
 bool database_write(struct database *d, const struct store_batch *batch)
 {
-    return !d->is_broken && run(d, BEGIN) && (batch->me == NULL || put_metadata(d, batch->me)) &&
-           put_values(d, batch) && put_entries(d, batch) &&
-           (batch->snapshot == NULL || put_snapshot(d, batch->snapshot)) &&
-           trim(d, DEAD_ENTRIES + 2 * batch->count) && run(d, COMMIT);
+    bool keeps_generation = !d->is_behind && only_appends(d, batch);
+    bool is_new_identity =
+        batch->me != NULL && (batch->me->id != d->me.id || batch->me->cluster != d->me.cluster);
+    return !d->is_broken && run(d, BEGIN) && (keeps_generation || next_generation(d)) &&
+           (batch->me == NULL || put_metadata(d, batch->me)) && put_values(d, batch) &&
+           put_entries(d, batch) && (batch->snapshot == NULL || put_snapshot(d, batch->snapshot)) &&
+           trim(d, DEAD_ENTRIES + 2 * batch->count) && run(d, COMMIT) &&
+           (!(is_new_identity || batch->changes_members) || empty_wal(d)) && write_mark(d);
 }
 
 bool database_disown(struct database *d)
@@ -693,6 +776,16 @@ bool database_checkpoint(struct database *d)
     d->wal_pages = 0;
     return !d->is_broken && check(d, sqlite3_wal_checkpoint_v2(
                                          d->handle, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL));
+}
+
+bool database_is_behind(const struct database *d)
+{
+    return d->is_behind;
+}
+
+int database_mark_fd(const struct database *d)
+{
+    return d->mark_fd;
 }
 
 bool database_is_damaged(const struct database *d)

@@ -47,6 +47,11 @@ bool database_checkpoint(struct database *database);
 // `handle`.
 void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size);
 
+// See store_is_behind().
+bool database_is_behind(const struct database *database);
+// Returns the descriptor of the commit mark, which any thread may flush while the database is open.
+int database_mark_fd(const struct database *database);
+
 // Returns whether the last error was caused by corrupt file content.
 bool database_is_damaged(const struct database *database);
 const char *database_error(const struct database *database);

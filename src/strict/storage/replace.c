@@ -20,11 +20,12 @@ static bool remove_file(const char *file, const char *suffix)
     return unlink(path_of(file, suffix).text) == 0 || errno == ENOENT;
 }
 
-// Deletes a database's journal files, which SQLite would otherwise apply to any new database of the
-// same name.
+// Deletes a database's journal files and commit mark, which would otherwise apply to any new
+// database of the same name.
 static bool remove_journals(const char *file)
 {
-    return remove_file(file, "-wal") && remove_file(file, "-shm") && remove_file(file, "-journal");
+    return remove_file(file, "-wal") && remove_file(file, "-shm") &&
+           remove_file(file, "-journal") && remove_file(file, STORE_MARK_SUFFIX);
 }
 
 bool store_delete(const char *file)
@@ -142,11 +143,12 @@ static bool copy_companion(const char *from, const char *to, const char *suffix)
            (create_private(target.text) && copy_file(source.text, target.text));
 }
 
-// Copies a backup, including its write-ahead log: if the backup is the store of a killed member,
-// its latest transactions are there.
+// Copies a backup, including its write-ahead log and commit mark: if the backup is the store of a
+// killed member, its latest transactions are in the log.
 static bool copy_backup(const char *backup, const char *to, char *errmsg, size_t errmsg_size)
 {
-    return (copy_file(backup, to) && copy_companion(backup, to, "-wal")) ||
+    return (copy_file(backup, to) && copy_companion(backup, to, "-wal") &&
+            copy_companion(backup, to, STORE_MARK_SUFFIX)) ||
            fail("copy the file", errmsg, errmsg_size);
 }
 
@@ -182,8 +184,13 @@ static bool prepare_copy(const char *copy, const struct store_verifier *verifier
     if (database_open(&database, copy, &me, &snapshot, errmsg, errmsg_size) != 0) {
         return false;
     }
-    snprintf(errmsg, errmsg_size, "the file contains no cluster data");
-    bool ok = me.cluster != 0 && snapshot.index != 0 &&
+    bool is_behind = database_is_behind(database);
+    snprintf(errmsg, errmsg_size, "%s",
+             is_behind
+                 ? "its write-ahead log is damaged or missing; to restore it without its last "
+                   "transactions, delete its " STORE_MARK_SUFFIX " file"
+                 : "the file contains no cluster data");
+    bool ok = !is_behind && me.cluster != 0 && snapshot.index != 0 &&
               verify(database, verifier, errmsg, errmsg_size) && database_disown(database);
     return finish(database, ok, errmsg, errmsg_size);
 }

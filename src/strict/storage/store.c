@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { SCRATCH_RETAINED = 256 * 1024, ERROR_BYTES = 320 };
 
@@ -18,12 +19,12 @@ enum progress { DONE, MORE, FAILED };
 
 struct store {
     uv_loop_t *loop;
-    uv_work_t work;
+    uv_work_t work, mark_work;
     struct database *database;
     char errmsg[ERROR_BYTES];
     enum job job; // the running job, or the last job that ran
     enum progress progress;
-    bool is_running, is_closing;
+    bool is_running, is_flushing_mark, is_closing;
     struct {
         bool is_pending;
         store_stored_fn *on_complete;
@@ -95,6 +96,13 @@ static void work(uv_work_t *request)
     s->progress = steps[s->job](s);
 }
 
+// A failed flush loses no data, and a failing disk also fails the next transaction.
+static void flush_mark(uv_work_t *request)
+{
+    const struct store *s = request->data;
+    (void)fdatasync(database_mark_fd(s->database));
+}
+
 static void close_database(uv_work_t *request)
 {
     struct store *s = request->data;
@@ -135,7 +143,7 @@ static bool find_job(struct store *s)
 
 static void schedule_work(struct store *s)
 {
-    if (s->is_running) {
+    if (s->is_running || (s->is_closing && s->is_flushing_mark)) {
         return;
     }
     if (s->is_closing) {
@@ -194,6 +202,14 @@ static void on_worked(uv_work_t *request, int status)
             complete_job(s);
         }
     }
+    schedule_work(s);
+}
+
+static void on_mark_flushed(uv_work_t *request, int status)
+{
+    struct store *s = request->data;
+    (void)status;
+    s->is_flushing_mark = false;
     schedule_work(s);
 }
 
@@ -298,7 +314,7 @@ int store_open(struct store **store, uv_loop_t *loop, const char *file, struct s
         return error;
     }
     s->loop = loop;
-    s->work.data = s;
+    s->work.data = s->mark_work.data = s;
     *store = s;
     return 0;
 }
@@ -339,6 +355,12 @@ bool store_is_damaged(const struct store *s)
     return database_is_damaged(s->database);
 }
 
+bool store_is_behind(const struct store *s)
+{
+    assert(!s->is_running);
+    return database_is_behind(s->database);
+}
+
 int store_salvage(struct store *s, const char *file, const struct store_batch *batch)
 {
     struct database *fresh;
@@ -355,6 +377,17 @@ int store_salvage(struct store *s, const char *file, const struct store_batch *b
 bool store_is_busy(const struct store *s)
 {
     return s->jobs[WRITE].is_pending;
+}
+
+bool store_flush_mark(struct store *s)
+{
+    assert(!s->is_closing);
+    if (s->is_flushing_mark) {
+        return false;
+    }
+    s->is_flushing_mark = true;
+    uv_queue_work(s->loop, &s->mark_work, flush_mark, on_mark_flushed);
+    return true;
 }
 
 void store_prepare_snapshot(struct store *s, const uint8_t *bytes, size_t len,

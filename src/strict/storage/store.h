@@ -44,6 +44,9 @@ enum { STORE_NAME_BYTES = 32 }; // maximum size of a named value's name, includi
 // Key of the stored default memory limit, which applies until a log entry sets another limit.
 #define STORE_MEMORY "memory"
 
+// The store FILE has its commit mark (commit_mark.h) in FILE-commit.
+#define STORE_MARK_SUFFIX "-commit"
+
 // A named value: a small piece of the member's own metadata. `data` is borrowed.
 struct store_value {
     char name[STORE_NAME_BYTES];
@@ -62,6 +65,9 @@ struct store_batch {
     // Commits the data from store_prepare_snapshot() as this snapshot, which replaces the older
     // snapshot and the log entries up to its index. Index 0 deletes the snapshot.
     const struct store_snapshot *snapshot;
+    // The batch has a new member list. Like a new member id or cluster id, the list is moved out of
+    // the write-ahead log at once, so that a store that is behind still has it.
+    bool changes_members;
 };
 
 // Completion callback of a store operation. `error` is 0, or -1 (see store_error()). After
@@ -93,6 +99,9 @@ int store_read_snapshot(struct store *store,
 
 // Returns whether a store_read_*() function has failed because the file is damaged.
 bool store_is_damaged(const struct store *store);
+// Returns whether the store lacks transactions that it has reported as stored, because its
+// write-ahead log is damaged or missing. The next store_write() erases the evidence.
+bool store_is_behind(const struct store *store);
 // Renames a damaged store to FILE.damaged, and continues with a new file that holds only `batch`.
 // Blocks, and must be called before the first write. Returns 0, or -1 (see store_error()).
 int store_salvage(struct store *store, const char *file, const struct store_batch *batch);
@@ -101,6 +110,11 @@ int store_salvage(struct store *store, const char *file, const struct store_batc
 void store_write(struct store *store, const struct store_batch *batch, store_stored_fn *on_stored,
                  void *context);
 bool store_is_busy(const struct store *store);
+
+// Starts flushing the commit mark, without delaying transactions. After a power failure,
+// store_is_behind() is sure to notice only the loss of transactions that ended before this call.
+// Returns false if the previous flush is still running.
+bool store_flush_mark(struct store *store);
 
 // Writes a snapshot's data to disk in chunks, between other transactions, and then calls
 // `on_prepared`. Until then, `bytes` must stay unchanged, and the caller may neither call this

@@ -54,6 +54,18 @@ bool store_is_damaged(const struct store *store)
     abort();
 }
 
+bool store_is_behind(const struct store *store)
+{
+    (void)store;
+    abort();
+}
+
+bool store_flush_mark(struct store *store)
+{
+    (void)store;
+    abort();
+}
+
 int store_salvage(struct store *store, const char *file, const struct store_batch *batch)
 {
     (void)store;
