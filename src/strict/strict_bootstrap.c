@@ -19,7 +19,7 @@ int actor_strict_create(struct actor_strict *s, actor_answer_fn *on_done, void *
 
 static void poll_solo(struct actor_strict *s)
 {
-    if (s->wants_solo && replica_force_new_cluster(s->replica)) {
+    if (s->wants_solo && replica_force_new_cluster(s->replica, 0)) {
         s->wants_solo = false;
         // This member has just replaced its cluster with a new one. If it led the old cluster, tell
         // the application that its leadership has ended.

@@ -530,10 +530,12 @@ bool membership_admit(struct membership *m, uint64_t id)
     return false;
 }
 
-// Returns whether a node that asks to join may do so. A refusal is logged only once per node.
+// Returns whether a node that asks to join may do so. A refusal is logged only once per node. The
+// restarted partner of a pair may not, because that change could never be committed (rule Q24).
 static bool may_join(struct membership *m, struct neighbour *peer)
 {
-    if (!peer->is_up || !wants_to_join(m, peer)) {
+    if (!peer->is_up || !wants_to_join(m, peer) ||
+        pair_is_namesake(replica_of(m), &m->others, peer)) {
         return false;
     }
     peer->is_refused =
@@ -591,10 +593,26 @@ static void assign_roles(struct membership *m, int64_t now_ns)
     }
 }
 
+static void recover_pair(struct membership *m, int64_t now_ns)
+{
+    const struct neighbour *partner =
+        m->is_removed ? NULL : pair_poll(&m->pair, replica_of(m), &m->others, now_ns);
+    if (partner != NULL) {
+        char text[256];
+        snprintf(text, sizeof text,
+                 "%s has restarted without its store; the two members continue as a new cluster "
+                 "with the data of this member",
+                 partner->name);
+        m->config.log(m->config.context, LOG_WARNING, text);
+        m->are_peers_changed = true;
+    }
+}
+
 void membership_poll(struct membership *m, int64_t now_ns)
 {
     const struct raft *raft = replica_raft(replica_of(m));
     m->last_leader = raft_leader(raft) != 0 ? raft_leader(raft) : m->last_leader;
+    recover_pair(m, now_ns);
     poll_hello(m, now_ns);
     assign_roles(m, now_ns);
     // Update the connections as soon as the member list changes, even before the change is

@@ -6,6 +6,7 @@
 
 #include "bootstrap.h"
 #include "discovery.h"
+#include "pair.h"
 #include "strict/replica/replica.h"
 
 enum { REMOVED_MAX = 32 };
@@ -30,6 +31,7 @@ struct membership {
     // The endpoints that this node advertises; "" ends the list.
     char endpoints[HELLO_ENDPOINTS_MAX][HELLO_ENDPOINT_TEXT_MAX];
     struct bootstrap bootstrap;
+    struct pair pair;
     int64_t report_ns; // when this node next resends its Paxos state while forming a cluster
     // When this process voted to form a cluster with nodes of release 0.2.0.
     int64_t legacy_vote_ns;

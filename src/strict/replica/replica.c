@@ -353,7 +353,7 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     r->snapshots.context = r;
     if (r->is_restored) {
         r->is_replaying = true;
-        replica_force_new_cluster(r);
+        replica_force_new_cluster(r, 0);
         r->is_replaying = false;
     }
     identity_store_port(r);

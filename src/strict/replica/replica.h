@@ -102,9 +102,10 @@ bool replica_is_bootstrap_vote_durable(const struct replica *replica, uint64_t c
 bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t *ids,
                        uint32_t count);
 
-// Bootstraps a single-member cluster from the local store. Entries that were not known to be
-// committed become committed. Returns false if the member has no data or the store is busy.
-bool replica_force_new_cluster(struct replica *replica);
+// Bootstraps a new cluster from the local store. Its voters are this member and, unless 0,
+// `partner`. Entries that were not known to be committed become committed. Returns false if the
+// member has no data or the store is busy.
+bool replica_force_new_cluster(struct replica *replica, uint64_t partner);
 
 // Named metadata of this member, kept in its store. replica_meta() returns NULL if the name has no
 // value. The value is followed by a NUL and is borrowed until the next change; `len` may be NULL.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Makes the replica part of a cluster: joins an existing cluster, starts a new one, or forces a
-// single-member cluster after the quorum is lost.
+// new cluster after the quorum is lost.
 #include "os/clock.h"
 #include "replica_internal.h"
 
@@ -38,12 +38,13 @@ bool replica_is_bootstrap_vote_durable(const struct replica *r, uint64_t cluster
 }
 
 // Starts a new cluster, whose id the caller has put in r->me.cluster. Raft is reinitialized, and
-// the objects' current state becomes the cluster's first snapshot.
-static void start_cluster(struct replica *r, const struct raft_snapshot *snapshot)
+// the objects' current state becomes the cluster's first snapshot. Unless `is_new`, the member
+// waits as after a restart before it campaigns.
+static void start_cluster(struct replica *r, const struct raft_snapshot *snapshot, bool is_new)
 {
     r->me.vote = 0;
     r->is_metadata_dirty = true;
-    raft_driver_init(r, snapshot, true);
+    raft_driver_init(r, snapshot, is_new);
     r->stored_snapshot = 0;
     snapshots_install(&r->snapshots, snapshot, NULL);
     mesh_set_cluster(r->mesh, r->me.cluster);
@@ -62,7 +63,7 @@ bool replica_bootstrap(struct replica *r, uint64_t cluster, const uint64_t *ids,
     }
     r->me.cluster = cluster;
     r->me.term = 1;
-    start_cluster(r, &first);
+    start_cluster(r, &first, true);
     return true;
 }
 
@@ -82,7 +83,7 @@ static uint64_t outrun(uint64_t last, uint64_t per_ms)
     return now > last ? now : last + hour_ms * per_ms;
 }
 
-bool replica_force_new_cluster(struct replica *r)
+bool replica_force_new_cluster(struct replica *r, uint64_t partner)
 {
     if (r->me.cluster == 0 || raft_last(r->raft) == 0 || r->is_writing ||
         r->snapshots.stage != SNAPSHOTS_IDLE) {
@@ -94,8 +95,12 @@ bool replica_force_new_cluster(struct replica *r)
     struct raft_snapshot metadata = {.index = outrun(r->applied, 1000),
                                      .term = outrun(raft_term(r->raft), 1)};
     metadata.members = (struct raft_members){.count = 1, .list = {{r->me.id, true}}};
+    if (partner != 0) {
+        metadata.members.list[metadata.members.count++] = (struct raft_member){partner, true};
+    }
     r->me.term = metadata.term + 1;
     randombytes_buf(&r->me.cluster, sizeof r->me.cluster);
-    start_cluster(r, &metadata);
+    // A partner adopts the cluster id from the first vote request, so leave time to store that id.
+    start_cluster(r, &metadata, partner == 0);
     return true;
 }
