@@ -41,6 +41,7 @@ struct transport_settings {
 // which actor_link_set_tags() may replace the tags.
 struct actor_link_config {
     char name[NAME_MAX_BYTES + 1];
+    bool is_name_set; // false: `name` comes from the host name
     char prefix[PREFIX_MAX + 1];
     char keys_file[FILE_MAX + 1];  // the keys for packet encryption; "": none
     char address[ADDRESS_MAX + 1]; // the announced address or its interface; "": automatic
