@@ -4,12 +4,15 @@
 #include "replica_internal.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 // Checks that the store belongs to this node, and records the node's name in it. A new store, or a
-// store of release 0.2.0, has no name yet and is accepted.
+// store of release 0.2.0, has no name yet and is accepted. A node without a configured name takes
+// over the store, because its host name may have changed; only rule Q20 then detects a copy.
 bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
 {
     const char *owner = replica_meta(r, "node", NULL), *node = r->config.node;
@@ -17,7 +20,8 @@ bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
     if (node == NULL) {
         return true;
     }
-    if (owner != NULL && strcmp(owner, node) != 0 && strcmp(owner, former) != 0) {
+    bool is_renamed = owner != NULL && strcmp(owner, node) != 0;
+    if (is_renamed && strcmp(owner, former) != 0 && !r->config.is_host_name) {
         snprintf(errmsg, errmsg_size,
                  "the store %s belongs to node %s, not to %s; if it is a copy, delete it so that "
                  "this node joins as a new member; if the node was renamed, set "
@@ -25,7 +29,13 @@ bool identity_claim_store(struct replica *r, char *errmsg, size_t errmsg_size)
                  r->config.file, owner, node, owner);
         return false;
     }
-    r->is_renamed = owner != NULL && strcmp(owner, node) != 0;
+    if (is_renamed) {
+        char text[PATH_MAX];
+        snprintf(r->former_owner, sizeof r->former_owner, "%s", owner);
+        snprintf(text, sizeof text, "the store %s belonged to node %s, and now belongs to %s",
+                 r->config.file, owner, node);
+        r->config.callbacks->log(r->config.context, LOG_NOTICE, text);
+    }
     replica_set_meta(r, "node", node, strlen(node));
     return true;
 }
@@ -50,7 +60,7 @@ void identity_store_port(struct replica *r)
 // node would pass the check of the owner at its next start.
 static void undo_rename(const struct replica *r)
 {
-    const char *former = r->config.former_node;
+    const char *former = r->former_owner;
     const struct store_value owner = {
         .name = "node", .data = (const uint8_t *)former, .len = strlen(former)};
     store_write_at_close(r->store, &owner);
@@ -64,7 +74,7 @@ void identity_on_duplicate(void *replica, const char *witness)
              "another process already runs as member %016" PRIx64 ", as %.60s reports; if this "
              "store is a copy, delete it so that this node joins as a new member",
              r->me.id, witness);
-    if (r->is_renamed && !r->is_closing) {
+    if (r->former_owner[0] != '\0' && !r->is_closing) {
         undo_rename(r);
     }
     replica_fail(r, errmsg);

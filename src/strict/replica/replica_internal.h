@@ -69,7 +69,7 @@ struct replica {
 
     bool is_writing, has_failed, is_closing, wants_snapshot;
     bool is_restored; // the store is a copy of a backup, so the member must start a new cluster
-    bool is_renamed;  // this process has changed the store's owner from `config.former_node`
+    char former_owner[65]; // the node from which this process has taken over the store; "": none
     // Stored log entries are being applied again after a start, without callbacks.
     bool is_replaying;
     char errmsg[256]; // the failure message; "" once reported
