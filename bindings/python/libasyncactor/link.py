@@ -76,6 +76,7 @@ class Link:
         check(lib.actor_link_config_check(config), lib.actor_link_config_why(config))
         self._name_scope = encode(prefix or "actor") if name is None else None
         self._name_claim: socket.socket | None = None
+        self._default_name = socket.gethostname().split(".")[0]
         self._handle = Handle(NOT_STARTED)
         self._actors: list[Actor] = []
         self._is_started = False
@@ -108,7 +109,9 @@ class Link:
             if self._name_scope is not None:
                 groups = sorted(encode(actor.group) for actor in self._actors)
                 name, self._name_claim = claim_name(b"/".join([self._name_scope, *groups]))
-                lib.actor_link_config_set_name(self._config, encode(name))
+                if name != self._default_name:  # a strict store follows the host name only if no name was set
+                    lib.actor_link_config_set_name(self._config, encode(name))
+                    self._default_name = name
             made = ffi.new("struct actor_link **")
             check(lib.actor_link_new(made, self._config), lib.actor_link_config_why(self._config))
             self._handle.set(made[0])
