@@ -691,6 +691,127 @@ START_TEST(a_damaged_store_is_set_aside)
 }
 END_TEST
 
+// --- The write-ahead log and the commit mark -----------------------------------------------------
+
+struct file_name {
+    char text[PATH_BYTES + 16];
+};
+
+static struct file_name beside_store(const char *suffix)
+{
+    struct file_name name;
+    snprintf(name.text, sizeof name.text, "%s%s", path, suffix);
+    return name;
+}
+
+static long size_of(const char *file)
+{
+    struct stat status;
+    ck_assert_int_eq(stat(file, &status), 0);
+    return status.st_size;
+}
+
+static void flip_bit(const char *name, long offset)
+{
+    FILE *file = fopen(name, "r+");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_eq(fseek(file, offset, SEEK_SET), 0);
+    int byte = fgetc(file);
+    ck_assert_int_eq(fseek(file, offset, SEEK_SET), 0);
+    fputc(byte ^ 4, file);
+    fclose(file);
+}
+
+// The kinds of a last transaction, after three entries of term 1.
+static const struct store_metadata first_term = {.id = 7, .cluster = 9, .term = 1};
+static const struct store_metadata voted = {.id = 7, .cluster = 9, .term = 1, .vote = 3};
+static const struct store_entry four[] = {{.index = 1, .term = 1},
+                                          {.index = 2, .term = 1},
+                                          {.index = 3, .term = 1},
+                                          {.index = 4, .term = 1}};
+static const struct store_batch last_batches[] = {
+    {.from = 4, .entries = &four[3], .count = 1},
+    {.from = 2, .entries = &four[1], .count = 1},
+    {.me = &voted},
+    {.values = &(const struct store_value){"a", (const uint8_t *)"x", 1}, .value_count = 1},
+};
+
+// Leaves the files of a process that ended without closing its store.
+static void crash_after(const struct store_batch *last)
+{
+    int status;
+    pid_t child = fork();
+    if (child == 0) {
+        const struct store_batch entries = {.from = 1, .entries = four, .count = 3};
+        _exit(uv_loop_fork(&loop) != 0 || open_store(path) != 0 ||
+              write_batch(&(struct store_batch){.me = &first_term}) != 0 ||
+              write_batch(&entries) != 0 || write_batch(last) != 0);
+    }
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(status, 0);
+}
+
+static bool opens_behind(void)
+{
+    ck_assert_msg(open_store(path) == 0, "%s", why);
+    ck_assert_uint_eq(me.id, 7);
+    bool is_behind = store_is_behind(store);
+    close_store();
+    return is_behind;
+}
+
+enum wal_damage { IN_HEADER, IN_FIRST_FRAME, IN_LAST_FRAME, CUT_SHORT, DELETED, WAL_DAMAGES };
+
+static void damage_wal(enum wal_damage damage)
+{
+    struct file_name wal = beside_store("-wal");
+    long last = size_of(wal.text) - 1;
+    if (damage == DELETED) {
+        ck_assert_int_eq(unlink(wal.text), 0);
+    } else if (damage == CUT_SHORT) {
+        ck_assert_int_eq(truncate(wal.text, last), 0);
+    } else {
+        flip_bit(wal.text, damage == IN_HEADER ? 17 : damage == IN_FIRST_FRAME ? 100 : last);
+    }
+}
+
+START_TEST(damaged_wal_is_reported_until_the_next_write)
+{
+    crash_after(&last_batches[_i / WAL_DAMAGES]);
+    damage_wal((enum wal_damage)(_i % WAL_DAMAGES));
+    ck_assert(opens_behind());
+    ck_assert(opens_behind());
+    crash_after(&last_batches[0]);
+    ck_assert(!opens_behind());
+}
+END_TEST
+
+START_TEST(intact_wal_is_not_reported)
+{
+    crash_after(&last_batches[_i]);
+    ck_assert(!opens_behind());
+    ck_assert_int_ne(access(beside_store(STORE_MARK_SUFFIX).text, F_OK), 0);
+}
+END_TEST
+
+START_TEST(damaged_commit_mark_is_ignored)
+{
+    crash_after(&last_batches[0]);
+    flip_bit(beside_store(STORE_MARK_SUFFIX).text, 16); // the top byte of the index
+    ck_assert(!opens_behind());
+}
+END_TEST
+
+START_TEST(member_list_survives_the_loss_of_the_wal)
+{
+    struct store_batch members = last_batches[0];
+    members.changes_members = true;
+    crash_after(&members);
+    ck_assert_int_eq(size_of(beside_store("-wal").text), 0);
+    ck_assert(!opens_behind());
+}
+END_TEST
+
 // --- Disks that fail -----------------------------------------------------------------------------
 
 static const struct {
@@ -735,7 +856,8 @@ static bool survives(long at, unsigned seed)
     }
     disk_lose_power(seed);
     ck_assert_msg(open_store("g") == 0, "%s", why);
-    ck_assert_msg(store_is_behind(store) == (me.term < stored), "power lost at %ld", at);
+    ck_assert_msg(store_is_behind(store) == (me.id != 0 && me.term < stored), "power lost at %ld",
+                  at);
     live_until(&left, me.term);
     bool is_good = (me.term == stored || me.term == stored + 1) && holds(&left) &&
                    run_life(&left, me.term + 14) == me.term + 14;
@@ -918,6 +1040,12 @@ int main(void)
     tcase_add_loop_test(files, a_damaged_file_is_refused, 0, sizeof damages / sizeof *damages);
     tcase_add_test(files, a_flipped_bit_is_refused_or_harmless);
     tcase_add_test(files, a_damaged_store_is_set_aside);
+    const int kinds = sizeof last_batches / sizeof *last_batches;
+    tcase_add_loop_test(files, damaged_wal_is_reported_until_the_next_write, 0,
+                        kinds * WAL_DAMAGES);
+    tcase_add_loop_test(files, intact_wal_is_not_reported, 0, kinds);
+    tcase_add_test(files, damaged_commit_mark_is_ignored);
+    tcase_add_test(files, member_list_survives_the_loss_of_the_wal);
     tcase_add_test(files, a_mostly_empty_file_shrinks);
     suite_add_tcase(suite, files);
     TCase *disks = tcase_create("disks");
