@@ -19,7 +19,7 @@ RECOVERY_S = 30
 
 
 def copy_store(source: pathlib.Path, target: pathlib.Path) -> None:
-    for suffix in "", "-wal":
+    for suffix in "", "-wal", "-commit":
         pathlib.Path(f"{target}{suffix}").unlink(missing_ok=True)
         if pathlib.Path(f"{source}{suffix}").exists():
             shutil.copyfile(f"{source}{suffix}", f"{target}{suffix}")
@@ -95,6 +95,7 @@ class SiteFaults(Troubles):
             self.clone_store,
             self.roll_back_store,
             self.flip_bit,
+            self.flip_wal_bit,
             self.change_settings,
             self.change_address,
             self.slow_disks,
@@ -154,25 +155,55 @@ class SiteFaults(Troubles):
             self.group.start(name)
 
     def flip_bit(self) -> None:
-        """One bit of a stopped member's store flips. If the agent refuses the store, an operator deletes it."""
-        world, name = self.group.world, self.somebody()
-        store = self.group.store(name)
+        """One bit of a stopped member's store flips."""
+        name = self.somebody()
         self.group.agents[name].terminate()
         self.group.agents[name].wait(RECOVERY_S)
-        content = bytearray(store.read_bytes())
-        offset = self.chance.randrange(len(content))
-        self.note(name, str(offset))
-        content[offset] ^= 1 << self.chance.randrange(8)
-        store.write_bytes(content)
+        self.damage(name, self.group.store(name))
+        self.restart_damaged(name, "strict-ready")
+
+    def flip_wal_bit(self) -> None:
+        """A bare majority commits calls and loses power. One of its members returns with a flipped bit in its
+        write-ahead log, together with the members that were away. They must not elect a leader without those calls."""
+        status = api.ask(self.group.agents[self.group.leader()].socket, "/v1/groups/g/strict")[1]
+        voters = sorted({member["name"] for member in status["members"] if member["role"] == "voter"} & set(NAMES))
+        damaged, *intact = self.chance.sample(voters, len(voters) // 2 + 1)
+        away = [name for name in NAMES if name != damaged and name not in intact]
+        for name in away:
+            self.group.agents[name].kill()
+        self.pause(1.5, 3)
+        for name in damaged, *intact:
+            self.group.agents[name].kill()
+        self.damage(damaged, pathlib.Path(f"{self.group.store(damaged)}-wal"))
+        self.restart_damaged(damaged, "link-up")
+        for name in away:
+            self.group.start(name)
+        self.pause(2, 4)
+        for name in intact:
+            self.group.start(name)
+
+    def damage(self, name: str, file: pathlib.Path) -> None:
+        content = bytearray(file.read_bytes())
+        if content:  # a checkpoint may just have emptied a write-ahead log
+            offset = self.chance.randrange(len(content))
+            self.note(name, file.name, str(offset))
+            content[offset] ^= 1 << self.chance.randrange(8)
+            file.write_bytes(content)
+
+    def restart_damaged(self, name: str, started: str) -> None:
+        """If the agent refuses the store instead of emitting the event `started`, an operator deletes it."""
+        world, store = self.group.world, self.group.store(name)
         trial = world.node(name, *self.group.options(store), *self.group.settings[name])
         trial.may_end = True
         world.wait(
             f"start or stop of {name}",
             RECOVERY_S,
-            lambda: trial.process.poll() is not None or any(event.kind == "strict-ready" for event in trial.events),
+            lambda: trial.process.poll() is not None or any(event.kind == started for event in trial.events),
         )
         if trial.process.poll() is None:
             trial.kill()
+            if trial.said("lacks its last transactions"):
+                self.note("incomplete")
         else:
             check(trial.wait(5) == 1 and trial.said(store.name), f"{name} does not say why it stops: {trial.log}")
             self.note("refused")
