@@ -5,6 +5,7 @@
 #include "auth.h"
 #include "daemon/http/stream.h"
 #include "event_stream.h"
+#include "format/cbor_json.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
 
@@ -228,14 +229,11 @@ static int64_t time_of(const json_t *body, const char *key, double default_s)
 // an error.
 static int parse_arguments(const json_t *body, uint8_t *bytes, size_t size)
 {
-    const json_t *arguments = json_object_get(body, "arguments");
+    json_t *arguments = json_object_get(body, "arguments");
     if (arguments == NULL) {
         return 0;
     }
-    char *text = json_is_array(arguments) ? json_dumps(arguments, JSON_REAL_PRECISION(17)) : NULL;
-    int len = text != NULL ? actor_json_to_cbor(text, bytes, size) : -1;
-    free(text);
-    return len;
+    return json_is_array(arguments) ? cbor_json_encode(arguments, INT_MAX, true, bytes, size) : -1;
 }
 
 // Returns the string under `key`, or NULL if it is missing or contains U+0000. The body may contain
