@@ -31,6 +31,9 @@ enum {
 // error response. Up to SPARE_CONNECTIONS connections beyond the limit are accepted while evicted
 // connections are closing.
 enum { BODY_MAX_BYTES = 4 << 20, SPARE_CONNECTIONS = 64 };
+// Watching for a disconnect takes eight system calls, so a withheld response is watched only if it
+// is still pending at a check that follows within this time.
+enum { WATCH_DELAY_MS = 50 };
 enum { ALLOW_BYTES = 64 };    // holds all methods of one path
 enum { FLUSH_RUNS_MAX = 10 }; // maximum calls of MHD_run() to flush streams on close
 
@@ -48,8 +51,9 @@ struct connection {
 struct server {
     struct MHD_Daemon *daemon;
     uv_poll_t poll;
-    uv_timer_t timer;      // for libmicrohttpd's timeouts
-    uv_timer_t slow_timer; // checks for slow clients while connections exist
+    uv_timer_t timer;       // for libmicrohttpd's timeouts
+    uv_timer_t slow_timer;  // checks for slow clients while connections exist
+    uv_timer_t watch_timer; // see WATCH_DELAY_MS
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
@@ -250,6 +254,28 @@ static enum MHD_Result respond_when_complete(struct MHD_Connection *connection)
     return stream_await_end(response.stream) ? MHD_YES : send_response(connection, &response, "");
 }
 
+static void watch_withheld(uv_timer_t *timer)
+{
+    const struct server *server = timer->data;
+    for (struct connection *each = server->connections; each != NULL; each = each->next) {
+        if (each->is_withheld) {
+            stream_watch(each->stream, timer->loop);
+        }
+    }
+}
+
+static void attach_stream(struct server *server, struct MHD_Connection *connection)
+{
+    struct connection *state = connection_of(connection);
+    stream_attach(state->stream, connection, wake, server);
+    state->is_withheld = stream_is_withheld(state->stream);
+    if (!state->is_withheld) {
+        stream_watch(state->stream, server->timer.loop);
+    } else if (!uv_is_active((uv_handle_t *)&server->watch_timer)) {
+        uv_timer_start(&server->watch_timer, watch_withheld, WATCH_DELAY_MS, 0);
+    }
+}
+
 static enum MHD_Result respond(struct server *server, struct MHD_Connection *connection,
                                const char *path, const char *method)
 {
@@ -273,8 +299,7 @@ static enum MHD_Result respond(struct server *server, struct MHD_Connection *con
     clear_body(state);
     state->stream = response.stream;
     if (state->stream != NULL) {
-        stream_attach(state->stream, connection, server->timer.loop, wake, server);
-        state->is_withheld = stream_is_withheld(state->stream);
+        attach_stream(server, connection);
     }
     return state->is_withheld ? respond_when_complete(connection)
                               : send_response(connection, &response, allow);
@@ -483,9 +508,11 @@ static void watch(struct server *server, uv_loop_t *loop)
     int fd = MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     uv_timer_init(loop, &server->timer);
     uv_timer_init(loop, &server->slow_timer);
+    uv_timer_init(loop, &server->watch_timer);
     uv_poll_init(loop, &server->poll, fd);
-    server->timer.data = server->slow_timer.data = server->poll.data = server;
-    server->open_handles = 3;
+    server->timer.data = server->slow_timer.data = server->watch_timer.data = server->poll.data =
+        server;
+    server->open_handles = 4;
     uv_poll_start(&server->poll, UV_READABLE, on_readable);
 }
 
@@ -550,6 +577,7 @@ void server_close(struct server *server)
         finish_streams(server);
         uv_close((uv_handle_t *)&server->timer, on_handle_closed);
         uv_close((uv_handle_t *)&server->slow_timer, on_handle_closed);
+        uv_close((uv_handle_t *)&server->watch_timer, on_handle_closed);
         uv_close((uv_handle_t *)&server->poll, on_handle_closed);
         MHD_stop_daemon(server->daemon);
     }

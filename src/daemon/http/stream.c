@@ -157,10 +157,13 @@ static void on_reader_gone(uv_poll_t *poll, int status, int events)
     resume(stream);
 }
 
-// Starts watching for a disconnect of the client. Polls a duplicate of the socket descriptor,
-// because libmicrohttpd may close the original at any time.
-static void watch_reader(struct stream *stream, uv_loop_t *loop)
+// Polls a duplicate of the socket descriptor, because libmicrohttpd may close the original at any
+// time.
+void stream_watch(struct stream *stream, uv_loop_t *loop)
 {
+    if (stream->watch != NULL) {
+        return;
+    }
     struct watch *watch = calloc(1, sizeof *watch);
     int fd =
         MHD_get_connection_info(stream->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
@@ -174,13 +177,12 @@ static void watch_reader(struct stream *stream, uv_loop_t *loop)
     uv_poll_start(&watch->poll, UV_DISCONNECT, on_reader_gone);
 }
 
-void stream_attach(struct stream *stream, struct MHD_Connection *connection, uv_loop_t *loop,
-                   stream_wake_fn *wake, void *context)
+void stream_attach(struct stream *stream, struct MHD_Connection *connection, stream_wake_fn *wake,
+                   void *context)
 {
     stream->connection = connection;
     stream->wake = wake;
     stream->wake_context = context;
-    watch_reader(stream, loop);
 }
 
 bool stream_await_end(struct stream *stream)

@@ -34,8 +34,10 @@ void stream_end(struct stream *stream);
 
 // --- For the server ------------------------------------------------------------------------------
 
-void stream_attach(struct stream *stream, struct MHD_Connection *connection, struct uv_loop_s *loop,
-                   stream_wake_fn *wake, void *context);
+void stream_attach(struct stream *stream, struct MHD_Connection *connection, stream_wake_fn *wake,
+                   void *context);
+// Starts watching an attached stream for a disconnect of the client. A second call has no effect.
+void stream_watch(struct stream *stream, struct uv_loop_s *loop);
 // If the response is buffered by stream_withhold() and not complete yet, suspends the connection
 // and returns true.
 bool stream_await_end(struct stream *stream);
