@@ -135,6 +135,20 @@ def store_lost_in_pair(world: World) -> None:
         last = done
 
 
+@case(seconds=12)
+def store_lost_during_lease(world: World) -> None:
+    """A leader that has lost its majority, but not yet its lease, does not tie restarted nodes to its cluster."""
+    nodes = members(world, "abc", election=3)
+    settle_members(world, nodes)
+    leader = current_leader(world, nodes)
+    lost = [node for node in nodes if node is not leader]
+    for node in lost:
+        node.kill()
+    restarted = members(world, "".join(node.name for node in lost), election=3)
+    world.wait("end of the lease", 15, lambda: status(leader)["role"] != "leader")
+    check([status(node)["cluster"] for node in restarted] == [None, None], "a node was added without a majority")
+
+
 @case(seconds=10)
 def store_lost_in_pair_needs_current_data(world: World) -> None:
     """A removed member's old store lists a pair. It must not revive that pair beside the real cluster."""

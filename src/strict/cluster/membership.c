@@ -530,12 +530,10 @@ bool membership_admit(struct membership *m, uint64_t id)
     return false;
 }
 
-// Returns whether a node that asks to join may do so. A refusal is logged only once per node. The
-// restarted partner of a pair may not, because that change could never be committed (rule Q24).
+// Returns whether a node that asks to join may do so. A refusal is logged only once per node.
 static bool may_join(struct membership *m, struct neighbour *peer)
 {
-    if (!peer->is_up || !wants_to_join(m, peer) ||
-        pair_is_namesake(replica_of(m), &m->others, peer)) {
+    if (!peer->is_up || !wants_to_join(m, peer)) {
         return false;
     }
     peer->is_refused =
@@ -543,10 +541,30 @@ static bool may_join(struct membership *m, struct neighbour *peer)
     return !peer->is_refused;
 }
 
+// Returns whether a majority of the voters is connected and has not restarted under a new id. A
+// lease can outlast that majority. A node that is added then would be tied to this cluster by a
+// change that is never committed, and could not join the cluster that replaces it (rule Q24).
+static bool can_commit(const struct membership *m, const struct raft_members *members)
+{
+    uint32_t voters = 0, present = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        uint64_t id = members->list[i].id;
+        const struct neighbour *peer = discovery_find(&m->others, id);
+        bool is_present =
+            id == replica_id(replica_of(m)) ||
+            (mesh_is_up(replica_mesh(replica_of(m)), id) &&
+             (peer == NULL || discovery_find_by_name(&m->others, peer->name) == peer));
+        voters += members->list[i].votes;
+        present += members->list[i].votes && is_present;
+    }
+    return 2 * present > voters;
+}
+
 static uint32_t list_nodes(struct membership *m, const struct raft_members *members, int64_t now_ns,
                            struct promotion_node *nodes)
 {
     uint32_t count = 0;
+    bool may_add = can_commit(m, members);
     for (uint32_t i = 0; i < members->count; i++) {
         nodes[count++] = describe(m, &members->list[i], now_ns);
     }
@@ -558,7 +576,7 @@ static uint32_t list_nodes(struct membership *m, const struct raft_members *memb
             nodes[count++] = (struct promotion_node){.id = peer->hello.id,
                                                      .role = RAFT_NO_MEMBER,
                                                      .is_reachable = peer->is_up,
-                                                     .wants_to_join = may_join(m, peer)};
+                                                     .wants_to_join = may_add && may_join(m, peer)};
         }
     }
     return count;

@@ -27,13 +27,6 @@ static const struct neighbour *find_partner(const struct replica *replica,
     return discovery_find(others, list[0].id == id ? list[1].id : list[0].id);
 }
 
-bool pair_is_namesake(const struct replica *replica, const struct neighbours *others,
-                      const struct neighbour *peer)
-{
-    const struct neighbour *partner = find_partner(replica, others);
-    return partner != NULL && strcmp(partner->name, peer->name) == 0;
-}
-
 // Returns whether a third node is in a cluster. The partner may have removed this member and added
 // that node, which would then have newer data.
 static bool has_third_node(const struct neighbours *others, const char *partner, int64_t now_ns)

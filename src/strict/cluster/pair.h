@@ -11,9 +11,6 @@ struct pair {
     int64_t due_ns;     // when to start the new cluster
 };
 
-// Returns whether the cluster consists of this member and one other voter, whose name `peer` has.
-bool pair_is_namesake(const struct replica *replica, const struct neighbours *others,
-                      const struct neighbour *peer);
 // Starts a new cluster with the restarted partner when that is due. Returns the partner if it did.
 const struct neighbour *pair_poll(struct pair *pair, struct replica *replica,
                                   const struct neighbours *others, int64_t now_ns);
