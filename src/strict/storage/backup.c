@@ -55,9 +55,8 @@ static int begin(struct backup *copy, sqlite3 *from)
                  "cannot create the file: %s; use a writable directory", strerror(errno));
         return -1;
     }
-    int code =
-        sqlite3_open_v2(copy->unfinished, &copy->to,
-                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+    int code = sqlite3_open_v2(copy->unfinished, &copy->to,
+                               SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (code == SQLITE_OK) { // a temporary file needs no rollback journal
         code = sqlite3_exec(copy->to, "PRAGMA journal_mode = OFF", NULL, NULL, NULL);
     }
