@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Copies a database with SQLite's backup API into a temporary file, then renames the file.
 #include "backup.h"
-#include "database.h"
+#include "error_text.h"
 #include "files.h"
 
 #include <errno.h>
@@ -39,7 +39,7 @@ struct backup *backup_new(const char *file)
 
 static int fail(struct backup *copy, int code)
 {
-    database_format_error(copy->to, code, copy->errmsg, sizeof copy->errmsg);
+    error_text_format(copy->to, code, copy->errmsg, sizeof copy->errmsg);
     return -1;
 }
 

@@ -2,6 +2,7 @@
 // The store's SQLite statements and transactions.
 #include "database.h"
 #include "commit_mark.h"
+#include "error_text.h"
 #include "files.h"
 #include "store_schema.h"
 
@@ -81,44 +82,6 @@ struct database {
     bool is_behind;      // the commit mark names a transaction that the file lacks
 };
 
-// --- Error messages ------------------------------------------------------------------------------
-
-static const struct {
-    int code;
-    const char *meaning;
-} errors[] = {
-    {SQLITE_BUSY, "the store is locked by another process"},
-    {SQLITE_CANTOPEN, "cannot open the database; use a regular file in a writable directory"},
-    {SQLITE_CORRUPT, "the store is corrupt"},
-    {SQLITE_FULL, "the disk is full"},
-    {SQLITE_IOERR, "cannot read or write the database"},
-    {SQLITE_NOMEM, "out of memory"},
-    {SQLITE_NOTADB, "the file is not a store"},
-    {SQLITE_READONLY, "no permission to write the database"},
-};
-
-static const char *meaning_of(int code)
-{
-    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
-        if (errors[i].code == code) {
-            return errors[i].meaning;
-        }
-    }
-    return "database error";
-}
-
-void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size)
-{
-    int type = code & 0xff; // SQLite's primary result code; the high bits name the failed operation
-    bool is_from_sqlite =
-        // False if this program, not SQLite, raised the error.
-        (sqlite3_errcode(handle) & 0xff) == type;
-    int error = type == SQLITE_CANTOPEN || type == SQLITE_IOERR ? sqlite3_system_errno(handle) : 0;
-    snprintf(errmsg, errmsg_size, "%s (SQLite: %s%s%s)", meaning_of(type),
-             is_from_sqlite ? sqlite3_errmsg(handle) : sqlite3_errstr(type), error != 0 ? ", " : "",
-             error != 0 ? strerror(error) : "");
-}
-
 // --- SQLite --------------------------------------------------------------------------------------
 
 // Returns whether an SQLite call succeeded. The first failure marks the database as broken.
@@ -128,7 +91,7 @@ static bool check(struct database *d, int code)
         return true;
     }
     if (!d->is_broken) {
-        database_format_error(d->handle, code, d->errmsg, sizeof d->errmsg);
+        error_text_format(d->handle, code, d->errmsg, sizeof d->errmsg);
         d->is_damaged = (code & 0xff) == SQLITE_CORRUPT;
     }
     d->is_broken = true;
@@ -150,7 +113,7 @@ __attribute__((format(printf, 2, 3))) static bool set_error(struct database *d, 
 static bool set_corrupt(struct database *d, const char *cause)
 {
     d->is_damaged = true;
-    return set_error(d, "%s: %s", meaning_of(SQLITE_CORRUPT), cause);
+    return set_error(d, "%s: %s", error_text_meaning(SQLITE_CORRUPT), cause);
 }
 
 static bool run_text(struct database *d, const char *text)

@@ -43,10 +43,6 @@ bool database_tidy(struct database *database, uint64_t needed_bytes, bool *is_do
 bool database_needs_checkpoint(const struct database *database);
 bool database_checkpoint(struct database *database);
 
-// Writes an explanation followed by SQLite's own message. `code` is the result of a call on
-// `handle`.
-void database_format_error(sqlite3 *handle, int code, char *errmsg, size_t errmsg_size);
-
 // See store_is_behind().
 bool database_is_behind(const struct database *database);
 // Returns the descriptor of the commit mark, which any thread may flush while the database is open.
