@@ -802,6 +802,18 @@ START_TEST(damaged_commit_mark_is_ignored)
 }
 END_TEST
 
+START_TEST(close_waits_for_the_flush_of_the_mark)
+{
+    ck_assert_int_eq(open_store(path), 0);
+    ck_assert(store_flush_mark(store));
+    ck_assert(!store_flush_mark(store));
+    uv_run(&loop, UV_RUN_DEFAULT);
+    ck_assert(store_flush_mark(store));
+    close_store();
+    ck_assert(!uv_loop_alive(&loop));
+}
+END_TEST
+
 START_TEST(member_list_survives_the_loss_of_the_wal)
 {
     struct store_batch members = last_batches[0];
@@ -1045,6 +1057,7 @@ int main(void)
                         kinds * WAL_DAMAGES);
     tcase_add_loop_test(files, intact_wal_is_not_reported, 0, kinds);
     tcase_add_test(files, damaged_commit_mark_is_ignored);
+    tcase_add_test(files, close_waits_for_the_flush_of_the_mark);
     tcase_add_test(files, member_list_survives_the_loss_of_the_wal);
     tcase_add_test(files, a_mostly_empty_file_shrinks);
     suite_add_tcase(suite, files);
