@@ -59,15 +59,13 @@ static void on_stored(void *context, int error)
     finish_save(r);
 }
 
-void persist_poll_mark(struct replica *r)
+int64_t persist_poll_mark(struct replica *r)
 {
     int64_t now_ns = clock_boottime_ns();
     if (r->mark_due_ns != 0 && now_ns >= r->mark_due_ns) {
         r->mark_due_ns = store_flush_mark(r->store) ? 0 : now_ns + MARK_DELAY_MS * NS_PER_MS;
     }
-    if (r->mark_due_ns != 0) {
-        replica_schedule_poll(r, r->mark_due_ns);
-    }
+    return r->mark_due_ns != 0 ? r->mark_due_ns : INT64_MAX;
 }
 
 // Collects the entries for the next transaction, starting at `first`. Returns their count.

@@ -86,8 +86,8 @@ static void run(struct replica *r)
     deliver_events(r);
     r->wake_ns = INT64_MAX;
     if (!r->is_closing && !r->has_failed) {
+        r->wake_ns = persist_poll_mark(r);
         raft_driver_send_held(r);
-        persist_poll_mark(r);
         r->config.callbacks->poll(r->config.context, clock_boottime_ns());
     }
     if (has_more_work) {

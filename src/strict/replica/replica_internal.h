@@ -141,7 +141,8 @@ void memory_limit_poll(struct replica *r);
 int persist_open(struct replica *r, char *errmsg, size_t errmsg_size);
 void persist_save(struct replica *r); // starts a transaction if there are unsaved changes
 void persist_poll_incoming(struct replica *r);
-void persist_poll_mark(struct replica *r); // flushes the store's commit mark when that is due
+// Flushes the store's commit mark if that is due. Returns when to call again; INT64_MAX: no need.
+int64_t persist_poll_mark(struct replica *r);
 
 // Defined in identity.c. Records this node's name in the store. Returns false, with a message in
 // `errmsg`, if the store belongs to another node.
