@@ -541,10 +541,30 @@ static bool may_join(struct membership *m, struct neighbour *peer)
     return !peer->is_refused;
 }
 
+// Returns whether a majority of the voters is connected and has not restarted under a new id. A
+// lease can outlast that majority. A node that is added then would be tied to this cluster by a
+// change that is never committed, and could not join the cluster that replaces it (rule Q24).
+static bool can_commit(const struct membership *m, const struct raft_members *members)
+{
+    uint32_t voters = 0, present = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        uint64_t id = members->list[i].id;
+        const struct neighbour *peer = discovery_find(&m->others, id);
+        bool is_present =
+            id == replica_id(replica_of(m)) ||
+            (mesh_is_up(replica_mesh(replica_of(m)), id) &&
+             (peer == NULL || discovery_find_by_name(&m->others, peer->name) == peer));
+        voters += members->list[i].votes;
+        present += members->list[i].votes && is_present;
+    }
+    return 2 * present > voters;
+}
+
 static uint32_t list_nodes(struct membership *m, const struct raft_members *members, int64_t now_ns,
                            struct promotion_node *nodes)
 {
     uint32_t count = 0;
+    bool may_add = can_commit(m, members);
     for (uint32_t i = 0; i < members->count; i++) {
         nodes[count++] = describe(m, &members->list[i], now_ns);
     }
@@ -556,7 +576,7 @@ static uint32_t list_nodes(struct membership *m, const struct raft_members *memb
             nodes[count++] = (struct promotion_node){.id = peer->hello.id,
                                                      .role = RAFT_NO_MEMBER,
                                                      .is_reachable = peer->is_up,
-                                                     .wants_to_join = may_join(m, peer)};
+                                                     .wants_to_join = may_add && may_join(m, peer)};
         }
     }
     return count;
@@ -591,10 +611,26 @@ static void assign_roles(struct membership *m, int64_t now_ns)
     }
 }
 
+static void recover_pair(struct membership *m, int64_t now_ns)
+{
+    const struct neighbour *partner =
+        m->is_removed ? NULL : pair_poll(&m->pair, replica_of(m), &m->others, now_ns);
+    if (partner != NULL) {
+        char text[256];
+        snprintf(text, sizeof text,
+                 "%s has restarted without its store; the two members continue as a new cluster "
+                 "with the data of this member",
+                 partner->name);
+        m->config.log(m->config.context, LOG_WARNING, text);
+        m->are_peers_changed = true;
+    }
+}
+
 void membership_poll(struct membership *m, int64_t now_ns)
 {
     const struct raft *raft = replica_raft(replica_of(m));
     m->last_leader = raft_leader(raft) != 0 ? raft_leader(raft) : m->last_leader;
+    recover_pair(m, now_ns);
     poll_hello(m, now_ns);
     assign_roles(m, now_ns);
     // Update the connections as soon as the member list changes, even before the change is

@@ -86,6 +86,7 @@ static void run(struct replica *r)
     deliver_events(r);
     r->wake_ns = INT64_MAX;
     if (!r->is_closing && !r->has_failed) {
+        r->wake_ns = persist_poll_mark(r);
         raft_driver_send_held(r);
         r->config.callbacks->poll(r->config.context, clock_boottime_ns());
     }
@@ -352,7 +353,7 @@ int replica_open(struct replica **result, const struct replica_config *config, c
     r->snapshots.context = r;
     if (r->is_restored) {
         r->is_replaying = true;
-        replica_force_new_cluster(r);
+        replica_force_new_cluster(r, 0);
         r->is_replaying = false;
     }
     identity_store_port(r);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Copies a database with SQLite's backup API into a temporary file, then renames the file.
 #include "backup.h"
-#include "database.h"
+#include "error_text.h"
+#include "files.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,7 +39,7 @@ struct backup *backup_new(const char *file)
 
 static int fail(struct backup *copy, int code)
 {
-    database_format_error(copy->to, code, copy->errmsg, sizeof copy->errmsg);
+    error_text_format(copy->to, code, copy->errmsg, sizeof copy->errmsg);
     return -1;
 }
 
@@ -50,9 +50,13 @@ static int begin(struct backup *copy, sqlite3 *from)
         return -1;
     }
     unlink(copy->unfinished);
-    int code =
-        sqlite3_open_v2(copy->unfinished, &copy->to,
-                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, NULL);
+    if (!create_private(copy->unfinished)) {
+        snprintf(copy->errmsg, sizeof copy->errmsg,
+                 "cannot create the file: %s; use a writable directory", strerror(errno));
+        return -1;
+    }
+    int code = sqlite3_open_v2(copy->unfinished, &copy->to,
+                               SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
     if (code == SQLITE_OK) { // a temporary file needs no rollback journal
         code = sqlite3_exec(copy->to, "PRAGMA journal_mode = OFF", NULL, NULL, NULL);
     }
@@ -61,20 +65,6 @@ static int begin(struct backup *copy, sqlite3 *from)
     }
     copy->backup = sqlite3_backup_init(copy->to, "main", from, "main");
     return copy->backup == NULL ? fail(copy, sqlite3_errcode(copy->to)) : 0;
-}
-
-// Calls fsync() on the backup's directory, which makes the rename durable.
-static bool flush_folder(const struct backup *copy)
-{
-    const char *name = strrchr(copy->file, '/') + 1; // backup_new() ensures a slash
-    char *path = strndup(copy->file, (size_t)(name - copy->file));
-    int fd = path == NULL ? -1 : open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool flushed = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    free(path);
-    return flushed;
 }
 
 static int finish(struct backup *copy)
@@ -86,7 +76,7 @@ static int finish(struct backup *copy)
     }
     sqlite3_close(copy->to);
     copy->to = NULL;
-    if (rename(copy->unfinished, copy->file) != 0 || !flush_folder(copy)) {
+    if (rename(copy->unfinished, copy->file) != 0 || !flush_directory(copy->file)) {
         snprintf(copy->errmsg, sizeof copy->errmsg, "cannot rename the temporary file: %s",
                  strerror(errno));
         return -1;

@@ -3,40 +3,29 @@
 // takes the store's name.
 #include "replace.h"
 #include "database.h"
+#include "files.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-struct path {
-    char text[PATH_MAX + 32];
-};
-
 // --- Files ---------------------------------------------------------------------------------------
-
-static struct path path_of(const char *file, const char *suffix)
-{
-    struct path path;
-    snprintf(path.text, sizeof path.text, "%.*s%s", PATH_MAX + 16, file, suffix);
-    return path;
-}
 
 static bool remove_file(const char *file, const char *suffix)
 {
     return unlink(path_of(file, suffix).text) == 0 || errno == ENOENT;
 }
 
-// Deletes a database's journal files, which SQLite would otherwise apply to any new database of the
-// same name.
+// Deletes a database's journal files and commit mark, which would otherwise apply to any new
+// database of the same name.
 static bool remove_journals(const char *file)
 {
-    return remove_file(file, "-wal") && remove_file(file, "-shm") && remove_file(file, "-journal");
+    return remove_file(file, "-wal") && remove_file(file, "-shm") &&
+           remove_file(file, "-journal") && remove_file(file, STORE_MARK_SUFFIX);
 }
 
 bool store_delete(const char *file)
@@ -49,17 +38,6 @@ static bool create_temporary(struct path *temporary, const char *file)
     *temporary = path_of(file, "-new-XXXXXX");
     int fd = mkostemp(temporary->text, O_CLOEXEC);
     return fd >= 0 && close(fd) == 0;
-}
-
-static bool flush_directory(const char *file)
-{
-    struct path path = path_of(file, "");
-    int fd = open(dirname(path.text), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_flushed = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return is_flushed;
 }
 
 static bool copy_bytes(FILE *from, FILE *to)
@@ -75,10 +53,11 @@ static bool copy_bytes(FILE *from, FILE *to)
     return fflush(to) == 0 && fsync(fileno(to)) == 0;
 }
 
+// Copies into an existing file, which keeps its permissions.
 static bool copy_file(const char *from, const char *to)
 {
     FILE *in = fopen(from, "re"), *out = in != NULL ? fopen(to, "we") : NULL;
-    bool ok = out != NULL && fchmod(fileno(out), S_IRUSR | S_IWUSR) == 0 && copy_bytes(in, out);
+    bool ok = out != NULL && copy_bytes(in, out);
     int error = errno;
     if (in != NULL) {
         fclose(in);
@@ -155,14 +134,21 @@ static bool check_backup_file(const char *backup, const char *file, char *errmsg
     return true;
 }
 
-// Copies a backup, including its write-ahead log: if the backup is the store of a killed member,
-// its latest transactions are there.
+// Copies the file with this suffix beside `from`, if there is one, to the same place beside `to`.
+static bool copy_companion(const char *from, const char *to, const char *suffix)
+{
+    struct path source = path_of(from, suffix), target = path_of(to, suffix);
+    struct stat status;
+    return stat(source.text, &status) != 0 || !S_ISREG(status.st_mode) ||
+           (create_private(target.text) && copy_file(source.text, target.text));
+}
+
+// Copies a backup, including its write-ahead log and commit mark: if the backup is the store of a
+// killed member, its latest transactions are in the log.
 static bool copy_backup(const char *backup, const char *to, char *errmsg, size_t errmsg_size)
 {
-    struct path wal = path_of(backup, "-wal");
-    struct stat status;
-    bool has_wal = stat(wal.text, &status) == 0 && S_ISREG(status.st_mode);
-    return (copy_file(backup, to) && (!has_wal || copy_file(wal.text, path_of(to, "-wal").text))) ||
+    return (copy_file(backup, to) && copy_companion(backup, to, "-wal") &&
+            copy_companion(backup, to, STORE_MARK_SUFFIX)) ||
            fail("copy the file", errmsg, errmsg_size);
 }
 
@@ -198,8 +184,13 @@ static bool prepare_copy(const char *copy, const struct store_verifier *verifier
     if (database_open(&database, copy, &me, &snapshot, errmsg, errmsg_size) != 0) {
         return false;
     }
-    snprintf(errmsg, errmsg_size, "the file contains no cluster data");
-    bool ok = me.cluster != 0 && snapshot.index != 0 &&
+    bool is_behind = database_is_behind(database);
+    snprintf(errmsg, errmsg_size, "%s",
+             is_behind
+                 ? "its write-ahead log is damaged or missing; to restore it without its last "
+                   "transactions, delete its " STORE_MARK_SUFFIX " file"
+                 : "the file contains no cluster data");
+    bool ok = !is_behind && me.cluster != 0 && snapshot.index != 0 &&
               verify(database, verifier, errmsg, errmsg_size) && database_disown(database);
     return finish(database, ok, errmsg, errmsg_size);
 }
