@@ -94,11 +94,10 @@ static void send_orders(struct runner *runner)
     struct order order;
     while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {
-        // Give the supervisor process a copy of the agent connection, which it keeps open while
-        // the command runs. When that connection closes, the agent releases the lock or, if this
-        // process has registered with it, assumes that the command has stopped.
-        bool holds =
-            order.kind == ORDER_START && (order.is_lock || runner->registration.group[0] != '\0');
+        // Give the supervisor process a copy of the current agent connection, which it watches and
+        // keeps open while the command runs. When that connection closes, the agent releases the
+        // lock or, if this process has registered with it, assumes that the command has stopped.
+        bool holds = order.is_lock ? order.kind == ORDER_START : runner->has_response;
         bool is_sent =
             supervisor_order(&runner->supervisor, &order, holds ? runner->subscription.fd : -1);
         if (!is_sent && order.kind != ORDER_RENEW) {

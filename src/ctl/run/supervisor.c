@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -28,6 +29,8 @@ struct watch {
     // The socket to the parent process, a signalfd for SIGCHLD, and a timerfd for the deadline.
     int runner, children, timer_fd;
     int held; // agent connection, kept open while the command runs; or -1
+    // Since the agent connection or the runner was lost, no order extends the deadline beyond this.
+    int64_t limit_ns;
     bool has_runner;
     bool is_busy;       // true from ORDER_START until REPORT_ENDED is sent
     struct order start; // last start order; `kind` is ORDER_NONE once run or cancelled
@@ -166,11 +169,49 @@ static void reap(struct watch *watch)
         watch->is_busy = false;
         task_clean_up(watch->task);
         release_connection(watch);
+        watch->is_overdue = false;
         send_report(watch, watch->report);
     }
 }
 
 // --- Orders --------------------------------------------------------------------------------------
+
+// Gives the command half the maximum message latency (`gap_ns`) to stop, as role_disconnect() does,
+// because the agent may be dead and another node may be taking over (rule L6).
+static void limit_deadline(struct watch *watch)
+{
+    if (!watch->start.is_lock) {
+        watch->limit_ns = MIN(watch->limit_ns, clock_boottime_ns() + watch->deadline.gap_ns / 2);
+        watch->deadline.until_ns = MIN(watch->deadline.until_ns, watch->limit_ns);
+    }
+}
+
+static bool is_closed_by_agent(int connection)
+{
+    return poll(&(struct pollfd){.fd = connection, .events = POLLRDHUP}, 1, 0) > 0;
+}
+
+// Notices the end of the agent connection without the runner, which may be suspended. A lock is
+// exempt, because only the events tell whether the agent has released it.
+static void check_connection(struct watch *watch)
+{
+    if (watch->held >= 0 && !watch->start.is_lock && is_closed_by_agent(watch->held)) {
+        release_connection(watch);
+        limit_deadline(watch);
+    }
+}
+
+// Keeps the connection that came with an order. An open one shows that the agent is alive.
+static void replace_connection(struct watch *watch, int connection)
+{
+    if (watch->held >= 0) {
+        close(watch->held);
+    }
+    watch->held = connection;
+    if (!is_closed_by_agent(connection)) {
+        watch->limit_ns = TIMER_NEVER;
+    }
+}
 
 static void execute_order(struct watch *watch, const struct order *order)
 {
@@ -179,14 +220,15 @@ static void execute_order(struct watch *watch, const struct order *order)
         watch->deadline = order->deadline;
         watch->report = (struct report){.kind = REPORT_ENDED, .status = TASK_NOT_STARTED << 8};
         watch->is_busy = true;
-        watch->has_warned = watch->is_overdue = false;
+        watch->has_warned = false;
         watch->killed_ns = 0;
+        watch->limit_ns = TIMER_NEVER;
         return;
     }
     if (order->kind == ORDER_KILL) {
         watch->deadline.grace_ns = 0;
     } else {
-        watch->deadline.until_ns = order->deadline.until_ns;
+        watch->deadline.until_ns = MIN(order->deadline.until_ns, watch->limit_ns);
         watch->deadline.gap_ns = order->deadline.gap_ns;
         watch->deadline.notice_ns = order->deadline.notice_ns;
     }
@@ -205,7 +247,9 @@ static ssize_t receive_order(struct watch *watch, struct order *order)
                              .msg_controllen = sizeof control};
     ssize_t len = recvmsg(watch->runner, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (len > 0 && CMSG_FIRSTHDR(&message) != NULL) {
-        memcpy(&watch->held, CMSG_DATA(&control.header), sizeof watch->held);
+        int connection = -1;
+        memcpy(&connection, CMSG_DATA(&control.header), sizeof connection);
+        replace_connection(watch, connection);
     }
     return len;
 }
@@ -220,14 +264,11 @@ static void read_orders(struct watch *watch)
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
-        // The parent process has died, so nothing would notice if the agent died too and another
-        // node took over. Therefore stop the command within half the maximum message latency
-        // (`gap_ns`), as role_disconnect() does.
-        int64_t latest_ns = clock_boottime_ns() + watch->deadline.gap_ns / 2;
-        if (!watch->start.is_lock && latest_ns < watch->deadline.until_ns) {
-            watch->deadline.until_ns = latest_ns;
-        }
+        limit_deadline(watch); // nothing reads the agent's events any more
         execute_order(watch, &(struct order){.kind = ORDER_STOP, .deadline = watch->deadline});
+    }
+    if (!watch->is_busy) {
+        release_connection(watch); // it came with an order for a command that has ended since
     }
     if (watch->start.kind == ORDER_START) {
         start_command(watch);
@@ -253,9 +294,11 @@ static void enforce_deadline(struct watch *watch)
 static void run_loop(struct watch *watch)
 {
     while (watch->has_runner || watch->is_busy) {
-        struct pollfd ready[] = {{.fd = watch->children, .events = POLLIN},
-                                 {.fd = watch->timer_fd, .events = POLLIN},
-                                 {.fd = watch->has_runner ? watch->runner : -1, .events = POLLIN}};
+        struct pollfd ready[] = {
+            {.fd = watch->children, .events = POLLIN},
+            {.fd = watch->start.is_lock ? -1 : watch->held, .events = POLLRDHUP},
+            {.fd = watch->timer_fd, .events = POLLIN},
+            {.fd = watch->has_runner ? watch->runner : -1, .events = POLLIN}};
         struct signalfd_siginfo unused;
         poll(ready, sizeof ready / sizeof *ready, -1);
         timer_set_at(watch->timer_fd, TIMER_NEVER);
@@ -267,6 +310,7 @@ static void run_loop(struct watch *watch)
             reap(watch);
         }
         if (watch->is_busy) {
+            check_connection(watch);
             enforce_deadline(watch);
         }
     }
