@@ -64,6 +64,34 @@ START_TEST(a_leader_without_a_runner_chooses_the_best_standby)
 }
 END_TEST
 
+START_TEST(crash_after_a_long_run_starts_the_backoff)
+{
+    lead_with(1);
+    now_ns += 12 * S;
+    end_command(true);
+    placement_set_leader(&placement, false, now_ns);
+    placement_set_runners(&placement, 1, now_ns);
+    ck_assert_int_eq(placement.backoff_end_ns, now_ns + 10 * S);
+    ck_assert(!placement_may_preempt(&placement, now_ns));
+}
+END_TEST
+
+START_TEST(dead_standbys_do_not_hide_a_live_one)
+{
+    static const char *const order[] = {"dead", "also dead", "live", "dead"};
+    for (int i = 0; i < 3; i++) {
+        hear(order[i], 1, 9 - i, 0);
+    }
+    lead_with(1);
+    end_command(true);
+    for (int i = 0; i < 4; i++) {
+        ck_assert_str_eq(successor(), order[i]);
+        placement_successor(&placement, now_ns)->retry_ns = now_ns + 6 * S;
+        now_ns += 4 * S;
+    }
+}
+END_TEST
+
 START_TEST(only_a_lost_runner_counts_as_missing)
 {
     hear("b", 2, 0, 0);
@@ -185,6 +213,8 @@ int main(void)
     TCase *tests = add_case(suite, "L10: runners");
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
     tcase_add_test(tests, only_a_lost_runner_counts_as_missing);
+    tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
+    tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);
     tcase_add_test(tests, status_0_moves_nothing);
     tcase_add_test(tests, quick_restarts_do_not_postpone_the_last_resort);
     tcase_add_test(tests, the_backoff_doubles_until_the_command_succeeds);

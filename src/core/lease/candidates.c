@@ -70,8 +70,7 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
 
 // Whether so many member lists failed to arrive that their channel seems blocked. Each turn holder
 // must publish one per turn. The result is true if one live member missed `turns` lists in a row,
-// or all members together missed more than VIEWLESS_MAX. One miss is enough for a member whose
-// heartbeats, which use the same channel, have timed out too.
+// or all members together missed more than VIEWLESS_MAX.
 //
 // A member that no longer leads cannot reset its count, so the count expires: after one full round
 // of all leaders, or after one turn if only one list was missing.
@@ -87,8 +86,7 @@ static bool has_missed_views(const struct engine *e, int turns)
             continue;
         }
         bool is_single = turns == 1 && node->viewless == 1;
-        has_missed |= node->viewless >= (node->timed_out ? 1 : turns) &&
-                      is_active(e, node, is_single ? 1 : round);
+        has_missed |= node->viewless >= turns && is_active(e, node, is_single ? 1 : round);
         if (is_active(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
             total += node->viewless;
         }

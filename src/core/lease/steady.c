@@ -117,6 +117,8 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     } else if (m->type == MESSAGE_INIT) {
         lease_schedule_heartbeat(e);
         standby_init_received(e);
+        // A restart or reconnection explains the member lists that the sender owes (rule L2).
+        index_forget_misses(e, node_cache_intern(e, m->node));
     } else if (!is_python_params(m)) {
         epoch_raise(e, m->epoch);
     }

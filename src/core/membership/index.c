@@ -173,6 +173,9 @@ void index_turn_begins(struct engine *e, struct effects *fx)
 void index_forget_misses(struct engine *e, node_id id)
 {
     nodes_get(&e->nodes, id)->viewless = 0;
+    if (id == e->index.view_of) {
+        index_cancel_view_wait(e);
+    }
 }
 
 // Records that a leader has published its member list as required. The list may come from the
@@ -187,9 +190,6 @@ void index_view_received(struct engine *e, const struct message *m)
     }
     if (sender != NODE_UNKNOWN) {
         index_forget_misses(e, sender);
-    }
-    if (is_due && sender == e->index.view_of) {
-        index_cancel_view_wait(e);
     }
 }
 

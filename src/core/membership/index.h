@@ -15,7 +15,8 @@ void index_note_traffic(struct engine *e);
 // Starts the timeout within which the new turn's leader must publish a member list.
 void index_turn_begins(struct engine *e, struct effects *fx);
 
-// Resets the count of turns in which the node failed to publish a member list.
+// Resets the count of turns in which the node failed to publish a member list, and expects none
+// from its current turn.
 void index_forget_misses(struct engine *e, node_id id);
 
 void index_view_received(struct engine *e, const struct message *m);

@@ -187,13 +187,14 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
         }
         return;
     }
+    // End the period of service first: its length would otherwise reset the new backoff.
+    placement->has_failed = placement->is_leader;
+    update_times(placement, now_ns);
     if (!placement->has_counted) {
         placement->failures = MIN(placement->failures + 1, DOUBLINGS_MAX + 1);
     }
     placement->has_counted = true;
-    placement->has_failed = placement->is_leader;
     placement->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
-    update_times(placement, now_ns);
 }
 
 // --- Verdicts ------------------------------------------------------------------------------------
@@ -216,6 +217,13 @@ static bool is_improvement(const struct placement *placement, const struct stand
            standby->runners >= placement->runners;
 }
 
+// A member that has not confirmed a hand-over comes after those that were not asked since, so that
+// dead members cannot keep a live one from being asked.
+static bool is_asked_before(const struct standby *a, const struct standby *b, int64_t now_ns)
+{
+    return a->retry_ns != b->retry_ns ? a->retry_ns < b->retry_ns : precedes(a, b, now_ns);
+}
+
 struct standby *placement_successor(struct placement *placement, int64_t now_ns)
 {
     struct standby *best = NULL;
@@ -224,7 +232,7 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
         struct standby *standby = &placement->standbys[i];
         if (is_valid(standby, now_ns) && now_ns >= standby->retry_ns &&
             is_improvement(placement, standby, now_ns) &&
-            (best == NULL || precedes(standby, best, now_ns))) {
+            (best == NULL || is_asked_before(standby, best, now_ns))) {
             best = standby;
         }
     }
