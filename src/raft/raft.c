@@ -195,6 +195,9 @@ static void handle(struct raft *r, const struct raft_input *input, struct raft_e
     case RAFT_IN_TRANSFER:
         fx->result = transfer_begin(r, input->id);
         return;
+    case RAFT_IN_RETAIN:
+        transfer_retain(r, input->is_retained);
+        return;
     case RAFT_IN_SNAPSHOT:
         on_snapshot(r, input, fx);
         return;
@@ -263,6 +266,11 @@ void raft_step(struct raft *r, const struct raft_input *input, struct raft_effec
     read_index_check(r, fx);
     notify_changes(r, fx);
     raft_log_time_disk(r);
+}
+
+uint64_t raft_successor(const struct raft *r, uint64_t id, int64_t since_ns)
+{
+    return r->term.state == STATE_LEADER ? transfer_successor(r, id, since_ns) : 0;
 }
 
 size_t raft_bytes(void)

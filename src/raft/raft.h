@@ -158,6 +158,7 @@ enum raft_input_type {
     RAFT_IN_CONNECTION_LOST, // the connection to member `id` broke; messages in flight may be lost
     RAFT_IN_PEER_DOWN,       // the transport reports that member `id` has terminated
     RAFT_IN_STOP,            // this member is shutting down; a leader transfers leadership at once
+    RAFT_IN_RETAIN,          // `is_retained`: the application's work relies on the lease (rule Q23)
 };
 
 // Describes what the caller must write to disk, in one transaction:
@@ -179,6 +180,7 @@ struct raft_input {
         struct raft_save save;
         struct raft_entry entry;
         uint64_t ticket, id, index;
+        bool is_retained;
         struct {
             uint64_t id;
             enum raft_role role;
@@ -301,6 +303,10 @@ struct raft_entry raft_entry(const struct raft *raft, uint64_t index);
 // Returns when this member's lease as leader expires, as of the last raft_step() (rule Q5), or 0
 // without a lease. The caller must compare the result with the clock before acting as leader.
 int64_t raft_lease_until_ns(const struct raft *raft);
+
+// Returns the voter `id`, or the most up-to-date voter if `id` is 0, provided that it can campaign
+// and has acknowledged a heartbeat sent at `since_ns` or later (rule Q23). Otherwise returns 0.
+uint64_t raft_successor(const struct raft *raft, uint64_t id, int64_t since_ns);
 
 // Fills in the metadata for a snapshot taken after applying all entries up to `index`.
 void raft_describe_snapshot(const struct raft *raft, uint64_t index,

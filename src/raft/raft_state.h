@@ -180,6 +180,7 @@ struct raft {
     PART(election) struct election election;
     PART(leader) struct leader_state leader;
     PART(transfer) struct transfer transfer;
+    PART(transfer) bool is_retained; // the application's work relies on the lease (rule Q23)
     PART(read_index) struct read_index reads;
     PART(follower) struct follower_state follower;
     PART(notify) struct reported reported;

@@ -6,10 +6,9 @@
 #include "output.h"
 #include "term.h"
 
-// Returns the other voter that has stored the most of the log, or 0. The most recent response
-// breaks ties. A voter that is catching up after data loss is skipped, because it cannot campaign
-// (rule Q12).
-static uint64_t best_successor(const struct raft *r)
+// The most recent response breaks ties. A voter that is catching up after data loss is skipped,
+// because it cannot campaign (rule Q12).
+uint64_t transfer_successor(const struct raft *r, uint64_t id, int64_t since_ns)
 {
     const struct progress *found = NULL;
     for (uint32_t i = 0; i < r->leader.count; i++) {
@@ -17,11 +16,24 @@ static uint64_t best_successor(const struct raft *r)
         bool is_better = found == NULL || peer->match > found->match ||
                          (peer->match == found->match && peer->heard_ns > found->heard_ns);
         if (configuration_has_voter(&r->configuration.members, peer->id) && !peer->awaits_release &&
-            is_better) {
+            (id == 0 || peer->id == id) && peer->round_ns >= since_ns && is_better) {
             found = peer;
         }
     }
     return found != NULL ? found->id : 0;
+}
+
+// Returns the other voter that has stored the most of the log, or 0. Voters that acknowledge
+// heartbeats come first, because a dead one may have the longest log.
+static uint64_t best_successor(const struct raft *r)
+{
+    uint64_t live = transfer_successor(r, 0, r->now_ns - r->config.election_ns / 2);
+    return live != 0 ? live : transfer_successor(r, 0, 0);
+}
+
+void transfer_retain(struct raft *r, bool is_retained)
+{
+    r->is_retained = is_retained;
 }
 
 enum raft_result transfer_begin(struct raft *r, uint64_t to)
@@ -70,7 +82,7 @@ void transfer_poll(struct raft *r, struct raft_effects *fx)
 void transfer_and_step_down(struct raft *r, enum raft_lease_end reason, struct raft_effects *fx)
 {
     uint64_t to = best_successor(r);
-    if (to != 0) {
+    if (to != 0 && (!r->is_retained || reason == RAFT_END_TRANSFER)) {
         output_message(r, fx, RAFT_TIMEOUT_NOW, to);
     }
     r->transfer = (struct transfer){0};

@@ -3,13 +3,48 @@
 // leadership, and disabling this node as a leader.
 #include "strict_internal.h"
 
+// Tells Raft whether work of the application relies on the lease (rule Q23).
+static void update_retention(struct actor_strict *s)
+{
+    bool is_retained = s->actor->retains_lease && (s->is_tagged || s->is_stopping);
+    if (is_retained != s->is_retained) {
+        s->is_retained = is_retained;
+        replica_input(s->replica,
+                      (struct raft_input){.type = RAFT_IN_RETAIN, .is_retained = is_retained});
+    }
+}
+
+// Returns whether the requested successor has acknowledged a heartbeat since the request. Cancels
+// the hand-over if it has not done so within an election timeout (rule Q23).
+static bool await_confirmation(struct actor_strict *s)
+{
+    if (raft_successor(replica_raft(s->replica), s->successor, s->asked_ns) != 0) {
+        return true;
+    }
+    if (replica_now_ns() - s->asked_ns >= s->config.election_ns) {
+        s->is_handing_over = false;
+        strict_log(s, ACTOR_LOG_WARNING,
+                   "the successor does not respond, so this member stays the leader (see actorctl "
+                   "strict status)");
+    }
+    return false;
+}
+
+// Returns the voter `id` if it acknowledges heartbeats, and otherwise 0.
+static uint64_t live_successor(const struct actor_strict *s, uint64_t id)
+{
+    return raft_successor(replica_raft(s->replica), id, replica_now_ns() - s->config.election_ns);
+}
+
 // Hands leadership to another member if the application has asked for that or has disabled this
 // node. An application may choose to finish its work first (rule L7); the transfer then waits until
 // the application reports that it has stopped.
 void strict_poll_handover(struct actor_strict *s)
 {
     int64_t end_ns = raft_lease_until_ns(replica_raft(s->replica));
-    if ((!s->is_disabled && !s->is_handing_over && !s->is_stopping) || end_ns == 0) {
+    update_retention(s);
+    if (end_ns == 0 ||
+        !(s->is_disabled || s->is_stopping || (s->is_handing_over && await_confirmation(s)))) {
         return;
     }
     if (s->is_tagged) {
@@ -22,7 +57,7 @@ void strict_poll_handover(struct actor_strict *s)
     if (s->is_stopping && !s->is_released) {
         return;
     }
-    uint64_t successor = s->is_handing_over ? s->successor : 0;
+    uint64_t successor = s->is_handing_over ? live_successor(s, s->successor) : 0;
     s->is_handing_over = false;
     replica_input(s->replica, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = successor});
     if (s->is_stopping) {
@@ -50,18 +85,6 @@ static int64_t until_ns(const void *context)
     return !s->is_tagged || s->is_disabled ? 0 : raft_lease_until_ns(replica_raft(s->replica));
 }
 
-// Returns whether `id` is a voter other than this member. An `id` of 0 matches any other voter.
-static bool is_other_voter(const struct actor_strict *s, uint64_t id)
-{
-    struct raft_members members = strict_members(s);
-    bool is_found = false;
-    for (uint32_t i = 0; i < members.count; i++) {
-        is_found |= members.list[i].votes && members.list[i].id != replica_id(s->replica) &&
-                    (id == 0 || members.list[i].id == id);
-    }
-    return is_found;
-}
-
 static int hand_over(void *context, const char *node)
 {
     struct actor_strict *s = context;
@@ -72,8 +95,12 @@ static int hand_over(void *context, const char *node)
     if (id == 0 && node[0] != '\0') {
         return ACTOR_EINVAL;
     }
-    if (s->actor->retains_lease && is_other_voter(s, id)) {
+    if (s->actor->retains_lease) {
+        if (live_successor(s, id) == 0) {
+            return ACTOR_EINVAL;
+        }
         s->is_handing_over = true;
+        s->asked_ns = replica_now_ns();
         s->successor = id;
         replica_schedule_poll(s->replica, replica_now_ns());
         return ACTOR_OK;

@@ -59,6 +59,8 @@ struct actor_strict {
     bool is_disabled; // the application has disabled this node, so it must give up any leadership
     bool is_handing_over; // a hand-over to `successor` was requested
     uint64_t successor;   // id of the member to hand over to; 0: the most up-to-date voter
+    int64_t asked_ns;     // when the hand-over was requested
+    bool is_retained;     // the last value of RAFT_IN_RETAIN
     // A hand-over of leadership is waiting: the application was told to stop, and this member
     // remains leader until the application has finished its work (rule L7).
     bool is_stopping;

@@ -262,22 +262,83 @@ static void agree(struct alone *a, struct raft_message *last, uint64_t id, int64
     go(a, last, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &yes});
 }
 
+// Elects member 1 of three. Returns the time.
+static int64_t lead_three(struct alone *a, struct raft_message *last)
+{
+    setup(a);
+    begin(a, 3);
+    int64_t now_ns = raft_deadline_ns(a->raft);
+    go(a, last, (struct raft_input){.now_ns = now_ns});
+    agree(a, last, 2, now_ns); // the pre-vote
+    agree(a, last, 2, now_ns); // the vote
+    ck_assert(raft_is_leader(a->raft));
+    agree(a, last, 2, now_ns);
+    agree(a, last, 3, now_ns);
+    return now_ns;
+}
+
+START_TEST(dead_voter_is_no_successor)
+{
+    static struct alone a;
+    struct raft_message last[4] = {0};
+    struct raft_entry entry = {.type = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
+    int64_t now_ns = lead_three(&a, last);
+    go(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
+    agree(&a, last, 2, now_ns); // member 2 has the longest log, and dies
+    for (int beat = 0; beat < 8; beat++) {
+        now_ns += 100;
+        go(&a, last, (struct raft_input){.now_ns = now_ns});
+        struct raft_message lagging = {.type = RAFT_APPEND_RESPONSE,
+                                       .from = 3,
+                                       .to = 1,
+                                       .term = raft_term(a.raft),
+                                       .ok = true,
+                                       .round_ns = last[3].round_ns,
+                                       .index = raft_last(a.raft) - 1};
+        go(&a, last,
+           (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &lagging});
+    }
+    ck_assert_uint_eq(raft_successor(a.raft, 2, now_ns), 0);
+    ck_assert_uint_eq(raft_successor(a.raft, 3, now_ns), 3);
+    ck_assert_uint_eq(raft_successor(a.raft, 3, now_ns + 1), 0);
+    go(&a, last, (struct raft_input){.type = RAFT_IN_TRANSFER, .now_ns = now_ns});
+    ck_assert_int_ne(raft_lease_until_ns(a.raft), 0); // the transfer waits for member 3
+    agree(&a, last, 3, now_ns);
+    ck_assert_int_eq(raft_lease_until_ns(a.raft), 0);
+    teardown(&a);
+}
+END_TEST
+
+START_TEST(removed_leader_lets_a_retained_lease_run_out)
+{
+    static struct alone a;
+    for (int is_retained = 0; is_retained < 2; is_retained++) {
+        struct raft_message last[4] = {0};
+        int64_t now_ns = lead_three(&a, last);
+        go(&a, last,
+           (struct raft_input){
+               .type = RAFT_IN_RETAIN, .now_ns = now_ns, .is_retained = is_retained});
+        go(&a, last,
+           (struct raft_input){
+               .type = RAFT_IN_CHANGE, .now_ns = now_ns, .change = {1, RAFT_NO_MEMBER}});
+        agree(&a, last, 2, now_ns);
+        agree(&a, last, 3, now_ns);
+        go(&a, last, (struct raft_input){.now_ns = now_ns});
+        ck_assert(!raft_is_leader(a.raft));
+        ck_assert_int_eq(last[2].type == RAFT_TIMEOUT_NOW || last[3].type == RAFT_TIMEOUT_NOW,
+                         !is_retained);
+        teardown(&a);
+    }
+}
+END_TEST
+
 // Else its own calls would be answered with the next beat.
 START_TEST(whoever_stores_last_hears_at_once_what_is_committed)
 {
     static struct alone a;
     struct raft_message last[4] = {0};
     struct raft_entry entry = {.type = RAFT_COMMAND, .len = 1, .data = (const uint8_t *)"x"};
-    int64_t now_ns = 0;
-    setup(&a);
-    begin(&a, 3);
-    now_ns = raft_deadline_ns(a.raft);
-    go(&a, last, (struct raft_input){.now_ns = now_ns});
-    agree(&a, last, 2, now_ns); // that it may stand
-    agree(&a, last, 2, now_ns); // that it leads
-    ck_assert(raft_is_leader(a.raft));
-    agree(&a, last, 2, now_ns);
-    agree(&a, last, 3, now_ns);
+    int64_t now_ns = lead_three(&a, last);
     go(&a, last, (struct raft_input){.type = RAFT_IN_PROPOSE, .now_ns = now_ns, .entry = entry});
     agree(&a, last, 3, now_ns);
     ck_assert_uint_eq(raft_committed(a.raft), raft_last(a.raft));
@@ -375,6 +436,9 @@ int main(void)
              lone_voter_leads_once_its_vote_is_durable);
     add_case(suite, "whoever_stores_last_hears_at_once_what_is_committed",
              whoever_stores_last_hears_at_once_what_is_committed);
+    add_case(suite, "dead_voter_is_no_successor", dead_voter_is_no_successor);
+    add_case(suite, "removed_leader_lets_a_retained_lease_run_out",
+             removed_leader_lets_a_retained_lease_run_out);
     add_case(suite, "nothing_that_is_heard_ends_a_member", nothing_that_is_heard_ends_a_member);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
