@@ -202,7 +202,7 @@ static const struct field engine_fields[] = {
     TIME(drain.sent_ns),
     DUE(absence.next_ns),
 
-    NUMBER(lease.state, LEASE_STOPPING),
+    NUMBER(lease.state, LEASE_LAPSING),
     TIME(lease.seq),
     TIME(lease.epoch),
     TIME(lease.first_epoch),

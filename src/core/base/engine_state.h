@@ -289,6 +289,9 @@ enum lease_state {
     LEASE_CLAIMING, // this node has announced that it wants to lead, and waits (rule L2)
     LEASE_LEADING,
     LEASE_STOPPING, // stepped down, but renews the lease until its service has stopped (rule L7)
+    // Lost the role and no longer renews the lease, but releases it only when its service has
+    // stopped (rule L7).
+    LEASE_LAPSING,
 };
 
 // A message (leadership claim or heartbeat) that this node has sent to obtain or extend its lease

@@ -223,7 +223,7 @@ static void begin(struct engine *e)
 
 static void report_end(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
-    if (holds_lease(e)) {
+    if (holds_lease(e) || e->lease.state == LEASE_LAPSING) {
         struct event *event =
             emit_event(fx, e->lease.state == LEASE_LEADING ? EVENT_UNSTEADY : EVENT_STOPPING);
         event->reason = reason;
@@ -258,27 +258,53 @@ void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *f
     }
 }
 
+// Ends the role, and tells the application for how long its work may go on (rule L7).
+static void await_work(struct engine *e, enum lease_state next, enum untag_reason reason,
+                       struct effects *fx)
+{
+    if (e->lease.state == LEASE_LEADING) {
+        report_end(e, reason, fx);
+        e->lease.reported_ns = 0;
+    }
+    e->lease.state = next;
+    report(e, fx);
+}
+
+// Ends a claim or role that must not be renewed again. A retained lease is released only when the
+// work has stopped or the lease has run out, because the release lets a successor start (rule L7).
+static void yield(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    if (!holds_lease(e) || !e->lease.retains) {
+        lease_abandon(e, reason, fx);
+        return;
+    }
+    bool owes_vers = lease_hides_unready(e) && !is_ready(e);
+    e->lease.counted.end_ns = lease_until_ns(e);
+    e->lease.confirm_by_ns = NEVER;
+    await_work(e, LEASE_LAPSING, reason, fx);
+    if (owes_vers) {
+        vers_send(e, fx);
+    }
+}
+
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     bool waits = lease->retains && reason != UNTAG_STOP;
-    if (!holds_lease(e)) {
-        lease_abandon(e, reason, fx);
-    } else if (!waits) {
+    if (holds_lease(e) && waits) {
+        await_work(e, LEASE_STOPPING, reason, fx);
+    } else if (holds_lease(e)) {
         report_end(e, reason, fx);
         release(e, choose_deputy(e), fx);
-    } else if (lease->state == LEASE_LEADING) {
-        report_end(e, reason, fx);
-        lease->state = LEASE_STOPPING;
-        lease->reported_ns = 0;
-        report(e, fx);
+    } else if (lease->state == LEASE_CLAIMING || !waits) {
+        lease_abandon(e, reason, fx);
     }
 }
 
 void lease_retain(struct engine *e, bool retains, struct effects *fx)
 {
     e->lease.retains = retains;
-    if (e->lease.state == LEASE_STOPPING) {
+    if (e->lease.state == LEASE_STOPPING || e->lease.state == LEASE_LAPSING) {
         lease_step_down(e, UNTAG_HANDOVER, fx);
     }
 }
@@ -344,6 +370,21 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
 
 // --- Other claimants and leaders (rule L4) -------------------------------------------------------
 
+// Steps down for a node that was notified that this one is gone (rule L6). That claimant does not
+// wait for the lease to expire, so only heartbeats can hold it off while the work stops.
+static void handle_forced_claim(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (e->lease.state == LEASE_LEADING) {
+        emit_note(fx, NOTE_FORCED_OUT, m->node);
+    }
+    if (e->lease.retains) {
+        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, fx);
+        lease_schedule_heartbeat(e);
+    } else {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    }
+}
+
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -355,9 +396,11 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
         }
     } else if (holds_lease(e)) {
         bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
-        if (is_forced_out || (is_heartbeat && m->epoch >= lease->epoch)) {
-            emit_note(fx, is_heartbeat ? NOTE_OTHER_LEADER : NOTE_FORCED_OUT, m->node);
-            lease_abandon(e, UNTAG_HANDOVER, fx);
+        if (is_forced_out) {
+            handle_forced_claim(e, m, fx);
+        } else if (is_heartbeat && m->epoch >= lease->epoch) {
+            emit_note(fx, NOTE_OTHER_LEADER, m->node);
+            yield(e, UNTAG_HANDOVER, fx);
         } else if (m->type == MESSAGE_RELEASE) {
             handle_release(e, sender, m, fx);
         } else if (is_heartbeat || is_claim) {
@@ -387,14 +430,14 @@ static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
     if (!legacy_steady_allows_lease(e)) {
-        lease_abandon(e, UNTAG_HANDOVER, fx);
+        yield(e, UNTAG_HANDOVER, fx);
     } else if (lease->state == LEASE_CLAIMING) {
         bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
         if (has_slept || highest_epoch(e) > lease->epoch || partition_is_likely(e)) {
             lease_abandon(e, UNTAG_HANDOVER, fx);
         }
     } else if (partition_is_certain(e)) {
-        lease_abandon(e, UNTAG_LINK, fx);
+        yield(e, UNTAG_LINK, fx);
     }
 }
 
@@ -419,10 +462,12 @@ static void renew(struct engine *e, struct effects *fx)
 void lease_due(struct engine *e, bool is_timer, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    if (lease->state == LEASE_IDLE) {
+    if (lease->state == LEASE_CLAIMING || holds_lease(e)) {
+        check_conditions(e, fx);
+    }
+    if (lease->state == LEASE_IDLE || lease->state == LEASE_LAPSING) {
         return;
     }
-    check_conditions(e, fx);
     count_renewals(e);
     if (is_timer && e->now_ns >= begin_ns(e) && !ack_is_stale(e)) {
         begin(e);
@@ -440,6 +485,9 @@ int64_t lease_due_ns(const struct engine *e)
     const struct lease *lease = &e->lease;
     if (lease->state == LEASE_IDLE) {
         return NEVER;
+    }
+    if (lease->state == LEASE_LAPSING) {
+        return lease->counted.end_ns;
     }
     if (!legacy_steady_allows_lease(e)) {
         // The group includes older releases, and the member list no longer names this node as
