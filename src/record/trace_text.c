@@ -97,6 +97,7 @@ static void put_lease(struct out *out, const struct message *m)
     put(out, m->lease.forced ? " forced" : "");
     put(out, m->lease.confirm ? " late" : "");
     put(out, m->lease.offer ? " offer" : m->lease.heard > 0 ? " heard" : "");
+    put(out, m->lease.heard > 0 && m->lease.for_ms > 0 ? " not yet" : "");
 }
 
 static void put_message(struct out *out, const struct message *m)

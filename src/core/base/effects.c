@@ -143,7 +143,10 @@ static const char *const note_texts[] = {
                            "epoch; stepping down"),
     [NOTE_FORCED_OUT] =
         "L6: another node was notified that this one is gone; stepping down as leader",
-    [NOTE_NO_SUCCESSOR] = "L5: the successor does not answer; this node remains the leader",
+    [NOTE_NO_SUCCESSOR] =
+        "L5: the successor does not answer or cannot lead yet; this node remains the leader",
+    [NOTE_SILENT_DEPUTY] =
+        "L11: the deputy does not confirm heartbeats; assuming that it has failed",
 };
 // NOLINTEND(bugprone-suspicious-missing-comma)
 

@@ -326,7 +326,19 @@ struct lease {
     // The node to which this leader is handing over leadership, or NODE_ABSENT (rule L5).
     node_id successor;
     int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
+    bool is_extended;      // that deadline was extended for a successor that cannot lead yet
+    // The service has stopped, and the release waits until this time for the deputy to confirm
+    // that it can take over; otherwise NEVER (rule L11).
+    int64_t release_ns;
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
+};
+
+// The deputy that this leader's last heartbeat named (rule L11).
+struct deputy {
+    node_id who;
+    int64_t asked_ns;     // since when a confirmation is outstanding, or NEVER
+    int64_t confirmed_ns; // when the last confirmation arrived
+    bool is_ready;        // the deputy could lead at once, according to that confirmation
 };
 
 // Another process may hold a lease until `end_ns`, so this node must not begin to lead before then
@@ -436,6 +448,7 @@ struct engine {
 
 #if CORE_HAS_LEASE
     PART(lease) struct lease lease;
+    PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;
     PART(epoch) struct epoch epoch;

@@ -59,9 +59,11 @@ enum { LEASE_MAX_MS = 200000000 };
 
 // Fields that only the lease messages have (`claim`, `beat`, `release` and `wait`).
 struct lease_fields {
-    int64_t seq;     // grows with each lease message of a process
-    int64_t heard;   // in a response: the sequence number of the message that it answers, or 0
-    uint32_t for_ms; // lease duration; in a `release` message, set only if it names a successor
+    int64_t seq;   // grows with each lease message of a process
+    int64_t heard; // in a response: the sequence number of the message that it answers, or 0
+    // Lease duration. A `release` has it if it names a successor, or if it is the response of a
+    // node that cannot lead at once (rule L5).
+    uint32_t for_ms;
     // In a claim: the sender does not wait for the old leader's lease to expire, because that
     // leader is reported as gone (rule L6).
     bool forced;

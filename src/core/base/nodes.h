@@ -113,6 +113,9 @@ struct node {
         // releases do; 0 if it is known to have stepped down (rule O3).
         int64_t named_end_ns;
     };
+    PART(deputy) struct {
+        int64_t unconfirmed_ns; // when the node last failed to confirm as deputy, or 0 (rule L11)
+    };
 #endif
     PART(drain) struct {
         // The node has confirmed that it stopped all work assigned by the member lists up to this

@@ -2,6 +2,7 @@
 #include "candidates.h"
 
 #include "core/base/predicates.h"
+#include "deputy.h"
 
 // A node is not a candidate if the transport reports it as present but it has never sent a message,
 // because it may have been started in listen-only mode (rule J1).
@@ -19,6 +20,11 @@ bool is_lease_candidate(const struct engine *e, node_id id)
            node->ready != READY_NO && !node->preference.never;
 }
 
+bool may_succeed(const struct engine *e, node_id id)
+{
+    return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id);
+}
+
 static bool precedes(const struct engine *e, node_id a, node_id b)
 {
     const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
@@ -33,8 +39,7 @@ node_id best_other_candidate(const struct engine *e)
     node_id best = NODE_ABSENT;
     for (uint32_t i = 0; i < e->ranks.count; i++) {
         node_id id = e->ranks.ids[i];
-        if (id != SELF && is_lease_candidate(e, id) &&
-            (best == NODE_ABSENT || precedes(e, id, best))) {
+        if (may_succeed(e, id) && (best == NODE_ABSENT || precedes(e, id, best))) {
             best = id;
         }
     }

@@ -8,7 +8,10 @@
 // Whether the member can lead, as far as this node knows. `id` may be NODE_ABSENT.
 bool is_lease_candidate(const struct engine *e, node_id id);
 
-// Returns the best leader candidate other than this node, or NODE_ABSENT. The highest `prefer`
+// Whether `id` is another candidate that has not fallen silent as deputy (rule L11).
+bool may_succeed(const struct engine *e, node_id id);
+
+// Returns the best candidate that may succeed this node, or NODE_ABSENT. The highest `prefer`
 // setting wins; in a tie, the node that is earlier in the member list.
 node_id best_other_candidate(const struct engine *e);
 

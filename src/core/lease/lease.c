@@ -6,24 +6,27 @@
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
+#include "deputy.h"
 #include "epoch.h"
 #include "lease_waits.h"
 #include "legacy_steady.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
-static void reset(struct lease *lease)
+static void reset(struct engine *e)
 {
+    struct lease *lease = &e->lease;
+    deputy_reset(e);
     lease->state = LEASE_IDLE;
     lease->counted = lease->oldest = lease->newest = no_renewal;
     lease->successor = lease->confirmed_by = NODE_ABSENT;
-    lease->send_ns = lease->confirm_by_ns = NEVER;
+    lease->send_ns = lease->confirm_by_ns = lease->release_ns = NEVER;
     lease->reported_ns = 0;
 }
 
 void lease_init(struct engine *e)
 {
-    reset(&e->lease);
+    reset(e);
     e->lease.sent_ns = LONG_AGO_NS;
 }
 
@@ -97,7 +100,7 @@ static node_id choose_deputy(const struct engine *e)
     if (group_is_mixed(e)) {
         return NODE_ABSENT; // older releases do not support a backup leader (rule O2)
     }
-    return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
+    return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
 // Whether the lease is so close to expiry that a heartbeat sent now might arrive too late to stop
@@ -109,6 +112,15 @@ static bool is_late(const struct engine *e)
     return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - e->params.gap_ns;
 }
 
+// Returns the time between regular heartbeats. While work depends on the role, enough of the lease
+// is always left to outlast a stall of 4/3 maximum latencies and then renew in time (rule L3).
+static int64_t interval_ns(const struct engine *e)
+{
+    int64_t length_ns = lease_length_ns(e), usual_ns = params_heartbeat_ns(&e->params, length_ns);
+    int64_t reserve_ns = e->params.gap_ns / 10 * 17;
+    return e->lease.retains ? earlier(usual_ns, length_ns - reserve_ns) : usual_ns;
+}
+
 static void send_heartbeat(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -117,11 +129,12 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     struct message *m = send_message(e, MESSAGE_BEAT, fx);
     m->lease.for_ms = length_ms(e);
     m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
-    m->lease.confirm = late || lease->confirm_by_ns != NEVER;
+    bool is_urgent = late || lease->confirm_by_ns != NEVER || lease->release_ns != NEVER;
+    m->lease.confirm = is_urgent || deputy_check_is_due(e, deputy);
     note_renewal(e, deputy, late);
-    lease->send_ns =
-        e->now_ns +
-        (m->lease.confirm ? repeat_ns(e) : params_heartbeat_ns(&e->params, lease_length_ns(e)));
+    deputy_named(e, deputy, m->lease.confirm);
+    int64_t most_ns = is_urgent ? repeat_ns(e) : m->lease.confirm ? e->params.gap_ns / 2 : NEVER;
+    lease->send_ns = e->now_ns + earlier(interval_ns(e), most_ns);
 }
 
 void lease_schedule_heartbeat(struct engine *e)
@@ -153,7 +166,7 @@ static void apply_renewal(struct engine *e, struct renewal renewal)
     lease->counted.epoch = renewal.epoch;
     lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
     if (renewal.is_late && lease->confirm_by_ns == NEVER) {
-        lease->send_ns = renewal.sent_ns + params_heartbeat_ns(&e->params, lease_length_ns(e));
+        lease->send_ns = renewal.sent_ns + interval_ns(e);
     }
 }
 
@@ -188,7 +201,7 @@ static void report(struct engine *e, struct effects *fx)
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    reset(lease);
+    reset(e);
     lease->state = LEASE_CLAIMING;
     lease->epoch = lease->first_epoch = epoch_next(e);
     lease->is_forced = lease_waits_end_ns(e, false) > lease_waits_end_ns(e, true) &&
@@ -235,7 +248,7 @@ static void report_end(struct engine *e, enum untag_reason reason, struct effect
 static void release(struct engine *e, node_id successor, struct effects *fx)
 {
     bool owes_vers = lease_hides_unready(e) && !is_ready(e);
-    reset(&e->lease);
+    reset(e);
     if (!is_linked(e)) {
         return;
     }
@@ -280,7 +293,8 @@ static void yield(struct engine *e, enum untag_reason reason, struct effects *fx
     }
     bool owes_vers = lease_hides_unready(e) && !is_ready(e);
     e->lease.counted.end_ns = lease_until_ns(e);
-    e->lease.confirm_by_ns = NEVER;
+    e->lease.confirm_by_ns = e->lease.release_ns = NEVER;
+    deputy_reset(e);
     await_work(e, LEASE_LAPSING, reason, fx);
     if (owes_vers) {
         vers_send(e, fx);
@@ -303,9 +317,30 @@ void lease_step_down(struct engine *e, enum untag_reason reason, struct effects 
 
 void lease_retain(struct engine *e, bool retains, struct effects *fx)
 {
-    e->lease.retains = retains;
-    if (e->lease.state == LEASE_STOPPING || e->lease.state == LEASE_LAPSING) {
-        lease_step_down(e, UNTAG_HANDOVER, fx);
+    struct lease *lease = &e->lease;
+    lease->retains = retains;
+    if (retains && holds_lease(e)) {
+        lease->send_ns = earlier(lease->send_ns, lease->sent_ns + interval_ns(e));
+    } else if (!retains && lease->state == LEASE_LAPSING) {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    } else if (!retains && lease->state == LEASE_STOPPING && lease->release_ns == NEVER) {
+        lease->release_ns = e->now_ns + e->params.gap_ns / 4;
+        lease->send_ns = e->now_ns;
+    }
+}
+
+// Releases a retained lease whose work has stopped. The deputy is named as successor only if it has
+// just confirmed, because all other nodes would wait a whole lease for a dead one (rule L11).
+static void release_if_due(struct engine *e, struct effects *fx)
+{
+    if (e->lease.release_ns == NEVER) {
+        return;
+    }
+    node_id deputy = choose_deputy(e);
+    bool has_confirmed = deputy_has_confirmed(e, deputy, e->params.gap_ns / 4);
+    if (has_confirmed || deputy == NODE_ABSENT || e->now_ns >= e->lease.release_ns) {
+        report_end(e, UNTAG_HANDOVER, fx);
+        release(e, has_confirmed && e->deputy.is_ready ? deputy : NODE_ABSENT, fx);
     }
 }
 
@@ -327,6 +362,7 @@ void lease_expire(struct engine *e, struct effects *fx)
         lease->successor = NODE_ABSENT;
         lease->confirm_by_ns = NEVER;
     }
+    deputy_expire(e, fx);
 }
 
 // --- Hand-over ---------------------------------------------------------------------------------
@@ -337,10 +373,10 @@ void lease_expire(struct engine *e, struct effects *fx)
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
-    if (holds_lease(e) && !group_is_mixed(e) && successor != SELF &&
-        is_lease_candidate(e, successor)) {
+    if (holds_lease(e) && !group_is_mixed(e) && may_succeed(e, successor)) {
         lease->successor = successor;
-        lease->confirm_by_ns = e->now_ns + 2 * e->params.gap_ns + repeat_ns(e);
+        lease->confirm_by_ns = e->now_ns + deputy_timeout_ns(e);
+        lease->is_extended = false;
         lease->send_ns = e->now_ns;
     }
 }
@@ -362,9 +398,17 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
                                ? later(lease->confirmed_seq, m->lease.heard)
                                : m->lease.heard;
     lease->confirmed_by = sender;
-    if (sender == lease->successor && lease->confirm_by_ns != NEVER) {
+    bool is_ready = m->lease.for_ms == 0;
+    deputy_confirmed(e, sender, is_ready);
+    if (sender != lease->successor || lease->confirm_by_ns == NEVER) {
+        return;
+    }
+    if (is_ready) {
         lease->confirm_by_ns = NEVER;
         lease_step_down(e, UNTAG_HANDOVER, fx);
+    } else if (!lease->is_extended) {
+        lease->is_extended = true;
+        lease->confirm_by_ns += 3 * e->params.gap_ns; // the wait of a node that has just started
     }
 }
 
@@ -464,6 +508,7 @@ void lease_due(struct engine *e, bool is_timer, struct effects *fx)
     struct lease *lease = &e->lease;
     if (lease->state == LEASE_CLAIMING || holds_lease(e)) {
         check_conditions(e, fx);
+        release_if_due(e, fx);
     }
     if (lease->state == LEASE_IDLE || lease->state == LEASE_LAPSING) {
         return;
@@ -496,7 +541,7 @@ int64_t lease_due_ns(const struct engine *e)
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {
-        return earlier(at_ns, lease_until_ns(e));
+        return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));
     }
     return earlier(earlier(at_ns, lease->counted.end_ns), ack_is_stale(e) ? NEVER : begin_ns(e));
 }

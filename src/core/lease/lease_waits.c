@@ -236,9 +236,9 @@ int64_t lease_waits_end_ns(const struct engine *e, bool is_forced)
     return end_without_ns(e, is_forced, NULL);
 }
 
-int64_t lease_waits_others_end_ns(const struct engine *e)
+int64_t lease_waits_others_end_ns(const struct engine *e, bool is_forced)
 {
-    return end_without_ns(e, false, lease_waits_leader(e));
+    return end_without_ns(e, is_forced, lease_waits_leader(e));
 }
 
 const struct lease_wait *lease_waits_leader(const struct engine *e)

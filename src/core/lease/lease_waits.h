@@ -42,7 +42,7 @@ void lease_waits_link_down(struct engine *e, bool was_leader);
 int64_t lease_waits_end_ns(const struct engine *e, bool is_forced);
 
 // When the last lease of another process expires, not counting the current leader's.
-int64_t lease_waits_others_end_ns(const struct engine *e);
+int64_t lease_waits_others_end_ns(const struct engine *e, bool is_forced);
 
 // The entry for the current leader's unexpired lease, or NULL.
 const struct lease_wait *lease_waits_leader(const struct engine *e);

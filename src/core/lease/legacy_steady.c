@@ -117,6 +117,13 @@ void legacy_steady_message_received(struct engine *e, node_id sender, const stru
     }
 }
 
+void legacy_steady_heartbeat_received(struct engine *e, const struct message *heartbeat)
+{
+    if (e->legacy.named == NODE_ABSENT && name_equal(heartbeat->lease.deputy, e->config.name)) {
+        e->legacy.all_use_lease |= may_trust_rules(e) && !has_legacy_candidate(e);
+    }
+}
+
 // --- Waiting for a leader of an older release (rule O3) ------------------------------------------
 
 // Records until when a node may act as leader now that a member list has named it as such. One

@@ -15,6 +15,10 @@ void legacy_steady_turn_received(struct engine *e);
 // Updates what is known about the sender's lease support, from a join, status or lease message.
 void legacy_steady_message_received(struct engine *e, node_id sender, const struct message *m);
 
+// Lets the deputy conclude that all members support leases while it has no member list yet, because
+// the leader of a mixed group names no deputy (rule O1).
+void legacy_steady_heartbeat_received(struct engine *e, const struct message *heartbeat);
+
 // Processes the leader that a received member list names. `is_lower` means that the list is older
 // than the current one.
 void legacy_steady_view_received(struct engine *e, const struct message *view, bool is_lower,

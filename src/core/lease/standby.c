@@ -34,7 +34,8 @@ void standby_init(struct engine *e)
 
 static bool is_eligible(const struct engine *e)
 {
-    return is_linked(e) && nodes_get(&e->nodes, SELF)->rank > 0 && is_lease_candidate(e, SELF) &&
+    bool is_listed = nodes_get(&e->nodes, SELF)->rank > 0 || e->lease_waits.deputy == SELF;
+    return is_linked(e) && is_listed && is_lease_candidate(e, SELF) &&
            legacy_steady_allows_claim(e) && !partition_is_likely(e);
 }
 
@@ -111,12 +112,25 @@ static void claim_due(struct engine *e, struct effects *fx)
 
 // --- Answers to the leader ---------------------------------------------------------------------
 
+// Returns how long this node would still have to wait if the leader handed over now; 0 if it could
+// lead at once. For an obstacle without a known end, that is one maximum latency (rule L5).
+static int64_t succession_delay_ns(const struct engine *e)
+{
+    if (!is_eligible(e) || group_is_mixed(e)) {
+        return e->params.gap_ns;
+    }
+    int64_t at_ns = later(lease_waits_others_end_ns(e, true), legacy_steady_wait_end_ns(e));
+    return later(later(at_ns, e->suspend.quiet_until_ns), e->now_ns) - e->now_ns;
+}
+
 static void send_response(struct engine *e, bool is_offer, struct effects *fx)
 {
     struct message *m = lease_send_release(e, fx);
     m->epoch = e->standby.response_epoch;
     m->lease.heard = e->standby.response_seq;
     m->lease.offer = is_offer;
+    m->lease.for_ms =
+        (uint32_t)earlier((succession_delay_ns(e) + NS_PER_MS - 1) / NS_PER_MS, LEASE_MAX_MS);
 }
 
 static bool preempts(const struct engine *e, node_id leader)
@@ -211,7 +225,7 @@ static void relay_wait(struct engine *e, struct effects *fx)
 static bool may_offer(const struct engine *e)
 {
     return lease_waits_leader(e) != NULL && is_eligible(e) &&
-           lease_waits_others_end_ns(e) <= e->now_ns;
+           lease_waits_others_end_ns(e, false) <= e->now_ns;
 }
 
 void standby_due(struct engine *e, struct effects *fx)

@@ -100,6 +100,7 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
         lease_received(e, sender, m, fx);
         if (m->type == MESSAGE_BEAT) {
             follow(e, sender, m, fx);
+            legacy_steady_heartbeat_received(e, m);
         }
         standby_received(e, sender, m);
     }
@@ -160,7 +161,7 @@ static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
 static node_id find_successor(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? best_other_candidate(e) : nodes_find(&e->nodes, name);
-    return id != NODE_UNKNOWN && id != SELF && is_lease_candidate(e, id) ? id : NODE_ABSENT;
+    return id != NODE_UNKNOWN && may_succeed(e, id) ? id : NODE_ABSENT;
 }
 
 bool steady_may_hand_over(const struct engine *e, struct name successor)

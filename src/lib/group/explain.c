@@ -255,8 +255,11 @@ static const struct {
                            "leads too, with a higher epoch -> this node yields"},
     [NOTE_FORCED_OUT] = {EXPLAIN_STEADY, true,
                          "was notified that this node is gone -> this node yields"},
-    [NOTE_NO_SUCCESSOR] = {EXPLAIN_STEADY, true,
-                           "did not answer the hand-over -> this node keeps the role"},
+    [NOTE_NO_SUCCESSOR] =
+        {EXPLAIN_STEADY, true,
+         "did not answer the hand-over or cannot lead yet -> this node keeps the role"},
+    [NOTE_SILENT_DEPUTY] = {EXPLAIN_STEADY, true,
+                            "does not confirm heartbeats -> it is no longer the deputy"},
 };
 
 // Whether this diagnostic means that the node it names is about to become the leader. The event
