@@ -242,7 +242,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 24 : 17 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 26 : 17 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -278,6 +278,8 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_LATE, is_lease && m->lease.confirm},
         {KEY_HEARD, is_lease && m->lease.heard > 0},
         {KEY_OFFER, is_lease && m->lease.offer},
+        {KEY_ALONE, is_lease && m->lease.alone},
+        {KEY_BACKED, is_lease && m->lease.backed},
 #endif
     };
     for (int i = 0; i < OPTIONAL_KEYS_MAX; i++) {

@@ -43,6 +43,8 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_LATE] = {"late", 4},
     [KEY_HEARD] = {"heard", 5},
     [KEY_OFFER] = {"offer", 5},
+    [KEY_ALONE] = {"alone", 5},
+    [KEY_BACKED] = {"backed", 6},
 #endif
 };
 

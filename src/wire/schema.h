@@ -46,6 +46,8 @@ enum key {
     KEY_LATE,
     KEY_HEARD,
     KEY_OFFER,
+    KEY_ALONE,
+    KEY_BACKED,
     KEY_COUNT
 };
 

@@ -145,6 +145,8 @@ static const char *const note_texts[] = {
         "L6: another node was notified that this one is gone; stepping down as leader",
     [NOTE_NO_SUCCESSOR] =
         "L5: the successor does not answer or cannot lead yet; this node remains the leader",
+    [NOTE_INCUMBENT] = "L4: a partition has healed, and the other steady leader was isolated; this "
+                       "node remains the leader",
     [NOTE_SILENT_DEPUTY] =
         "L11: the deputy does not confirm heartbeats; assuming that it has failed",
 };

@@ -322,6 +322,7 @@ struct lease {
     struct renewal oldest, newest;
     node_id confirmed_by;  // the backup leader that last confirmed a heartbeat
     int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
+    int64_t confirmed_ns;  // when the last confirmation arrived
     int64_t reported_ns, reported_epoch;
     // The node to which this leader is handing over leadership, or NODE_ABSENT (rule L5).
     node_id successor;
@@ -330,6 +331,8 @@ struct lease {
     // The service has stopped, and the release waits until this time for the deputy to confirm
     // that it can take over; otherwise NEVER (rule L11).
     int64_t release_ns;
+    bool has_met;     // this process has known another member
+    int64_t alone_ns; // the last time at which it led without ever having known one (rule L4)
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
 };
 

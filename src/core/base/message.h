@@ -69,6 +69,9 @@ struct lease_fields {
     bool forced;
     bool confirm; // in a heartbeat: the backup leader (`deputy`) must acknowledge it
     bool offer;   // in a `release` message: the sender asks the leader to hand over to it (rule L5)
+    // In a heartbeat: the leader has only just met its first other member, or its deputy confirms
+    // its heartbeats (rule L4).
+    bool alone, backed;
     struct name deputy; // in a heartbeat: the backup leader, which takes over first; may be empty
 };
 

@@ -21,13 +21,14 @@ static void reset(struct engine *e)
     lease->counted = lease->oldest = lease->newest = no_renewal;
     lease->successor = lease->confirmed_by = NODE_ABSENT;
     lease->send_ns = lease->confirm_by_ns = lease->release_ns = NEVER;
+    lease->confirmed_ns = LONG_AGO_NS;
     lease->reported_ns = 0;
 }
 
 void lease_init(struct engine *e)
 {
     reset(e);
-    e->lease.sent_ns = LONG_AGO_NS;
+    e->lease.sent_ns = e->lease.alone_ns = LONG_AGO_NS;
 }
 
 static int64_t repeat_ns(const struct engine *e)
@@ -121,6 +122,19 @@ static int64_t interval_ns(const struct engine *e)
     return e->lease.retains ? earlier(usual_ns, length_ns - reserve_ns) : usual_ns;
 }
 
+// Whether this leader knew no other member until recently. That lasts long enough for a rival to
+// read a heartbeat, although the meeting itself makes members known (rule L4).
+static bool was_alone(const struct engine *e)
+{
+    return e->now_ns - e->lease.alone_ns < lease_length_ns(e) + e->params.gap_ns;
+}
+
+static bool is_backed(const struct engine *e)
+{
+    return !was_alone(e) &&
+           e->now_ns - e->lease.confirmed_ns < lease_length_ns(e) + e->params.gap_ns;
+}
+
 static void send_heartbeat(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -132,6 +146,8 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     bool is_urgent = late || lease->confirm_by_ns != NEVER || lease->release_ns != NEVER;
     m->lease.confirm = is_urgent || deputy_check_is_due(e, deputy);
     note_renewal(e, deputy, late);
+    m->lease.alone = was_alone(e);
+    m->lease.backed = is_backed(e);
     deputy_named(e, deputy, m->lease.confirm);
     int64_t most_ns = is_urgent ? repeat_ns(e) : m->lease.confirm ? e->params.gap_ns / 2 : NEVER;
     lease->send_ns = e->now_ns + earlier(interval_ns(e), most_ns);
@@ -398,6 +414,7 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
                                ? later(lease->confirmed_seq, m->lease.heard)
                                : m->lease.heard;
     lease->confirmed_by = sender;
+    lease->confirmed_ns = e->now_ns;
     bool is_ready = m->lease.for_ms == 0;
     deputy_confirmed(e, sender, is_ready);
     if (sender != lease->successor || lease->confirm_by_ns == NEVER) {
@@ -429,6 +446,28 @@ static void handle_forced_claim(struct engine *e, const struct message *m, struc
     }
 }
 
+// Whether this leader has kept more members than the sender of `heartbeat`. A rival's own earlier
+// confirmations do not count against it (rule L4).
+static bool has_more_support(const struct engine *e, node_id rival, const struct message *heartbeat)
+{
+    int own = (is_backed(e) && e->lease.confirmed_by != rival) - was_alone(e);
+    return own > heartbeat->lease.backed - heartbeat->lease.alone;
+}
+
+// Handles another leader's heartbeat whose epoch is not below this node's. If this node stays,
+// renew() takes a higher epoch, to which the rival yields.
+static void handle_rival(struct engine *e, node_id rival, const struct message *m,
+                         struct effects *fx)
+{
+    if (e->lease.state == LEASE_LEADING && m->epoch > e->lease.epoch &&
+        has_more_support(e, rival, m)) {
+        emit_note(fx, NOTE_INCUMBENT, m->node);
+    } else {
+        emit_note(fx, NOTE_OTHER_LEADER, m->node);
+        yield(e, UNTAG_HANDOVER, fx);
+    }
+}
+
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -443,8 +482,7 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
         if (is_forced_out) {
             handle_forced_claim(e, m, fx);
         } else if (is_heartbeat && m->epoch >= lease->epoch) {
-            emit_note(fx, NOTE_OTHER_LEADER, m->node);
-            yield(e, UNTAG_HANDOVER, fx);
+            handle_rival(e, sender, m, fx);
         } else if (m->type == MESSAGE_RELEASE) {
             handle_release(e, sender, m, fx);
         } else if (is_heartbeat || is_claim) {
@@ -488,6 +526,7 @@ static void check_conditions(struct engine *e, struct effects *fx)
 static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    lease->alone_ns = lease->has_met ? lease->alone_ns : e->now_ns;
     if (highest_epoch(e) > lease->epoch) {
         // Another leader has used a higher epoch, so switch to one that is higher still (rule L8).
         lease->epoch = epoch_next(e);
@@ -506,6 +545,7 @@ static void renew(struct engine *e, struct effects *fx)
 void lease_due(struct engine *e, bool is_timer, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    lease->has_met |= e->ranks.seen > 1;
     if (lease->state == LEASE_CLAIMING || holds_lease(e)) {
         check_conditions(e, fx);
         release_if_due(e, fx);

@@ -254,6 +254,7 @@ enum actor_log_level events_level(enum note note)
     case NOTE_LEASE_EXPIRED:
     case NOTE_OTHER_LEADER:
     case NOTE_FORCED_OUT:
+    case NOTE_INCUMBENT:
     case NOTE_SILENT_DEPUTY:
         return ACTOR_LOG_NOTICE;
     case NOTE_MERGE:

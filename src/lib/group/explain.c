@@ -258,6 +258,8 @@ static const struct {
     [NOTE_NO_SUCCESSOR] =
         {EXPLAIN_STEADY, true,
          "did not answer the hand-over or cannot lead yet -> this node keeps the role"},
+    [NOTE_INCUMBENT] = {EXPLAIN_STEADY, true,
+                        "leads too, but was isolated -> this node keeps the role"},
     [NOTE_SILENT_DEPUTY] = {EXPLAIN_STEADY, true,
                             "does not confirm heartbeats -> it is no longer the deputy"},
 };
