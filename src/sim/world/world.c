@@ -481,6 +481,11 @@ void world_away(struct world *w, int index, int64_t span_ns)
     step(w, index, (struct input){.type = INPUT_AWAY, .span_ns = span_ns});
 }
 
+void world_retain(struct world *w, int index, bool retains)
+{
+    step(w, index, (struct input){.type = INPUT_RETAIN, .number = retains});
+}
+
 void world_drained(struct world *w, int index)
 {
     emit(w, WORLD_DRAINED, index, NULL);

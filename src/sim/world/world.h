@@ -149,6 +149,8 @@ void world_enable(struct world *world, int node, bool enabled);
 void world_away(struct world *world, int node, int64_t span_ns);
 // Tells the node that its application has stopped working on its old shard (rule S4).
 void world_drained(struct world *world, int node);
+// Sets whether the node keeps its lease after stepping down, until its work has stopped (rule L7).
+void world_retain(struct world *world, int node, bool retains);
 // Makes the node hand its turn as turn holder over to `successor` (rule H2).
 void world_hand_over_turn(struct world *world, int node, int successor);
 // Makes the node hand the steady role over to `successor` (rule L5).
