@@ -34,14 +34,17 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
     }
 }
 
-// Dispatches an event that ends this node's leadership. If the agent has disabled the node only to
-// stop its services before leaving the group, the event's reason is corrected to "stop".
+// Dispatches an event that ends this node's leadership. If the agent has disabled the node or
+// handed over only to stop its services before leaving the group, the event's reason is corrected
+// to "stop".
 static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
     struct actor_event copy = *event;
-    const char *disabled_reason = group->settings->is_strict ? "handover" : "disabled";
+    if (group->is_departing && !group->is_steady) {
+        agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, true);
+    }
     if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
-        strcmp(event->reason, disabled_reason) == 0) {
+        (strcmp(event->reason, "handover") == 0 || strcmp(event->reason, "disabled") == 0)) {
         copy.reason = "stop";
     }
     dispatch_event(group, &copy);

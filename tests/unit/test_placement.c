@@ -76,6 +76,17 @@ START_TEST(crash_after_a_long_run_starts_the_backoff)
 }
 END_TEST
 
+START_TEST(stopping_leader_chooses_a_standby_with_a_runner)
+{
+    lead_with(1);
+    hear("idle", 0, 9, 0);
+    hear("b", 1, 0, 0);
+    ck_assert_str_eq(successor(), "");
+    placement_depart(&placement);
+    ck_assert_str_eq(successor(), "b");
+}
+END_TEST
+
 START_TEST(dead_standbys_do_not_hide_a_live_one)
 {
     static const char *const order[] = {"dead", "also dead", "live", "dead"};
@@ -214,6 +225,7 @@ int main(void)
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
     tcase_add_test(tests, only_a_lost_runner_counts_as_missing);
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
+    tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
     tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);
     tcase_add_test(tests, status_0_moves_nothing);
     tcase_add_test(tests, quick_restarts_do_not_postpone_the_last_resort);

@@ -32,6 +32,7 @@ struct agent_group {
     bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
     bool is_steady;     // this node is the steady leader, according to the last event
     bool is_stopping;   // the leadership has ended, but the lease is not released yet
+    bool is_departing;  // the agent is stopping, and waits for a successor to confirm
     bool wants_drain;   // the operator's request to leave the group waits for the lease's release
 };
 

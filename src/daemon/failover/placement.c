@@ -197,6 +197,11 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
     placement->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
 }
 
+void placement_depart(struct placement *placement)
+{
+    placement->is_departing = true;
+}
+
 // --- Verdicts ------------------------------------------------------------------------------------
 
 // Whether the member `standby` would be a better leader than this node. Unless a command has just
@@ -206,6 +211,9 @@ static bool is_improvement(const struct placement *placement, const struct stand
                            int64_t now_ns)
 {
     bool is_healthy = now_ns >= standby->backoff_end_ns;
+    if (placement->is_departing) {
+        return true;
+    }
     if (placement->expected == 0 && now_ns - standby->known_ns < START_NS) {
         return false;
     }

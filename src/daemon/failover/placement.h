@@ -31,6 +31,7 @@ struct placement {
     int finished; // commands that have exited with status 0 in this leadership term
     int failures; // consecutive leadership terms in which a command has failed
     bool is_leader;
+    bool is_departing;      // the agent is stopping, so any member with a runner is better
     bool has_failed;        // a command has failed, and no `actorctl run` has registered since
     bool has_counted;       // `failures` already counts the current leadership term
     int64_t backoff_end_ns; // this node's command has failed: others are preferred until then
@@ -55,6 +56,9 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
 // Records that an `actorctl run` process is exiting because its command has ended by itself. Call
 // placement_set_runners() next.
 void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns);
+
+// Records that the agent is stopping.
+void placement_depart(struct placement *placement);
 
 // Returns the member to which this node should hand the leadership now, or NULL.
 struct standby *placement_successor(struct placement *placement, int64_t now_ns);

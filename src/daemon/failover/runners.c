@@ -21,6 +21,7 @@
 enum {
     RUNNERS_MAX = 32,
     CONFIRM_MIN_MS = 2000,  // minimum time for `actorctl run` to report its command's start
+    ANNOUNCE_MS = 2000,     // time for a new member's `actorctl run` to register and be announced
     POLL_MS = 100,          // how often a leader that cannot run its service seeks a successor
     MEMBERS_PER_CYCLE = 16, // the status broadcast interval grows by one --cycle per 16 members
     IDLE_PERIODS = 30,      // the status is sent this much less often while the service runs
@@ -53,6 +54,8 @@ struct group_runners {
     int64_t until_ns;    // end of this node's lease as the steady leader
     uint64_t epoch;      // fencing token of the last leader seen; a change means a new leader
     int64_t move_ns;     // a hand-over is in progress until then
+    int64_t joined_ns;   // when a member last joined
+    int64_t depart_ns;   // a stopping agent waits for a successor until then
     int announced;       // number of local `actorctl run` processes, as last broadcast
     int64_t announce_ns; // when this node's next status broadcast is due
     int64_t sent_ns;     // when this node's last status broadcast was sent
@@ -198,6 +201,14 @@ static int64_t review_runner(struct runner *runner, const struct agent_group *gr
     return runner->confirm_by_ns;
 }
 
+static const char *hand_over_cause(const struct placement *placement, int64_t now)
+{
+    return placement->is_departing ? "this agent is stopping"
+           : now < placement->backoff_end_ns
+               ? "a command has failed on this node"
+               : "no runner (actorctl run, vip or unit) is connected on this node";
+}
+
 // Hands the leadership to a better member, if there is one. The next attempt waits until the
 // library has given up on this one, which it does if the successor does not answer within 2.125
 // times the maximum message latency (`gap_ns`; PROTOCOL.md L5).
@@ -210,15 +221,37 @@ static void hand_over(struct group_runners *state, const struct agent_group *gro
         successor->retry_ns = now + gap_ns;
         if (actor_hand_over_steady(group->actor, successor->node) == ACTOR_OK) {
             log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
-                       group->settings->name,
-                       now < state->placement.backoff_end_ns
-                           ? "a command has failed on this node"
-                           : "no runner (actorctl run, vip or unit) is connected on this node",
+                       group->settings->name, hand_over_cause(&state->placement, now),
                        successor->node);
             state->move_ns = now + 9 * gap_ns / 4;
-            successor->retry_ns = now + 4 * gap_ns;
+            successor->retry_ns = state->placement.is_departing ? state->move_ns : now + 4 * gap_ns;
         }
     }
+}
+
+bool runners_await_successor(struct agent_group *group)
+{
+    struct group_runners *state = group->agent->runners->groups[group->number];
+    int64_t now = clock_boottime_ns(), gap_ns = params_of(group).gap_ns;
+    if (!group->is_steady || !group->retains_lease || !agent_group_is_enabled(group)) {
+        return false;
+    }
+    if (!state->placement.is_departing) {
+        placement_depart(&state->placement);
+        state->depart_ns = now + 9 * gap_ns / 2;
+    }
+    if (now >= state->depart_ns) {
+        return false;
+    }
+    hand_over(state, group, now);
+    if (state->placement.runners > 0) {
+        return now < state->move_ns || now < state->joined_ns + ANNOUNCE_MS * NS_PER_MS;
+    }
+    // Hooks control the service, so any candidate can take it over.
+    if (now >= state->move_ns && actor_hand_over_steady(group->actor, NULL) == ACTOR_OK) {
+        state->move_ns = now + 9 * gap_ns / 4;
+    }
+    return now < state->move_ns;
 }
 
 // Returns the time at which the group must be checked again.
@@ -404,6 +437,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         follow_role(state, group, event);
     } else if (event->type == ACTOR_EVENT_LEAVE) {
         placement_forget(&state->placement, event->member);
+        state->move_ns = state->placement.is_departing ? 0 : state->move_ns;
+    } else if (event->type == ACTOR_EVENT_JOIN) {
+        state->joined_ns = event->mono_ns;
     }
     if (is_new_leader) {
         state->epoch = event->epoch;

@@ -41,6 +41,11 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
 // Returns how many local `actorctl run` processes of the group are able to run their command.
 int runners_count(const struct agent_group *group);
 
+// Starts or continues the hand-over with which a stopping agent keeps its service running until a
+// successor can start it. Returns whether the agent should wait and call again; that ends after 4.5
+// times the maximum message latency at most.
+bool runners_await_successor(struct agent_group *group);
+
 // Whether a hand-over to `node` would stop a command that works here and cannot start there.
 bool runners_would_strand(const struct agent_group *group, const char *node);
 
