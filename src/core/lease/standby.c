@@ -151,7 +151,9 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
     standby->response_epoch = heartbeat->epoch;
     if (name_equal(heartbeat->lease.deputy, e->config.name)) {
         standby->wake_ns = e->now_ns;
-        standby->owes_response |= heartbeat->lease.confirm;
+        // A leader that has lost to another gets no confirmation, which would count as support
+        // (rule L4).
+        standby->owes_response |= heartbeat->lease.confirm && leader == e->lease_waits.leader;
     }
     if (heartbeat->lease.confirm || !preempts(e, leader) || group_is_mixed(e)) {
         standby->offer_ns = NEVER;
