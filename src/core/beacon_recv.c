@@ -174,7 +174,7 @@ void beacon_recv_begin_own_turn(struct engine *e, struct effects *fx)
     move_to_front(e, SELF);
     e->turn.head.by_beacon = e->turn.head.in_time = true;
     e->turn.head.again = again;
-    e->turn.head.value = e->self.value;
+    store_value(&e->turn.head.value, offered_value(e));
     e->turn.pending_end_ns = NEVER;
     start_turn(e, true, fx);
 }

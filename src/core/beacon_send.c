@@ -82,13 +82,13 @@ static void send_beacon(struct engine *e, struct effects *fx)
     uint32_t limit =
         e->params.splits > BEACON_NAMES_MIN ? (uint32_t)e->params.splits : BEACON_NAMES_MIN;
     struct message *m = emit_send(e, fx, MESSAGE_PING);
-    m->value = stored_value(&e->self.value);
+    m->value = offered_value(e);
     fill_beacon_history(e, m, &e->turn.ring, limit);
     e->beacons.contents = message_content_hash(m);
     e->beacons.previous = e->beacons.last;
     e->beacons.last.at_ns = e->now_ns;
     e->beacons.last.lone = m->history.count == 1;
-    e->beacons.last.value = e->self.value;
+    store_value(&e->beacons.last.value, m->value);
     e->beacons.slot = e->turn.slot;
     e->beacons.alone = leads_alone(e);
 }

@@ -90,6 +90,7 @@ static const struct field engine_fields[] = {
     NUMBER(config.view_max, MESSAGE_MAX_BYTES),
     PAST(now_ns),
     FLAG(self.enabled),
+    FLAG(self.is_unhealthy),
     VALUE(self.value),
     PARAMS(params),
     NUMBER(params_sync.number, 0),

@@ -110,8 +110,13 @@ static int join_group(struct agent_group *group)
     }
     actor_config_set_told(config, on_message, group);
     actor_config_set_recorded(config, true);
-    actor_config_set_enabled(config, agent_group_is_enabled(group) && !group->settings->is_strict);
+    actor_config_set_enabled(config,
+                             !agent_group_only_listens(group) && !group->settings->is_strict);
     int error = actor_new(&group->actor, group->agent->link, config, on_event, group);
+    if (error == ACTOR_OK && !group->settings->is_strict &&
+        (group->disable_reasons & DISABLED_BY_HEALTH) != 0) {
+        actor_set_healthy(group->actor, false);
+    }
     if (error == ACTOR_OK && group->settings->is_strict && open_strict(group) != ACTOR_OK) {
         actor_free(group->actor);
         group->actor = NULL;

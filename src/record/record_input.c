@@ -34,6 +34,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_EPOCH] = {.input = "epoch", .numbers = {"epoch"}},
     [INPUT_HAND_OVER_STEADY] = {.input = "move", .bytes = "node", .is_name = true},
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
+    [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
     [INPUT_STOP] = {.input = "stop"},
 };
 
@@ -99,6 +100,7 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_CLOCK:
     case INPUT_EPOCH:
     case INPUT_RETAIN:
+    case INPUT_HEALTH:
         recorded.numbers[0] = input->number;
         break;
     case INPUT_OVERRUN:
@@ -214,6 +216,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_EPOCH:
         return read_number(recorded, 0, EPOCH_MAX, input);
     case INPUT_RETAIN:
+    case INPUT_HEALTH:
         return read_number(recorded, 0, 1, input);
     case INPUT_OVERRUN:
     case INPUT_TIMER:

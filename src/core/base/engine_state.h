@@ -41,6 +41,7 @@ struct stored_value {
 
 struct self {
     bool enabled;
+    bool is_unhealthy; // the node withholds its value, and so cannot lead (rule J2)
     struct stored_value value;
 };
 

@@ -28,9 +28,14 @@ struct value head_value(const struct engine *e)
     return leads ? stored_value(&e->turn.head.value) : VALUE_NULL;
 }
 
+struct value offered_value(const struct engine *e)
+{
+    return e->self.is_unhealthy ? VALUE_NULL : stored_value(&e->self.value);
+}
+
 bool is_ready(const struct engine *e)
 {
-    return e->self.enabled && !value_is_null(stored_value(&e->self.value));
+    return e->self.enabled && !value_is_null(offered_value(e));
 }
 
 bool is_linked(const struct engine *e)

@@ -5,6 +5,9 @@
 
 #include "engine_state.h"
 
+// The value that this node puts into its beacons: none while it is unhealthy (rule J2).
+struct value offered_value(const struct engine *e);
+
 // Whether this node can lead: it is enabled, and the application has given it a tie-breaking value.
 bool is_ready(const struct engine *e);
 

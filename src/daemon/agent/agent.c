@@ -47,17 +47,26 @@ enum participation agent_group_participation(const struct agent_group *group)
                                                                 : PARTICIPATION_ENABLED;
 }
 
+bool agent_group_only_listens(const struct agent_group *group)
+{
+    unsigned ignored = group->settings->is_strict ? 0 : DISABLED_BY_HEALTH;
+    return (group->disable_reasons & ~ignored) != 0;
+}
+
 void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set)
 {
-    bool was_disabled = group->disable_reasons != 0;
+    unsigned before = group->disable_reasons;
+    bool was_disabled = agent_group_only_listens(group);
     group->disable_reasons =
         is_set ? group->disable_reasons | reason : group->disable_reasons & ~(unsigned)reason;
-    if (group->actor == NULL || group->drained || was_disabled == (group->disable_reasons != 0)) {
+    if (group->actor == NULL || group->drained || group->disable_reasons == before) {
         return;
     }
-    if (was_disabled) {
+    if (reason == DISABLED_BY_HEALTH && !group->settings->is_strict) {
+        actor_set_healthy(group->actor, !is_set);
+    } else if (!agent_group_only_listens(group)) {
         actor_enable(group->actor);
-    } else {
+    } else if (!was_disabled) {
         actor_disable(group->actor);
     }
 }

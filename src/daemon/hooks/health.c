@@ -173,7 +173,7 @@ static bool add_checker(struct health *health, struct agent_group *group,
     return checker->environment != NULL;
 }
 
-// Starts the group's health checks. The node stays disabled until each check has passed.
+// Starts the group's health checks. The node cannot lead until each check has passed.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct health *health = self;

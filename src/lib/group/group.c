@@ -23,7 +23,7 @@ struct request_args *group_request_args(struct actor *actor)
 static unsigned ended_by(const struct actor *actor, enum request_type request)
 {
     const struct request_args *args = actor->args;
-    bool is_unready = request == REQUEST_DISABLE ||
+    bool is_unready = request == REQUEST_DISABLE || request == REQUEST_UNHEALTHY ||
                       (request == REQUEST_VALUE &&
                        value_is_null((struct value){args->value_cbor, args->value_len}));
     return request == REQUEST_LEAVE       ? (unsigned)~0
@@ -88,6 +88,11 @@ static void run_request(struct actor *actor, enum request_type request)
         break;
     case REQUEST_DISABLE:
         input.type = INPUT_DISABLE;
+        break;
+    case REQUEST_HEALTHY:
+    case REQUEST_UNHEALTHY:
+        input.type = INPUT_HEALTH;
+        input.number = request == REQUEST_HEALTHY;
         break;
     case REQUEST_PARAMS:
         input.type = INPUT_PARAMS;

@@ -34,6 +34,8 @@ enum request_type {
     REQUEST_EPOCH,
     REQUEST_RETAIN,
     REQUEST_RELEASE,
+    REQUEST_HEALTHY,
+    REQUEST_UNHEALTHY,
     REQUEST_LEAVE, // leaves the group; requests queued after it are discarded
     REQUEST_COUNT
 };
