@@ -98,6 +98,7 @@ static void send_orders(struct runner *runner)
         // keeps open while the command runs. When that connection closes, the agent releases the
         // lock or, if this process has registered with it, assumes that the command has stopped.
         bool holds = order.is_lock ? order.kind == ORDER_START : runner->has_response;
+        order.is_registered = runner->registration.group[0] != '\0';
         bool is_sent =
             supervisor_order(&runner->supervisor, &order, holds ? runner->subscription.fd : -1);
         if (!is_sent && order.kind != ORDER_RENEW) {

@@ -143,7 +143,7 @@ static void release_connection(struct watch *watch)
     if (watch->held < 0) {
         return;
     }
-    if (watch->is_overdue && !watch->start.is_lock) {
+    if (watch->is_overdue && watch->start.is_registered) {
         shutdown(watch->held, SHUT_RDWR);
     }
     close(watch->held);

@@ -24,7 +24,8 @@ enum order_type {
 struct order {
     enum order_type kind;
     struct deadline deadline;
-    bool is_lock; // the command runs under a lock, which lasts while the agent is connected
+    bool is_lock;       // the command runs under a lock, which lasts while the agent is connected
+    bool is_registered; // the agent waits for the command to stop, or for the connection to close
     int64_t slot, view, fence, epoch; // passed to the command in ACTOR_* environment variables
 };
 
