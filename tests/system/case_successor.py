@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: MIT
+"""A service stops only for a successor that can start, and never runs beside it (doc/services.md)."""
+
+import signal
+
+from case_service import Service, serve, strict_group
+from cases import case
+from clock import check
+from ctl import ctl, start_agent
+from world import Timing, World
+
+TIMING = Timing(3.0, 1.0)
+
+
+@case(seconds=12)
+def successor_follows_suspended_runner(world: World) -> None:
+    """The supervisor stops the command when the agent dies, although the runner reads nothing."""
+    world.timing = TIMING
+    nodes = [start_agent(world, name) for name in "ab"]
+    leader = world.await_event("steady", 20).node
+    old, new = sorted(nodes, key=lambda node: node is not leader)
+    service = serve(world, [old, new])
+    service.runners[old.name].process.send_signal(signal.SIGSTOP)
+    old.kill()
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+
+
+@case(seconds=14)
+def successor_is_awaited_at_shutdown(world: World) -> None:
+    """A stopping leader keeps its service until a standby that has just started may lead."""
+    world.timing = TIMING
+    old, service = start_agent(world, "a"), Service(world)
+    world.await_event("steady", 20, node=old)
+    service.run(old)
+    service.await_history("start a")
+    new = start_agent(world, "b")
+    service.run(new)
+    connected = world.await_event("link-up", 10, node=new).mono
+    world.await_event("join", 10, node=old)
+    old.terminate()
+    service.await_history("start a", "stop a", "start b")
+    end = world.await_event("unsteady", 10, node=old)
+    check(end["reason"] == "stop", end.data)
+    check(end.mono >= connected + 3 * TIMING.gap, f"the role ended {end.mono - connected:.2f} s after b had connected")
+    check(old.wait(10) == 0, "the agent has not exited gracefully")
+
+
+@case(seconds=12)
+def successor_must_respond_in_strict_group(world: World) -> None:
+    """A hand-over to a frozen voter leaves the service running."""
+    old, frozen, new = strict_group(world)
+    service = serve(world, [old, frozen, new])
+    frozen.freeze()
+    refused = ctl(old, "handover", "--steady", "--timeout", "4", frozen.name)
+    check("cannot take" in refused.stderr or "has not moved" in refused.stderr, refused)
+    check(service.history() == [f"start {old.name}"], service.history())
+    service.crash()
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
