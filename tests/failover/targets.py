@@ -38,7 +38,7 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
     targets = [
         ("lan-median", of("udp-lan/3/silent", median), 0.9, vrrp_fast),
         ("mqtt-killed-median", of(r"mqtt/\d/killed", median), 1.1, GAP),
-        ("udp-packets", of("udp/5/idle", max), 1, of("keepalived/5/idle", max)),
+        ("udp-packets", of("udp/5/idle", max), 1, 4.0),
         ("udp-metered-packets", of("udp-metered/5/idle", max), 1, 0.35),
         ("udp-false-failovers", of("udp/3/loss", max), 1, 0),
         ("mqtt-false-failovers", of("mqtt/3/loss", max), 1, 0),
