@@ -661,6 +661,11 @@ enum raft_result cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
     return submit(c, node, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = to});
 }
 
+void cluster_retain(struct cluster *c, uint32_t node)
+{
+    submit(c, node, (struct raft_input){.type = RAFT_IN_RETAIN, .is_retained = true});
+}
+
 void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)
 {
     submit(c, node, (struct raft_input){.type = RAFT_IN_PEER_DOWN, .id = id});

@@ -17,7 +17,7 @@
 //   flush S N...     patience SHARE N...     gone N (notifies all others)
 //   election S N... (from the next start)     legacy N... (messages as in release 0.2.0)
 //   hang N...     resume N...     copy N...     rollback N...     damage N... (of disks)
-//   call N     read N     change N ID voter|observer|none     transfer N ID
+//   call N     read N     change N ID voter|observer|none     transfer N ID     retain N
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
 //   expect term N TERM|voters N ID...|refused|taken|behind N|level N (lacks data or not)
 #include "raft/cluster_referee.h"
@@ -226,6 +226,8 @@ static bool ask(struct play *p, const char *name, int first)
     } else if (strcmp(name, "change") == 0) {
         p->result = cluster_change(p->cluster, node_at(p, first), count_at(p, first + 1),
                                    role_at(p, first + 2));
+    } else if (strcmp(name, "retain") == 0) {
+        cluster_retain(p->cluster, node_at(p, first));
     } else if (strcmp(name, "transfer") == 0) {
         p->result = cluster_transfer(p->cluster, node_at(p, first), count_at(p, first + 1));
     } else {
