@@ -328,12 +328,13 @@ struct lease {
     // The node to which this leader is handing over leadership, or NODE_ABSENT (rule L5).
     node_id successor;
     int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
-    bool is_extended;      // that deadline was extended for a successor that cannot lead yet
     // The service has stopped, and the release waits until this time for the deputy to confirm
     // that it can take over; otherwise NEVER (rule L11).
     int64_t release_ns;
+    int64_t
+        alone_ns; // the last time at which this node led without having known a member (rule L4)
+    bool is_extended; // `confirm_by_ns` was extended for a successor that cannot lead yet
     bool has_met;     // this process has known another member
-    int64_t alone_ns; // the last time at which it led without ever having known one (rule L4)
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
 };
 

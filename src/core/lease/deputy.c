@@ -28,12 +28,12 @@ void deputy_named(struct engine *e, node_id id, bool requests_confirmation)
     }
 }
 
-void deputy_confirmed(struct engine *e, node_id sender, bool is_ready)
+void deputy_confirmed(struct engine *e, node_id sender, bool may_lead)
 {
     if (sender == e->deputy.who) {
         e->deputy.asked_ns = NEVER;
         e->deputy.confirmed_ns = e->now_ns;
-        e->deputy.is_ready = is_ready;
+        e->deputy.is_ready = may_lead;
     }
 }
 

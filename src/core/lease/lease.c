@@ -415,12 +415,12 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
                                : m->lease.heard;
     lease->confirmed_by = sender;
     lease->confirmed_ns = e->now_ns;
-    bool is_ready = m->lease.for_ms == 0;
-    deputy_confirmed(e, sender, is_ready);
+    bool may_lead = m->lease.for_ms == 0;
+    deputy_confirmed(e, sender, may_lead);
     if (sender != lease->successor || lease->confirm_by_ns == NEVER) {
         return;
     }
-    if (is_ready) {
+    if (may_lead) {
         lease->confirm_by_ns = NEVER;
         lease_step_down(e, UNTAG_HANDOVER, fx);
     } else if (!lease->is_extended) {
