@@ -34,14 +34,17 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
     }
 }
 
-// Dispatches an event that ends this node's leadership. If the agent has disabled the node only to
-// stop its services before leaving the group, the event's reason is corrected to "stop".
+// Dispatches an event that ends this node's leadership. If the agent has disabled the node or
+// handed over only to stop its services before leaving the group, the event's reason is corrected
+// to "stop".
 static void dispatch_role_end(struct agent_group *group, const struct actor_event *event)
 {
     struct actor_event copy = *event;
-    const char *disabled_reason = group->settings->is_strict ? "handover" : "disabled";
+    if (group->is_departing && !group->is_steady) {
+        agent_group_set_disabled(group, DISABLED_BY_DEPARTURE, true);
+    }
     if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0 &&
-        strcmp(event->reason, disabled_reason) == 0) {
+        (strcmp(event->reason, "handover") == 0 || strcmp(event->reason, "disabled") == 0)) {
         copy.reason = "stop";
     }
     dispatch_event(group, &copy);
@@ -107,8 +110,13 @@ static int join_group(struct agent_group *group)
     }
     actor_config_set_told(config, on_message, group);
     actor_config_set_recorded(config, true);
-    actor_config_set_enabled(config, agent_group_is_enabled(group) && !group->settings->is_strict);
+    actor_config_set_enabled(config,
+                             !agent_group_only_listens(group) && !group->settings->is_strict);
     int error = actor_new(&group->actor, group->agent->link, config, on_event, group);
+    if (error == ACTOR_OK && !group->settings->is_strict &&
+        (group->disable_reasons & DISABLED_BY_HEALTH) != 0) {
+        actor_set_healthy(group->actor, false);
+    }
     if (error == ACTOR_OK && group->settings->is_strict && open_strict(group) != ACTOR_OK) {
         actor_free(group->actor);
         group->actor = NULL;

@@ -41,6 +41,7 @@ struct stored_value {
 
 struct self {
     bool enabled;
+    bool is_unhealthy; // the node withholds its value, and so cannot lead (rule J2)
     struct stored_value value;
 };
 
@@ -289,6 +290,9 @@ enum lease_state {
     LEASE_CLAIMING, // this node has announced that it wants to lead, and waits (rule L2)
     LEASE_LEADING,
     LEASE_STOPPING, // stepped down, but renews the lease until its service has stopped (rule L7)
+    // Lost the role and no longer renews the lease, but releases it only when its service has
+    // stopped (rule L7).
+    LEASE_LAPSING,
 };
 
 // A message (leadership claim or heartbeat) that this node has sent to obtain or extend its lease
@@ -319,11 +323,27 @@ struct lease {
     struct renewal oldest, newest;
     node_id confirmed_by;  // the backup leader that last confirmed a heartbeat
     int64_t confirmed_seq; // sequence number of the newest confirmed heartbeat
+    int64_t confirmed_ns;  // when the last confirmation arrived
     int64_t reported_ns, reported_epoch;
     // The node to which this leader is handing over leadership, or NODE_ABSENT (rule L5).
     node_id successor;
     int64_t confirm_by_ns; // deadline for the successor's confirmation; NEVER if none is awaited
+    // The service has stopped, and the release waits until this time for the deputy to confirm
+    // that it can take over; otherwise NEVER (rule L11).
+    int64_t release_ns;
+    int64_t
+        alone_ns; // the last time at which this node led without having known a member (rule L4)
+    bool is_extended; // `confirm_by_ns` was extended for a successor that cannot lead yet
+    bool has_met;     // this process has known another member
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
+};
+
+// The deputy that this leader's last heartbeat named (rule L11).
+struct deputy {
+    node_id who;
+    int64_t asked_ns;     // since when a confirmation is outstanding, or NEVER
+    int64_t confirmed_ns; // when the last confirmation arrived
+    bool is_ready;        // the deputy could lead at once, according to that confirmation
 };
 
 // Another process may hold a lease until `end_ns`, so this node must not begin to lead before then
@@ -433,6 +453,7 @@ struct engine {
 
 #if CORE_HAS_LEASE
     PART(lease) struct lease lease;
+    PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;
     PART(epoch) struct epoch epoch;

@@ -2,6 +2,7 @@
 #include "candidates.h"
 
 #include "core/base/predicates.h"
+#include "deputy.h"
 
 // A node is not a candidate if the transport reports it as present but it has never sent a message,
 // because it may have been started in listen-only mode (rule J1).
@@ -19,6 +20,11 @@ bool is_lease_candidate(const struct engine *e, node_id id)
            node->ready != READY_NO && !node->preference.never;
 }
 
+bool may_succeed(const struct engine *e, node_id id)
+{
+    return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id);
+}
+
 static bool precedes(const struct engine *e, node_id a, node_id b)
 {
     const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
@@ -33,8 +39,7 @@ node_id best_other_candidate(const struct engine *e)
     node_id best = NODE_ABSENT;
     for (uint32_t i = 0; i < e->ranks.count; i++) {
         node_id id = e->ranks.ids[i];
-        if (id != SELF && is_lease_candidate(e, id) &&
-            (best == NODE_ABSENT || precedes(e, id, best))) {
+        if (may_succeed(e, id) && (best == NODE_ABSENT || precedes(e, id, best))) {
             best = id;
         }
     }
@@ -70,8 +75,7 @@ static bool is_active(const struct engine *e, const struct node *node, int64_t p
 
 // Whether so many member lists failed to arrive that their channel seems blocked. Each turn holder
 // must publish one per turn. The result is true if one live member missed `turns` lists in a row,
-// or all members together missed more than VIEWLESS_MAX. One miss is enough for a member whose
-// heartbeats, which use the same channel, have timed out too.
+// or all members together missed more than VIEWLESS_MAX.
 //
 // A member that no longer leads cannot reset its count, so the count expires: after one full round
 // of all leaders, or after one turn if only one list was missing.
@@ -87,8 +91,7 @@ static bool has_missed_views(const struct engine *e, int turns)
             continue;
         }
         bool is_single = turns == 1 && node->viewless == 1;
-        has_missed |= node->viewless >= (node->timed_out ? 1 : turns) &&
-                      is_active(e, node, is_single ? 1 : round);
+        has_missed |= node->viewless >= turns && is_active(e, node, is_single ? 1 : round);
         if (is_active(e, node, is_single ? 1 : later(round, TOTAL_PERIODS_MIN))) {
             total += node->viewless;
         }

@@ -6,25 +6,29 @@
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
+#include "deputy.h"
 #include "epoch.h"
 #include "lease_waits.h"
 #include "legacy_steady.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
-static void reset(struct lease *lease)
+static void reset(struct engine *e)
 {
+    struct lease *lease = &e->lease;
+    deputy_reset(e);
     lease->state = LEASE_IDLE;
     lease->counted = lease->oldest = lease->newest = no_renewal;
     lease->successor = lease->confirmed_by = NODE_ABSENT;
-    lease->send_ns = lease->confirm_by_ns = NEVER;
+    lease->send_ns = lease->confirm_by_ns = lease->release_ns = NEVER;
+    lease->confirmed_ns = LONG_AGO_NS;
     lease->reported_ns = 0;
 }
 
 void lease_init(struct engine *e)
 {
-    reset(&e->lease);
-    e->lease.sent_ns = LONG_AGO_NS;
+    reset(e);
+    e->lease.sent_ns = e->lease.alone_ns = LONG_AGO_NS;
 }
 
 static int64_t repeat_ns(const struct engine *e)
@@ -97,7 +101,7 @@ static node_id choose_deputy(const struct engine *e)
     if (group_is_mixed(e)) {
         return NODE_ABSENT; // older releases do not support a backup leader (rule O2)
     }
-    return is_lease_candidate(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
+    return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
 // Whether the lease is so close to expiry that a heartbeat sent now might arrive too late to stop
@@ -109,6 +113,28 @@ static bool is_late(const struct engine *e)
     return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - e->params.gap_ns;
 }
 
+// Returns the time between regular heartbeats. While work depends on the role, enough of the lease
+// is always left to outlast a stall of 4/3 maximum latencies and then renew in time (rule L3).
+static int64_t interval_ns(const struct engine *e)
+{
+    int64_t length_ns = lease_length_ns(e), usual_ns = params_heartbeat_ns(&e->params, length_ns);
+    int64_t reserve_ns = e->params.gap_ns / 10 * 17;
+    return e->lease.retains ? earlier(usual_ns, length_ns - reserve_ns) : usual_ns;
+}
+
+// Whether this leader knew no other member until recently. That lasts long enough for a rival to
+// read a heartbeat, although the meeting itself makes members known (rule L4).
+static bool was_alone(const struct engine *e)
+{
+    return e->now_ns - e->lease.alone_ns < lease_length_ns(e) + e->params.gap_ns;
+}
+
+static bool is_backed(const struct engine *e)
+{
+    return !was_alone(e) &&
+           e->now_ns - e->lease.confirmed_ns < lease_length_ns(e) + e->params.gap_ns;
+}
+
 static void send_heartbeat(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -117,11 +143,14 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     struct message *m = send_message(e, MESSAGE_BEAT, fx);
     m->lease.for_ms = length_ms(e);
     m->lease.deputy = deputy != NODE_ABSENT ? nodes_name(&e->nodes, deputy) : NAME_NONE;
-    m->lease.confirm = late || lease->confirm_by_ns != NEVER;
+    bool is_urgent = late || lease->confirm_by_ns != NEVER || lease->release_ns != NEVER;
+    m->lease.confirm = is_urgent || deputy_check_is_due(e, deputy);
     note_renewal(e, deputy, late);
-    lease->send_ns =
-        e->now_ns +
-        (m->lease.confirm ? repeat_ns(e) : params_heartbeat_ns(&e->params, lease_length_ns(e)));
+    m->lease.alone = was_alone(e);
+    m->lease.backed = is_backed(e);
+    deputy_named(e, deputy, m->lease.confirm);
+    int64_t most_ns = is_urgent ? repeat_ns(e) : m->lease.confirm ? e->params.gap_ns / 2 : NEVER;
+    lease->send_ns = e->now_ns + earlier(interval_ns(e), most_ns);
 }
 
 void lease_schedule_heartbeat(struct engine *e)
@@ -153,7 +182,7 @@ static void apply_renewal(struct engine *e, struct renewal renewal)
     lease->counted.epoch = renewal.epoch;
     lease->oldest = renewal.seq == lease->newest.seq ? no_renewal : lease->newest;
     if (renewal.is_late && lease->confirm_by_ns == NEVER) {
-        lease->send_ns = renewal.sent_ns + params_heartbeat_ns(&e->params, lease_length_ns(e));
+        lease->send_ns = renewal.sent_ns + interval_ns(e);
     }
 }
 
@@ -188,7 +217,7 @@ static void report(struct engine *e, struct effects *fx)
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    reset(lease);
+    reset(e);
     lease->state = LEASE_CLAIMING;
     lease->epoch = lease->first_epoch = epoch_next(e);
     lease->is_forced = lease_waits_end_ns(e, false) > lease_waits_end_ns(e, true) &&
@@ -223,7 +252,7 @@ static void begin(struct engine *e)
 
 static void report_end(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
-    if (holds_lease(e)) {
+    if (holds_lease(e) || e->lease.state == LEASE_LAPSING) {
         struct event *event =
             emit_event(fx, e->lease.state == LEASE_LEADING ? EVENT_UNSTEADY : EVENT_STOPPING);
         event->reason = reason;
@@ -235,7 +264,7 @@ static void report_end(struct engine *e, enum untag_reason reason, struct effect
 static void release(struct engine *e, node_id successor, struct effects *fx)
 {
     bool owes_vers = lease_hides_unready(e) && !is_ready(e);
-    reset(&e->lease);
+    reset(e);
     if (!is_linked(e)) {
         return;
     }
@@ -258,28 +287,76 @@ void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *f
     }
 }
 
+// Ends the role, and tells the application for how long its work may go on (rule L7).
+static void await_work(struct engine *e, enum lease_state next, enum untag_reason reason,
+                       struct effects *fx)
+{
+    if (e->lease.state == LEASE_LEADING) {
+        report_end(e, reason, fx);
+        e->lease.reported_ns = 0;
+    }
+    e->lease.state = next;
+    report(e, fx);
+}
+
+// Ends a claim or role that must not be renewed again. A retained lease is released only when the
+// work has stopped or the lease has run out, because the release lets a successor start (rule L7).
+static void yield(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    if (!holds_lease(e) || !e->lease.retains) {
+        lease_abandon(e, reason, fx);
+        return;
+    }
+    bool owes_vers = lease_hides_unready(e) && !is_ready(e);
+    e->lease.counted.end_ns = lease_until_ns(e);
+    e->lease.confirm_by_ns = e->lease.release_ns = NEVER;
+    deputy_reset(e);
+    await_work(e, LEASE_LAPSING, reason, fx);
+    if (owes_vers) {
+        vers_send(e, fx);
+    }
+}
+
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     bool waits = lease->retains && reason != UNTAG_STOP;
-    if (!holds_lease(e)) {
-        lease_abandon(e, reason, fx);
-    } else if (!waits) {
+    if (holds_lease(e) && waits) {
+        await_work(e, LEASE_STOPPING, reason, fx);
+    } else if (holds_lease(e)) {
         report_end(e, reason, fx);
         release(e, choose_deputy(e), fx);
-    } else if (lease->state == LEASE_LEADING) {
-        report_end(e, reason, fx);
-        lease->state = LEASE_STOPPING;
-        lease->reported_ns = 0;
-        report(e, fx);
+    } else if (lease->state == LEASE_CLAIMING || !waits) {
+        lease_abandon(e, reason, fx);
     }
 }
 
 void lease_retain(struct engine *e, bool retains, struct effects *fx)
 {
-    e->lease.retains = retains;
-    if (e->lease.state == LEASE_STOPPING) {
-        lease_step_down(e, UNTAG_HANDOVER, fx);
+    struct lease *lease = &e->lease;
+    lease->retains = retains;
+    if (retains && holds_lease(e)) {
+        lease->send_ns = earlier(lease->send_ns, lease->sent_ns + interval_ns(e));
+    } else if (!retains && lease->state == LEASE_LAPSING) {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    } else if (!retains && lease->state == LEASE_STOPPING && lease->release_ns == NEVER) {
+        lease->release_ns = e->now_ns + e->params.gap_ns / 4;
+        lease->send_ns = e->now_ns;
+    }
+}
+
+// Releases a retained lease whose work has stopped. The deputy is named as successor only if it has
+// just confirmed, because all other nodes would wait a whole lease for a dead one (rule L11).
+static void release_if_due(struct engine *e, struct effects *fx)
+{
+    if (e->lease.release_ns == NEVER) {
+        return;
+    }
+    node_id deputy = choose_deputy(e);
+    bool has_confirmed = deputy_has_confirmed(e, deputy, e->params.gap_ns / 4);
+    if (has_confirmed || deputy == NODE_ABSENT || e->now_ns >= e->lease.release_ns) {
+        report_end(e, UNTAG_HANDOVER, fx);
+        release(e, has_confirmed && e->deputy.is_ready ? deputy : NODE_ABSENT, fx);
     }
 }
 
@@ -301,6 +378,7 @@ void lease_expire(struct engine *e, struct effects *fx)
         lease->successor = NODE_ABSENT;
         lease->confirm_by_ns = NEVER;
     }
+    deputy_expire(e, fx);
 }
 
 // --- Hand-over ---------------------------------------------------------------------------------
@@ -311,10 +389,10 @@ void lease_expire(struct engine *e, struct effects *fx)
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
-    if (holds_lease(e) && !group_is_mixed(e) && successor != SELF &&
-        is_lease_candidate(e, successor)) {
+    if (holds_lease(e) && !group_is_mixed(e) && may_succeed(e, successor)) {
         lease->successor = successor;
-        lease->confirm_by_ns = e->now_ns + 2 * e->params.gap_ns + repeat_ns(e);
+        lease->confirm_by_ns = e->now_ns + deputy_timeout_ns(e);
+        lease->is_extended = false;
         lease->send_ns = e->now_ns;
     }
 }
@@ -336,13 +414,59 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
                                ? later(lease->confirmed_seq, m->lease.heard)
                                : m->lease.heard;
     lease->confirmed_by = sender;
-    if (sender == lease->successor && lease->confirm_by_ns != NEVER) {
+    lease->confirmed_ns = e->now_ns;
+    bool may_lead = m->lease.for_ms == 0;
+    deputy_confirmed(e, sender, may_lead);
+    if (sender != lease->successor || lease->confirm_by_ns == NEVER) {
+        return;
+    }
+    if (may_lead) {
         lease->confirm_by_ns = NEVER;
         lease_step_down(e, UNTAG_HANDOVER, fx);
+    } else if (!lease->is_extended) {
+        lease->is_extended = true;
+        lease->confirm_by_ns += 3 * e->params.gap_ns; // the wait of a node that has just started
     }
 }
 
 // --- Other claimants and leaders (rule L4) -------------------------------------------------------
+
+// Steps down for a node that was notified that this one is gone (rule L6). That claimant does not
+// wait for the lease to expire, so only heartbeats can hold it off while the work stops.
+static void handle_forced_claim(struct engine *e, const struct message *m, struct effects *fx)
+{
+    if (e->lease.state == LEASE_LEADING) {
+        emit_note(fx, NOTE_FORCED_OUT, m->node);
+    }
+    if (e->lease.retains) {
+        await_work(e, LEASE_STOPPING, UNTAG_HANDOVER, fx);
+        lease_schedule_heartbeat(e);
+    } else {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    }
+}
+
+// Whether this leader has kept more members than the sender of `heartbeat`. A rival's own earlier
+// confirmations do not count against it (rule L4).
+static bool has_more_support(const struct engine *e, node_id rival, const struct message *heartbeat)
+{
+    int own = (is_backed(e) && e->lease.confirmed_by != rival) - was_alone(e);
+    return own > heartbeat->lease.backed - heartbeat->lease.alone;
+}
+
+// Handles another leader's heartbeat whose epoch is not below this node's. If this node stays,
+// renew() takes a higher epoch, to which the rival yields.
+static void handle_rival(struct engine *e, node_id rival, const struct message *m,
+                         struct effects *fx)
+{
+    if (e->lease.state == LEASE_LEADING && m->epoch > e->lease.epoch &&
+        has_more_support(e, rival, m)) {
+        emit_note(fx, NOTE_INCUMBENT, m->node);
+    } else {
+        emit_note(fx, NOTE_OTHER_LEADER, m->node);
+        yield(e, UNTAG_HANDOVER, fx);
+    }
+}
 
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx)
 {
@@ -355,9 +479,10 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
         }
     } else if (holds_lease(e)) {
         bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
-        if (is_forced_out || (is_heartbeat && m->epoch >= lease->epoch)) {
-            emit_note(fx, is_heartbeat ? NOTE_OTHER_LEADER : NOTE_FORCED_OUT, m->node);
-            lease_abandon(e, UNTAG_HANDOVER, fx);
+        if (is_forced_out) {
+            handle_forced_claim(e, m, fx);
+        } else if (is_heartbeat && m->epoch >= lease->epoch) {
+            handle_rival(e, sender, m, fx);
         } else if (m->type == MESSAGE_RELEASE) {
             handle_release(e, sender, m, fx);
         } else if (is_heartbeat || is_claim) {
@@ -387,20 +512,21 @@ static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
     if (!legacy_steady_allows_lease(e)) {
-        lease_abandon(e, UNTAG_HANDOVER, fx);
+        yield(e, UNTAG_HANDOVER, fx);
     } else if (lease->state == LEASE_CLAIMING) {
         bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
         if (has_slept || highest_epoch(e) > lease->epoch || partition_is_likely(e)) {
             lease_abandon(e, UNTAG_HANDOVER, fx);
         }
     } else if (partition_is_certain(e)) {
-        lease_abandon(e, UNTAG_LINK, fx);
+        yield(e, UNTAG_LINK, fx);
     }
 }
 
 static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    lease->alone_ns = lease->has_met ? lease->alone_ns : e->now_ns;
     if (highest_epoch(e) > lease->epoch) {
         // Another leader has used a higher epoch, so switch to one that is higher still (rule L8).
         lease->epoch = epoch_next(e);
@@ -419,10 +545,14 @@ static void renew(struct engine *e, struct effects *fx)
 void lease_due(struct engine *e, bool is_timer, struct effects *fx)
 {
     struct lease *lease = &e->lease;
-    if (lease->state == LEASE_IDLE) {
+    lease->has_met |= e->ranks.seen > 1;
+    if (lease->state == LEASE_CLAIMING || holds_lease(e)) {
+        check_conditions(e, fx);
+        release_if_due(e, fx);
+    }
+    if (lease->state == LEASE_IDLE || lease->state == LEASE_LAPSING) {
         return;
     }
-    check_conditions(e, fx);
     count_renewals(e);
     if (is_timer && e->now_ns >= begin_ns(e) && !ack_is_stale(e)) {
         begin(e);
@@ -441,6 +571,9 @@ int64_t lease_due_ns(const struct engine *e)
     if (lease->state == LEASE_IDLE) {
         return NEVER;
     }
+    if (lease->state == LEASE_LAPSING) {
+        return lease->counted.end_ns;
+    }
     if (!legacy_steady_allows_lease(e)) {
         // The group includes older releases, and the member list no longer names this node as
         // leader. The lease must be given up at once.
@@ -448,7 +581,7 @@ int64_t lease_due_ns(const struct engine *e)
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {
-        return earlier(at_ns, lease_until_ns(e));
+        return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));
     }
     return earlier(earlier(at_ns, lease->counted.end_ns), ack_is_stale(e) ? NEVER : begin_ns(e));
 }

@@ -100,6 +100,7 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
         lease_received(e, sender, m, fx);
         if (m->type == MESSAGE_BEAT) {
             follow(e, sender, m, fx);
+            legacy_steady_heartbeat_received(e, m);
         }
         standby_received(e, sender, m);
     }
@@ -117,6 +118,8 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     } else if (m->type == MESSAGE_INIT) {
         lease_schedule_heartbeat(e);
         standby_init_received(e);
+        // A restart or reconnection explains the member lists that the sender owes (rule L2).
+        index_forget_misses(e, node_cache_intern(e, m->node));
     } else if (!is_python_params(m)) {
         epoch_raise(e, m->epoch);
     }
@@ -158,7 +161,7 @@ static void raise_epoch(struct engine *e, int64_t epoch, struct effects *fx)
 static node_id find_successor(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? best_other_candidate(e) : nodes_find(&e->nodes, name);
-    return id != NODE_UNKNOWN && id != SELF && is_lease_candidate(e, id) ? id : NODE_ABSENT;
+    return id != NODE_UNKNOWN && may_succeed(e, id) ? id : NODE_ABSENT;
 }
 
 bool steady_may_hand_over(const struct engine *e, struct name successor)
