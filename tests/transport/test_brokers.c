@@ -538,9 +538,7 @@ START_TEST(each_fault_of_tls_has_its_name)
     a.config.address = faults[_i].host;
     host_open(&a);
     RUN_UNTIL(a.downs == 1, SOON_MS);
-    // The transport waits half a second for the broker to reject a client without a certificate.
-    const char *late = contains(faults[_i].lines, "require_certificate") ? "not in time: " : "";
-    ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s%s", late, a.reasons);
+    ck_assert_msg(contains(a.reasons, faults[_i].reason), "%s", a.reasons);
 }
 END_TEST
 

@@ -639,7 +639,7 @@ START_TEST(runs_on_while_a_lookup_blocks)
     a.config.address = "slow.invalid";
     host_open(&a);
     hosts_run_for(500);
-    ck_assert_int_lt(a.stall_ns, INT64_C(200000000));
+    ck_assert_int_lt(a.stall_ns, patience_ns(200));
     ck_assert_int_eq(a.downs, 0);
     pthread_mutex_unlock(&lookup_gate);
     RUN_UNTIL(a.downs == 1, SOON_MS);
