@@ -20,7 +20,7 @@ SMALL_LIMIT = ("--strict-memory", "1")  # less than the contents, which the logg
 
 def unpack_stored(world: World) -> None:
     reserve_cluster(world, RELEASE)
-    for path in STORED.iterdir():
+    for path in STORED.glob("*.gz"):
         (world.dir / path.stem).write_bytes(gzip.decompress(path.read_bytes()))
 
 
