@@ -133,6 +133,7 @@ int main(void)
 {
     Suite *suite = suite_create("run");
     TCase *tests = tcase_create("run");
+    tcase_set_timeout(tests, 120); // the largest group computes for seconds
     tcase_add_checked_fixture(tests, set_up, NULL);
     tcase_add_test(tests, nodes_take_turns_for_so_many_cycles);
     tcase_add_test(tests, holders_are_killed);
