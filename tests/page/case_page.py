@@ -308,10 +308,10 @@ def page_crowd(world: World) -> None:
     shown = Shown(world, "ab", *with_token(world))
     shown.open()
     browser = shown.browser
+    reader = Reader(shown.ports["a"], world.changed, "/v1/events?past=1")  # all that the page has read too
     tap = announce(world, 198)
     world.wait("members", 20, lambda: len(browser.members()) >= 200)
     browser.run(COUNT)
-    reader = Reader(shown.ports["a"], world.changed, "/v1/events?past=1")  # all that the page has read too
     memory = browser.memory()
     begin, count = now(), 0
     while now() - begin < SECONDS:

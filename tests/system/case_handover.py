@@ -258,8 +258,9 @@ def handover_half_reset(world: World) -> None:
     check(min(margins) > 0, f"two were tagged for {-min(margins):.3f} s")
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=15, long_lease=True, partitioned=True)
 def handover_half_reset_at_once(world: World) -> None:
-    """The same with at-once is the one exception to J3: two are tagged, for a keepalive at most."""
+    """The same with at-once is the one exception to J3: two are tagged, for a keepalive at most. A steady leader
+    that is cut off in this way overlaps with its successor too (L6)."""
     margins = follow_all(world, Group.reset, Group.leave_alone, overlap=KEEPALIVE)
     world.check_unless_stalled(min(margins) < 0, "nobody was tagged too early, so the case before this shows nothing")
