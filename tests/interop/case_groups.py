@@ -2,11 +2,11 @@
 """Groups of both kinds that are left in peace, and newcomers of either kind."""
 import referee
 from cases import case
-from clock import check, check_unless_stalled, now
+from clock import allowed, check, check_unless_stalled, now
 from mixed import Mixed, python_ring, ring
 from world import TURN, World
 
-BEACONS_A_SLOT = 1.1   # of the long run; the more Python nodes, the more of them collide
+BEACONS_A_SLOT = 1 + allowed(0.1)  # of the long run; the more Python nodes and load, the more of them collide
 LONG, SHORT = 100, 25  # cycles
 LATE = 0.05            # s that a stamp may be late by
 

@@ -9,7 +9,7 @@ import time
 # Deadlines are this many times the expected duration, so that a slow or busy machine meets them.
 FACTOR = float(os.environ.get("FACTOR", "3"))
 
-# With BOUNDS=exact, check_duration() measures: it allows the expected duration and no more.
+# With BOUNDS=exact, the cases measure: allowed() gives the expected figure and no more.
 IS_MEASURING = os.environ.get("BOUNDS") == "exact"
 
 # Seconds that are added to a computed duration, because each process must be scheduled before it acts.
@@ -105,7 +105,12 @@ def expired(why: str, seconds: float) -> Failure:
     return overdue(f"{why} within {deadline(seconds):.1f} s", deadline(seconds), seconds)
 
 
+def allowed(expected: float) -> float:
+    """The limit for a figure that grows with the machine's load."""
+    return expected if IS_MEASURING else expected * FACTOR
+
+
 def check_duration(took: float, expected: float, why: object) -> None:
     """Applies the deadline of a wait to a duration that is known only afterwards."""
-    if took > (expected if IS_MEASURING else deadline(expected)):
+    if took > allowed(expected):
         raise overdue(why, took, expected)

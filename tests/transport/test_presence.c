@@ -33,12 +33,17 @@ static void teardown(void)
 
 // --- Hosts -------------------------------------------------------------------------------------
 
-static void start_host(struct host *host, const char *name)
+static void open_host(struct host *host, const char *name)
 {
     host_prepare(host, &transport_mqtt, name);
     host->config.address = "127.0.0.1";
     host->config.port = broker.port;
     host_open(host);
+}
+
+static void start_host(struct host *host, const char *name)
+{
+    open_host(host, name);
     RUN_UNTIL(host->is_up, SOON_MS);
 }
 
@@ -512,13 +517,13 @@ START_TEST(a_broker_may_refuse_all_this)
         mosquitto_file(&broker, "acl", "topic readwrite actor/#\ntopic deny actor/@/#\n");
     snprintf(lines, sizeof lines, "allow_anonymous true\nacl_file %s\n", path);
     mosquitto_run(&broker, lines);
-    start_host(&a, "a");
-    start_host(&b, "b");
+    open_host(&a, "a");
+    open_host(&b, "b");
     host_join(&a, "g");
     host_join(&b, "g");
+    RUN_UNTIL(a.is_up && b.is_up, SOON_MS); // only when both subscriptions deliver (J1)
     announce(&a, "{}");
     RUN_UNTIL(contains(a.logs, "does not allow publishing to actor/@/a (Not authorized)"), SOON_MS);
-    settle(&b);
     host_say(&a, "g", "heard");
     RUN_UNTIL(strcmp(b.last, "heard") == 0, SOON_MS);
     ck_assert_str_eq(b.peers, "");
