@@ -179,13 +179,13 @@ has_builds() {
     done
 }
 
-lower_priority() { renice -n "$1" -p "$BASHPID" >/dev/null; }
+# Protects the timed stages of CI. The quick tier alone keeps its priority, so that it also finishes beside other work.
+lower_priority() { ! has_tier ci || renice -n "$1" -p "$BASHPID" >/dev/null; }
 
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
 run_stage() (
     local log=$logs/$1.log start=$SECONDS p f s status verdict TIMEFORMAT="%U %S"
-    # The quick tier must also finish beside other work, so its priority stays close to the default.
-    [ "${lane_of[$1]}" != cpu ] || lower_priority "$([ "${tier_of[$1]}" = quick ] && echo 5 || echo 15)"
+    [ "${lane_of[$1]}" != cpu ] || lower_priority 15
     { time { has_builds "$1" && "stage_$1"; } >"$log" 2>&1; } 2>"$state/$1.cpu"
     status=$?
     verdict=$(judge_stage "$1" "$status" "$log")
