@@ -90,6 +90,7 @@ def store_damaged_wal_stops_sole_voter(world: World) -> None:
     for _ in range(2):
         done = world.run("-g", "g", "-t", world.url, "--name", "a", "--strict", str(world.dir / "a.db"))
         check(done.returncode == 1 and "delete its -commit file" in done.stderr, str(done))
+        check("`actorctl strict solo --lose-quorum` so that fencing tokens do not repeat" in done.stderr, str(done))
     (world.dir / "a.db-commit").unlink()
     (node,) = members(world, "a", expect=1, store=True)
     check(add(node) == 2, "the earlier write is lost")

@@ -388,7 +388,8 @@ static int recover_lost_tail(struct replica *r, const struct raft_members *membe
     if (!has_other_voter(r, members)) {
         snprintf(text, sizeof text,
                  "%s; restore a backup, or delete its " STORE_MARK_SUFFIX
-                 " file to continue without them",
+                 " file, start without them, and run `actorctl strict solo --lose-quorum` so that "
+                 "fencing tokens do not repeat",
                  cause);
         return fail_to_load(r, text, false, errmsg, size);
     }
