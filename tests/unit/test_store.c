@@ -743,12 +743,15 @@ static void crash_after(const struct store_batch *last)
     pid_t child = fork();
     if (child == 0) {
         const struct store_batch entries = {.from = 1, .entries = four, .count = 3};
-        _exit(uv_loop_fork(&loop) != 0 || open_store(path) != 0 ||
-              write_batch(&(struct store_batch){.me = &first_term}) != 0 ||
-              write_batch(&entries) != 0 || write_batch(last) != 0);
+        if (uv_loop_fork(&loop) == 0 && open_store(path) == 0 &&
+            write_batch(&(struct store_batch){.me = &first_term}) == 0 &&
+            write_batch(&entries) == 0 && write_batch(last) == 0) {
+            raise(SIGKILL); // after an exit, valgrind would report the open store as a leak
+        }
+        _exit(1);
     }
     ck_assert_int_eq(waitpid(child, &status, 0), child);
-    ck_assert_int_eq(status, 0);
+    ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
 static bool opens_behind(void)
