@@ -86,7 +86,7 @@ new MutationObserver(() => led.push(document.getElementById('leader').textConten
     .observe(document.getElementById('leader'), {childList: true});"""
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=60, timing=NAMED, long_lease=True)
 def page_turns(world: World) -> None:
     """Over 20 turns the page names those leaders that the agents' events name, in their order."""
     shown = Shown(world)

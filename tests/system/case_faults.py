@@ -178,7 +178,7 @@ def start_second(world: World, nodes: list[Node]) -> None:
     world.check_undisturbed(nodes, started, now())
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=22, timing=NAMED, long_lease=True)
 def same_name(world: World) -> None:
     """Two nodes of one name: the later one stops with status 1 and says why; the older goes on; the
     broker sees no loop of reconnects."""
@@ -210,7 +210,7 @@ def same_name_at_once(world: World) -> None:
         world.await_event(TURN, 5 * world.timing.turn_max, since, left[0])
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=22, timing=NAMED, long_lease=True)
 def same_name_local(world: World) -> None:
     """The same on the local bus."""
     nodes = world.group("ab")

@@ -13,7 +13,7 @@ from cases import case
 from clock import check, check_duration, now
 from mqtt import Tap
 from processes import Event, Node
-from world import World
+from world import NAMED, World
 
 TOPIC = "actor/g"
 RANDOM_MESSAGES = 10_000
@@ -189,7 +189,7 @@ def running_group(world: World) -> tuple[list[Node], Tap]:
 # --- The cases ---------------------------------------------------------------------------------
 
 
-@case(seconds=25, long_lease=True)
+@case(seconds=37, timing=NAMED, long_lease=True)
 def bad_input(world: World) -> None:
     """Every row of the table that breaks a rule, and 10,000 random and mutated messages: all nodes
     run on, count by reason, slots undisturbed."""

@@ -13,7 +13,7 @@ from clock import check, now
 from mqtt import packet, text
 from processes import free_port
 from proxy import Proxy
-from world import Timing, World
+from world import NAMED, Timing, World
 
 # Runs a command under a seccomp filter that answers close_range (436) with ENOSYS.
 WITHOUT_CLOSE_RANGE = """
@@ -75,7 +75,7 @@ def proxy_variables(world: World) -> None:
     world.wait("second connection", 10, lambda: sum("link is up" in line for line in node.log) == 2)
 
 
-@case(seconds=15)
+@case(seconds=22, timing=NAMED)
 def duplicated_packets(world: World) -> None:
     """Every packet of the group arrives twice, also at its sender. Both nodes take turns undisturbed, and
     a second process with one of their names still ends."""

@@ -63,7 +63,7 @@ def five_turns_local(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=45, long_lease=True)
+@case(seconds=67, timing=NAMED, long_lease=True)
 def newcomer(world: World) -> None:
     """A newcomer with the highest value joins a running group: the running slot is not cut."""
     world.start_broker()

@@ -7,7 +7,7 @@ from cases import case
 from clock import ALLOWANCE, check, check_duration, now
 from lan import Lan
 from processes import Event, Node
-from world import TURN, World
+from world import NAMED, TURN, World
 
 IPV4 = "udp://239.255.77.77:7777?iface=eth0"
 IPV6 = "udp://[ff02::4d4d]:7777?iface=eth0"
@@ -77,7 +77,7 @@ def snooping_switch_udp(world: World) -> None:
     world.await_all_tagged(nodes, after=up.mono)
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=22, timing=NAMED, long_lease=True)
 def same_name_udp(world: World) -> None:
     """Two nodes of one name on two hosts: the later one stops with status 1 and says why."""
     lan = start_lan(world, "abc")
