@@ -105,6 +105,16 @@ def custom_serializer(world: World) -> None:
 
 
 @case(seconds=2)
+def ready_after_first_call(world: World) -> None:
+    """A node whose first call has returned is ready."""
+    node = Puppet(world, "a")
+    node.send(NOTES)
+    node.do("seen = []; counter = ReplCounter(); node = SyncObj('a', [], consumers=[counter], url=URL); "
+            "counter.inc(callback=lambda *_: seen.append(node.isReady()))")
+    node.expect("until(lambda: seen); seen", [True])
+
+
+@case(seconds=2)
 def lock_manager_timeout(world: World) -> None:
     """`timeout=` sets the time after which a silent holder loses its locks."""
     node = Puppet(world, "a")

@@ -211,8 +211,9 @@ class Supervisor:
         has_role = (status["role"] in ("voter", "leader") or not member.settings["votes"] or
                     now - self._served_since > 4 * member.settings["election"])
         if serves and has_role and status["role"] != "none":
-            member.outbox.connect(member.strict)
-            if not self.is_ready and not self._is_requesting:
+            if self.is_ready:  # a program whose call has returned may rely on isReady()
+                member.outbox.connect(member.strict)
+            elif not self._is_requesting:
                 self._request(self._on_caught_up, lib.actor_read, lib.ACTOR_READ_SURE, b"counter/ready", b"get",
                               b"\x80", 1, nanoseconds(2))
 
