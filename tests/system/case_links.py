@@ -4,6 +4,7 @@
 In the environment: LOSSES, how many times link_losses takes a link away in each of its worlds."""
 import contextlib
 import os
+import pathlib
 import secrets
 import signal
 import subprocess
@@ -44,6 +45,12 @@ def another_broker(world: World, name: str, *lines: str) -> Broker:
 
 def links_of(node: Node) -> list[dict]:
     return list(ask(node.socket, "/v1/groups")[1]["links"])
+
+
+def has_tcp_backlog(node: Node) -> bool:
+    """Whether a connection on the node's host is retransmitting."""
+    rows = pathlib.Path(f"/proc/{node.process.pid}/net/tcp").read_text().splitlines()[1:]
+    return any(row.split()[3] == "01" and int(row.split()[6], 16) > 0 for row in rows)
 
 
 def await_links(world: World, nodes: Sequence[Node]) -> None:
@@ -135,6 +142,8 @@ def lose_broker_or_lan(world: World) -> None:
             for number in chosen:
                 lan.host(number + 1).run("nft", "-f", "-", given=(
                     f"table inet lost {{ {rules} }}\n" if is_lost else "delete table inet lost\n"))
+            # A link that receives again may still be unable to send, until TCP's next retransmission.
+            world.wait("end of the retransmissions", 10, lambda: is_lost or not any(map(has_tcp_backlog, world.nodes)))
         return fault
 
     peers = "udp://0.0.0.0:7777?" + "&".join(f"peer=10.77.0.{number}" for number in (1, 2, 3))
