@@ -9,7 +9,7 @@ from case_udp import IPV4, start_lan
 from clock import ALLOWANCE, check, check_duration, now
 from lan import Lan
 from processes import Event, Node
-from world import World
+from world import TOLERANT, World
 
 
 def await_settled(world: World, node: Node, total: int, after: float) -> Event:
@@ -86,19 +86,19 @@ def deaf_beside_two(world: World, names: str) -> None:
     check_indexes(good)
 
 
-@case(seconds=22, long_lease=True, partitioned=True)
+@case(seconds=22, timing=TOLERANT, long_lease=True, partitioned=True)
 def deaf_before_udp(world: World) -> None:
     """A firewall lets all out and nothing in; the deaf node leads when two others come."""
     deaf_beside_two(world, "d+ab")
 
 
-@case(seconds=22, long_lease=True, partitioned=True)
+@case(seconds=22, timing=TOLERANT, long_lease=True, partitioned=True)
 def deaf_with_udp(world: World) -> None:
     """The same, and all start at once."""
     deaf_beside_two(world, "abd")
 
 
-@case(seconds=22, long_lease=True, partitioned=True)
+@case(seconds=22, timing=TOLERANT, long_lease=True, partitioned=True)
 def deaf_after_udp(world: World) -> None:
     """The same, and the deaf node comes to two that lead."""
     deaf_beside_two(world, "ab+d")

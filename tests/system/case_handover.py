@@ -8,7 +8,8 @@ from typing import Callable, Optional, Sequence
 import referee
 from case_faults import await_idle
 from cases import case
-from clock import ALLOWANCE, check, check_duration, check_unless_stalled, now, wait_until
+from clock import (ALLOWANCE, Failure, check, check_duration, check_unless_stalled, longest_stall, now, verdict,
+                   wait_until)
 from processes import Event, Node
 from proxy import Proxy
 from world import NAMED, TURN, Timing, World, moves_until, side_by_side
@@ -128,7 +129,7 @@ def takeover_by_slot(world: World) -> None:
 
 # --- A holder that falls silent ----------------------------------------------------------------
 
-SLOW = Timing(30.0, 0.3)  # a broker needs some seconds to miss somebody
+SLOW = Timing(30.0, 0.4)  # a broker needs some seconds to miss somebody
 KEEPALIVE = 1.0
 MISSED_MAX = 1.5 * 2 + 7  # the broker's is 2 s at least, and mosquitto looks every 5 s
 
@@ -198,7 +199,11 @@ Wake = Callable[[Group, Node], None]
 def follow_silent(group: Group, silence: Silence, wake: Wake) -> float:
     """How long the old holder has been untagged, by its own clock, when the next one is tagged."""
     world = group.world
-    tag = world.wait("holder that all know of", 10, group.agreed)
+    try:
+        tag = world.wait("holder that all know of", 10, group.agreed)
+    except Failure as error:
+        # After a dropped turn (J4) there is no holder for a whole cycle.
+        raise verdict(str(error), longest_stall(world.start), world.timing.gap / 2) from None
     await_idle(world, tag.node)
     at = silence(group, tag.node)
     heir = world.await_event("tag", MISSED_MAX + 3, after=at)

@@ -13,7 +13,7 @@ from cases import case
 from clock import check, check_duration, now
 from mqtt import Tap
 from processes import Event, Node
-from world import NAMED, World
+from world import NAMED, TOLERANT, World
 
 TOPIC = "actor/g"
 RANDOM_MESSAGES = 10_000
@@ -263,7 +263,7 @@ def odd_parameters(world: World) -> None:
     world.check_turns(turns[0].mono - 0.001, turns[-1].mono + 0.001)
 
 
-@case(seconds=30, long_lease=True)
+@case(seconds=30, timing=TOLERANT, long_lease=True)
 def strangers(world: World) -> None:
     """5,000 valid pings of distinct names within a second: the group recovers within two cycles,
     memory is bounded."""

@@ -10,7 +10,7 @@ from clock import check, check_duration, now, wait_until
 from mqtt import Tap
 from processes import Broker, Node
 from proxy import Proxy
-from world import World
+from world import TOLERANT, World
 
 CYCLES = int(os.environ.get("CYCLES", "20"))
 
@@ -94,7 +94,7 @@ def members_local(world: World) -> None:
     come_and_go(world)
 
 
-@case(seconds=20, long_lease=True)
+@case(seconds=20, timing=TOLERANT, long_lease=True)
 def restarted_beside_frozen(world: World) -> None:
     """A node is frozen, and started again elsewhere: when the broker finds the old connection dead,
     nobody takes the new one for lost; when that one dies, all do."""

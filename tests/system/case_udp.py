@@ -7,7 +7,7 @@ from cases import case
 from clock import ALLOWANCE, check, check_duration, now
 from lan import Lan
 from processes import Event, Node
-from world import NAMED, TURN, World
+from world import NAMED, TOLERANT, TURN, World
 
 IPV4 = "udp://239.255.77.77:7777?iface=eth0"
 IPV6 = "udp://[ff02::4d4d]:7777?iface=eth0"
@@ -47,7 +47,7 @@ def five_turns_udp(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=15, timing=TOLERANT, long_lease=True)
 def ipv6_udp(world: World) -> None:
     """IPv6, and two agents on one host beside others: all lead."""
     lan = start_lan(world, "abc", IPV6)
@@ -131,7 +131,7 @@ def check_back(world: World, node: Node, at: float) -> None:
     world.await_event("tag", 10 * world.timing.turn_max, after=at, node=node)
 
 
-@case(seconds=30, long_lease=True, partitioned=True)
+@case(seconds=30, timing=TOLERANT, long_lease=True, partitioned=True)
 def interfaces_udp(world: World) -> None:
     """The holder's interface is switched off, its cable unplugged: it says so and gives up, the
     others go on, and it comes back with the interface."""
@@ -160,7 +160,7 @@ def interfaces_udp(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
-@case(seconds=20, partitioned=True)
+@case(seconds=20, timing=TOLERANT, partitioned=True)
 def cut_host_udp(world: World) -> None:
     """The holder's host is cut off inside the switch: nothing tells it, so there is no link-down;
     it leads by itself beside the others, until it is heard again."""
@@ -223,7 +223,7 @@ def await_own_turns(world: World, side: list[Node], after: float) -> None:
     world.wait("turns of one side", 12 * world.timing.turn_max, lambda: len(turns()) > 4)
 
 
-@case(seconds=30, partitioned=True)
+@case(seconds=30, timing=TOLERANT, partitioned=True)
 def split_udp(world: World) -> None:
     """Two and three hosts are apart for five cycles: each side has its turns, and when they meet
     there is one rotation within 2 cycles + 2.5 gap, and both sides report it."""

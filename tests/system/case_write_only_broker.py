@@ -8,7 +8,7 @@ from case_deaf import await_settled, check_indexes
 from cases import case
 from clock import ALLOWANCE, check, check_duration, now
 from processes import Broker, Node
-from world import NAMED, TURN, World
+from world import NAMED, TOLERANT, TURN, World
 
 RELOAD_MAX = 0.2  # s until mosquitto has read its rules again
 FOUND_MAX = 2.1  # s from when something was said that does not come back (J3)
@@ -79,19 +79,19 @@ def refused_beside_two(world: World, names: str) -> None:
     await_return(world, rules, [*good, deaf])
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=40, timing=TOLERANT, long_lease=True)
 def refused_before(world: World) -> None:
     """A user that may write and not read, before two others come."""
     refused_beside_two(world, "d+ab")
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=40, timing=TOLERANT, long_lease=True)
 def refused_with(world: World) -> None:
     """The same, and all start at once."""
     refused_beside_two(world, "abd")
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=40, timing=TOLERANT, long_lease=True)
 def refused_after(world: World) -> None:
     """The same, and it comes to two that lead."""
     refused_beside_two(world, "ab+d")

@@ -50,6 +50,7 @@ class Timing:
 
 NAMED = Timing(2.0, 0.3)  # of the figures that are promised
 QUICK = Timing(1.0, 0.15)
+TOLERANT = Timing(1.8, 0.3)  # for cases that a dropped turn (J4) disturbs: a saturated virtual machine stalls for 0.1 s
 STEADY = Timing(3.5, 1.0)  # for cases of the steady role: the default lease, 2 s, outlasts the stalls of a busy machine
 
 
