@@ -106,9 +106,11 @@ def custom_serializer(world: World) -> None:
 
 @case(seconds=2)
 def ready_after_first_call(world: World) -> None:
-    """A node whose first call has returned is ready."""
+    """A node whose first call has returned is ready, also if its first checks for readiness time out."""
     node = Puppet(world, "a")
     node.send(NOTES)
+    node.do("from libasyncactor.pysyncobj._supervisor import Supervisor; on_result = Supervisor._on_caught_up; "
+            "lost = [1] * 5; Supervisor._on_caught_up = lambda *given: lost.pop() if lost else on_result(*given)")
     node.do("seen = []; counter = ReplCounter(); node = SyncObj('a', [], consumers=[counter], url=URL); "
             "counter.inc(callback=lambda *_: seen.append(node.isReady()))")
     node.expect("until(lambda: seen); seen", [True])
