@@ -182,6 +182,33 @@ has_builds() {
 # Protects the timed stages of CI. The quick tier alone keeps its priority, so that it also finishes beside other work.
 lower_priority() { ! has_tier ci || renice -n "$1" -p "$BASHPID" >/dev/null; }
 
+# set_cpus LIST PID...: moves these processes and their descendants to those CPUs.
+set_cpus() {
+    local pid children
+    for pid in "${@:2}"; do
+        taskset --all-tasks --cpu-list --pid "$1" "$pid" >/dev/null 2>&1 # it may have ended
+        read -ra children < <(cat /proc/"$pid"/task/*/children 2>/dev/null)
+        set_cpus "$1" "${children[@]}"
+    done
+}
+
+# spare_a_cpu PID...: keeps these computing processes off one CPU while the timed stages of CI run. A host throttles
+# a virtual machine whose CPUs are all busy, in stalls of 0.1 s, and no priority prevents those.
+spare_a_cpu() {
+    local name cpus
+    read -ra cpus < <(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)))')
+    if ! has_tier ci || [ "${#cpus[@]}" -lt 2 ]; then return; fi
+    local IFS=, is_spared=
+    for name in "${selected[@]}"; do
+        [ "${lane_of[$name]}" = timed ] || continue
+        until [ -e "$state/$name.taken" ]; do sleep 0.5; done
+        [ "$is_spared" ] || set_cpus "${cpus[*]:1}" "$@"
+        is_spared=yes
+        until [ -e "$state/$name.report" ]; do sleep 1; done
+    done
+    set_cpus "${cpus[*]}" "$@"
+}
+
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
 run_stage() (
     local log=$logs/$1.log start=$SECONDS p f s status verdict TIMEFORMAT="%U %S"
@@ -248,7 +275,7 @@ summarize() {
 
 # run_stages [BUILD]...: runs the selected stages. The builds are made one after the other, in this order.
 run_stages() {
-    local worker
+    local worker computing=()
     mkdir -p "$logs"
     state=$(mktemp -d -p "$logs" run.XXXXXX) # for the locks and counts of this run
     trap 'rm -r "$state"' EXIT
@@ -256,8 +283,13 @@ run_stages() {
         lower_priority 5
         run_builds "$@"
     ) &
+    computing+=($!)
     for ((worker = 0; worker < 3; worker++)); do run_lane timed & done
-    for ((worker = 0; worker < 2; worker++)); do run_lane cpu & done
+    for ((worker = 0; worker < 2; worker++)); do
+        run_lane cpu &
+        computing+=($!)
+    done
+    spare_a_cpu "${computing[@]}"
     wait
     run_lane alone
     summarize
