@@ -48,9 +48,9 @@ def links_of(node: Node) -> list[dict]:
 
 
 def has_tcp_backlog(node: Node) -> bool:
-    """Whether a connection on the node's host is retransmitting."""
+    """Whether a connection on the node's host has data that the peer has not acknowledged."""
     rows = pathlib.Path(f"/proc/{node.process.pid}/net/tcp").read_text().splitlines()[1:]
-    return any(row.split()[3] == "01" and int(row.split()[6], 16) > 0 for row in rows)
+    return any(row.split()[3] == "01" and int(row.split()[4].split(":")[0], 16) > 0 for row in rows)
 
 
 def await_links(world: World, nodes: Sequence[Node]) -> None:
@@ -143,7 +143,8 @@ def lose_broker_or_lan(world: World) -> None:
                 lan.host(number + 1).run("nft", "-f", "-", given=(
                     f"table inet lost {{ {rules} }}\n" if is_lost else "delete table inet lost\n"))
             # A link that receives again may still be unable to send, until TCP's next retransmission.
-            world.wait("end of the retransmissions", 10, lambda: is_lost or not any(map(has_tcp_backlog, world.nodes)))
+            for node in () if is_lost else world.nodes:
+                world.wait("end of TCP's backlog", 10, lambda node=node: not has_tcp_backlog(node))
         return fault
 
     peers = "udp://0.0.0.0:7777?" + "&".join(f"peer=10.77.0.{number}" for number in (1, 2, 3))
