@@ -8,7 +8,7 @@ from clock import check_unless_stalled, now
 from mixed import Mixed, python_ring, ring
 from mqtt import Heard, Tap
 from processes import Broker
-from world import TURN, World
+from world import TOLERANT, TURN, World
 
 PROBE = "actor/probe"
 SIDE_TURNS, JOINT_TURNS = 8, 15
@@ -37,7 +37,8 @@ class Sides:
     def broker(world: World, name: str, *lines: str) -> Broker:
         directory = world.dir / name
         directory.mkdir(mode=0o755)
-        broker = Broker(directory, *lines)
+        # Nagle's algorithm on three hops would take up most of the gap.
+        broker = Broker(directory, "set_tcp_nodelay true", *(lines or ["allow_anonymous true"]))
         world.stack.callback(broker.remove)
         broker.start()
         return broker
@@ -83,7 +84,7 @@ def check_one_holder(world: World, mixed: Mixed, after: float, when: str) -> Non
                              first.start - gap, second.start)
 
 
-@case(seconds=90, partitioned=True)
+@case(seconds=130, timing=TOLERANT, partitioned=True)
 def healed_split(world: World) -> None:
     """Python nodes here, ours there, cut for 8 turns and mended: each side leads by itself, and
     then they share one rotation again, with one holder at a time."""

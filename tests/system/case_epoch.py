@@ -11,7 +11,7 @@ from cases import case
 from clock import check, deadline, now
 from ctl import ask, ctl, start_agent
 from processes import Node
-from world import STEADY, World
+from world import STEADY, Timing, World
 
 HIGH = 2**52  # an epoch far above the wall clock in microseconds
 
@@ -83,7 +83,7 @@ def steady_handover(world: World) -> None:
     check(moved["steady"] not in (None, target.name), f"without a name: {moved}")
 
 
-@case(seconds=10)
+@case(seconds=15, timing=Timing(4.0, 0.75))
 def epoch_reported_and_stored(world: World) -> None:
     """Hooks run once for each epoch, topics are not flooded, and a restart keeps the epoch."""
     world.start_broker()

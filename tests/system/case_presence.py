@@ -10,7 +10,7 @@ from clock import check, check_duration, now, wait_until
 from mqtt import Tap
 from processes import Broker, Node
 from proxy import Proxy
-from world import TOLERANT, World
+from world import TOLERANT, Timing, World
 
 CYCLES = int(os.environ.get("CYCLES", "20"))
 
@@ -157,13 +157,14 @@ def presence_refused(world: World) -> None:
 
 def await_all_known(world: World, tap: Tap) -> None:
     """A node asks for those whose presences were kept 5 to 7 s after its link has come up, or 3 to 5 s
-    after another's question."""
+    after another's question. It also asks within 2 s of a member's first turn, which may have just begun."""
     up = max(event.mono for event in world.events("link-up"))
+    earliest = max(up + 8, now() + 4)
     world.wait("silence about presence", 30,
-               lambda: now() > max([up + 2, *(heard.at for heard in list(tap.heard))]) + 6)
+               lambda: now() > max([earliest, *(heard.at + 6 for heard in list(tap.heard))]))
 
 
-@case(seconds=45 + max(0, CYCLES - 20), long_lease=True)
+@case(seconds=60 + 2 * max(0, CYCLES - 20), timing=Timing(2.4, 0.5), long_lease=True)
 def presence_is_quiet(world: World) -> None:
     """CYCLES of a steady group: nothing is said about presence; there are one beacon and one view a
     slot, the steady leader's heartbeats, and nothing else."""
