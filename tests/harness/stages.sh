@@ -195,18 +195,17 @@ set_cpus() {
 # spare_a_cpu PID...: keeps these computing processes off one CPU while the timed stages of CI run. A host throttles
 # a virtual machine whose CPUs are all busy, in stalls of 0.1 s, and no priority prevents those.
 spare_a_cpu() {
-    local name cpus
-    read -ra cpus < <(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)))')
-    if ! has_tier ci || [ "${#cpus[@]}" -lt 2 ]; then return; fi
-    local IFS=, is_spared=
+    local name cpus is_spared=
+    cpus=$(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)), sep=",")')
+    if ! has_tier ci || [[ $cpus != *,* ]]; then return; fi
     for name in "${selected[@]}"; do
         [ "${lane_of[$name]}" = timed ] || continue
         until [ -e "$state/$name.taken" ]; do sleep 0.5; done
-        [ "$is_spared" ] || set_cpus "${cpus[*]:1}" "$@"
+        [ "$is_spared" ] || set_cpus "${cpus#*,}" "$@"
         is_spared=yes
         until [ -e "$state/$name.report" ]; do sleep 1; done
     done
-    set_cpus "${cpus[*]}" "$@"
+    set_cpus "$cpus" "$@"
 }
 
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
