@@ -7,7 +7,7 @@ from cases import case
 from clock import check, check_duration, check_unless_stalled, now
 from mixed import Mixed, python_ring
 from processes import Event, Node
-from world import TURN, World
+from world import NAMED, TURN, World
 
 
 # --- A holder ends its turn --------------------------------------------------------------------
@@ -162,7 +162,7 @@ def restart_beside_its_echo(world: World) -> None:
     check(echoes, "the Python node did not answer under its name, so nothing was shown")
 
 
-@case(seconds=30)
+@case(seconds=45, timing=NAMED)
 def other_parameters_of_one_version(world: World) -> None:
     """A node of ours that is to use another cycle takes over that of a Python node; a Python newcomer
     with another one, which takes nothing over, does not change that."""

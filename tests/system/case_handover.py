@@ -157,8 +157,12 @@ class Group:
 
     def await_told(self, kind: str, member: Node, reason: str, after: float) -> float:
         """Join or leave, and nothing else of that kind, by all others. Returns when all had it."""
-        events = [self.world.await_event(kind, MISSED_MAX, after, node)
-                  for node in self.proxies if node is not member]
+        def first_at(node: Node) -> Event:
+            """A member that has sent nothing so far becomes known at any time (H1)."""
+            return self.world.wait(f"{kind} at {node.name}", MISSED_MAX, lambda: next(
+                (event for event in self.world.events(kind, after, node) if event["reason"] != "new"), None))
+
+        events = [first_at(node) for node in self.proxies if node is not member]
         for event in events:
             # Any other member loses its connection when it is stalled for longer than the keepalive.
             check_unless_stalled((event["member"], event["reason"]) == (member.name, reason),
