@@ -192,26 +192,15 @@ set_cpus() {
     done
 }
 
-# spare_a_cpu PID...: keeps these computing processes off one CPU while the timed stages of CI run. A host throttles
-# a virtual machine whose CPUs are all busy, in stalls of 0.1 s, and no priority prevents those.
-spare_a_cpu() {
-    local name cpus is_spared=
-    cpus=$(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)), sep=",")')
-    if ! has_tier ci || [[ $cpus != *,* ]]; then return; fi
-    for name in "${selected[@]}"; do
-        [ "${lane_of[$name]}" = timed ] || continue
-        until [ -e "$state/$name.taken" ]; do sleep 0.5; done
-        [ "$is_spared" ] || set_cpus "${cpus#*,}" "$@"
-        is_spared=yes
-        until [ -e "$state/$name.report" ]; do sleep 1; done
-    done
-    set_cpus "$cpus" "$@"
-}
+# Keeps the computing processes of CI off the first CPU. A host throttles a virtual machine whose CPUs are all busy,
+# in stalls of 0.1 s, and no priority prevents those.
+spare_a_cpu() { ! has_tier ci || set_cpus "${cpus#*,}" "${computing[@]}"; }
 
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
 run_stage() (
     local log=$logs/$1.log start=$SECONDS p f s status verdict TIMEFORMAT="%U %S"
     [ "${lane_of[$1]}" != cpu ] || lower_priority 15
+    [ "${lane_of[$1]}" != timed ] || spare_a_cpu
     { time { has_builds "$1" && "stage_$1"; } >"$log" 2>&1; } 2>"$state/$1.cpu"
     status=$?
     verdict=$(judge_stage "$1" "$status" "$log")
@@ -274,7 +263,8 @@ summarize() {
 
 # run_stages [BUILD]...: runs the selected stages. The builds are made one after the other, in this order.
 run_stages() {
-    local worker computing=()
+    local worker cpus computing=() timed=()
+    cpus=$(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)), sep=",")')
     mkdir -p "$logs"
     state=$(mktemp -d -p "$logs" run.XXXXXX) # for the locks and counts of this run
     trap 'rm -r "$state"' EXIT
@@ -283,12 +273,16 @@ run_stages() {
         run_builds "$@"
     ) &
     computing+=($!)
-    for ((worker = 0; worker < 3; worker++)); do run_lane timed & done
     for ((worker = 0; worker < 2; worker++)); do
         run_lane cpu &
         computing+=($!)
     done
-    spare_a_cpu "${computing[@]}"
+    for ((worker = 0; worker < 3; worker++)); do
+        run_lane timed &
+        timed+=($!)
+    done
+    wait "${timed[@]}"
+    set_cpus "$cpus" "${computing[@]}"
     wait
     run_lane alone
     summarize
