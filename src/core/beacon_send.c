@@ -3,7 +3,6 @@
 
 #include "beacon_recv.h"
 #include "core/base/effects.h"
-#include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "core/base/vers.h"
 #include "core/election/handover.h"
@@ -12,7 +11,6 @@
 #include "core/election/turn_lease.h"
 #include "join.h"
 #include "params_sync.h"
-#include "roster.h"
 
 // A leadership announcement lists at least this many recent leaders, even if the `splits` setting
 // is lower. With fewer, a node that missed an announcement could not work out who leads next
@@ -32,8 +30,7 @@ void beacon_send_cancel(struct engine *e)
 
 void beacon_send_schedule(struct engine *e)
 {
-    if (e->join.phase != PHASE_RUNNING || !e->self.enabled ||
-        (!is_ready(e) && lease_hides_unready(e))) {
+    if (e->join.phase != PHASE_RUNNING || !e->self.enabled) {
         e->beacons.due_ns = NEVER;
         return;
     }
@@ -120,7 +117,6 @@ static void take_turn(struct engine *e, struct effects *fx)
     if (is_successor) {
         turn_lease_become_successor(e);
     }
-    roster_beacon_sent(e, fx);
 }
 
 // Whether a queued message or event still points to the current leader's tie-breaking value.

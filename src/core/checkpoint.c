@@ -120,7 +120,6 @@ static const struct field engine_fields[] = {
     DUE(vers.vers_ns),
     DUE(vers.introduce_ns),
     FLAG(vers.introduce),
-    FLAG(vers.resigns),
     TIME(vers.last_vers_ns),
     TIME(vers.last_end_ns),
     NUMBER(reported.slot, 0),
@@ -262,16 +261,7 @@ static const struct field engine_fields[] = {
     TIME(epoch.of_heartbeats),
     TIME(epoch.claimed),
     TIME(epoch.clock_offset_us),
-    FLAG(legacy.all_use_lease),
-    TIME(legacy.vers_ns),
-    NODE(legacy.named),
-    FLAG(legacy.is_sure),
-    TIME(legacy.since_ns),
-    TIME(legacy.last_named_ns),
-    TIME(legacy.other_ns),
-    DUE(legacy.report_ns),
-    TIME(legacy.limit_ns),
-    TIME(legacy.waits_end_ns),
+    FLAG(has_met_older),
 };
 
 #undef NUMBER
@@ -319,10 +309,8 @@ static const struct field node_fields[] = {
     FLAG(preference.never),
     FLAG(preference.preempt),
     TIME(back_by_ns),
-    TIME(silent_ns),
-    TIME(named_end_ns),
     TIME(unconfirmed_ns),
-    NUMBER(lease_support, SUPPORT_YES),
+    FLAG(lacks_lease),
     TIME(drained_view),
     TIME(owned_view),
 };

@@ -62,7 +62,6 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         join_python_received(e);
         return;
     }
-    roster_init_or_vers_received(e, m);
     beacon_recv_note_follower(e, m);
     if (name_equal(m->follows, e->config.name)) {
         turn_lease_superseded(e, fx);
@@ -98,7 +97,7 @@ static void handle_main_channel(struct engine *e, const struct message *m, struc
     case MESSAGE_INIT:
         beacon_recv_note_init(e, nodes_find(&e->nodes, m->node), fx);
         join_init_received(e);
-        roster_init_or_vers_received(e, m);
+        roster_init_received(e, m);
         break;
     case MESSAGE_VERS:
         handle_vers(e, m, fx);

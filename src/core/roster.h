@@ -8,16 +8,11 @@
 
 void roster_view_received(struct engine *e, const struct message *m, struct effects *fx);
 
-// Handles an `init` join message or a `vers` status message.
-void roster_init_or_vers_received(struct engine *e, const struct message *m);
+void roster_init_received(struct engine *e, const struct message *m);
 
 // Call when a member confirms that it stopped working on its old shard. The shards may then be
 // reassigned sooner (rule S4).
 void roster_drained(struct engine *e);
-
-// Publishes the member list early if it must name a new steady leader for older releases. Call
-// after this node has announced itself as turn holder.
-void roster_beacon_sent(struct engine *e, struct effects *fx);
 
 // Publishes the member list if that is due.
 void roster_due(struct engine *e, struct effects *fx);

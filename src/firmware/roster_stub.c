@@ -166,11 +166,7 @@ void roster_due(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
 }
 
-void roster_init_or_vers_received(struct engine *e UNUSED, const struct message *m UNUSED)
-{
-}
-
-void roster_beacon_sent(struct engine *e UNUSED, struct effects *fx UNUSED)
+void roster_init_received(struct engine *e UNUSED, const struct message *m UNUSED)
 {
 }
 
@@ -239,11 +235,6 @@ int64_t steady_until_ns(const struct engine *e UNUSED)
 }
 
 bool holds_lease(const struct engine *e UNUSED)
-{
-    return false;
-}
-
-bool lease_hides_unready(const struct engine *e UNUSED)
 {
     return false;
 }

@@ -122,7 +122,7 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
 static void write_vers_value(struct writer *w, enum key key, const struct message *m)
 {
     if (key == KEY_STEADY) {
-        write_bool(w, false); // the sender is no longer the steady leader (rule O2)
+        write_bool(w, false); // the sender is no longer the steady leader
     } else {
         write_int(w, m->away_s);
     }

@@ -132,7 +132,7 @@ static const char *const note_texts[] = {
                         "up the shard index",
     [NOTE_VIEW_TOO_LONG] =
         ("S1: the member list exceeds the limit of 512 members or one packet, so there are no "
-         "shard indexes and no steady leader; split the group or shorten the node names"),
+         "shard indexes; split the group or shorten the node names"),
     [NOTE_VIEW_NO_CANDIDATE] =
         "S3: no member is eligible for index 1; not publishing a member list",
     [NOTE_CLAIM] = "L2: no heartbeat from a steady leader; claiming the role",
@@ -149,6 +149,8 @@ static const char *const note_texts[] = {
                        "node remains the leader",
     [NOTE_SILENT_DEPUTY] =
         "L11: the deputy does not confirm heartbeats; assuming that it has failed",
+    [NOTE_LACKS_LEASE] = ("O1: a member runs release 0.2.0 or older and may lead beside this node, "
+                          "which therefore claims no steady role; upgrade that member"),
 };
 // NOLINTEND(bugprone-suspicious-missing-comma)
 

@@ -108,7 +108,6 @@ struct vers_schedule {
     int64_t introduce_ns; // when to announce this node to newcomers (rule M1)
     // Send a status message just before this node's next message about who leads (rule M1).
     bool introduce;
-    bool resigns; // the next status message reports that this node resigned as leader (rule O2)
     int64_t last_vers_ns;
     // When this node last announced that it cannot lead, or that it hands leadership to a
     // successor.
@@ -403,24 +402,6 @@ struct epoch {
     int64_t clock_offset_us;
 };
 
-// State for compatibility with older releases, which have no leases. There the turn holder
-// nominates the steady leader in the member lists that it publishes (rules O1 to O3).
-struct legacy_steady {
-    bool all_use_lease; // all members run a release that supports leases
-    int64_t vers_ns;    // when a status message last arrived from a node that runs an older release
-    node_id named;      // the node that the latest member list names as leader, or NODE_ABSENT
-    // The member list names this node as leader, and enough time has passed to rule out that a
-    // newer list, naming another node, was received out of order.
-    bool is_sure;
-    int64_t since_ns;      // when the current leader was first named in a member list
-    int64_t last_named_ns; // when the current leader was last named in a member list
-    int64_t other_ns;      // when a member list last named a different leader
-    // When to tell the application that the leader is a node that runs an older release.
-    int64_t report_ns;
-    int64_t limit_ns;     // this node's lease must not extend beyond this time (rule O2)
-    int64_t waits_end_ns; // no node of an older release leads after this time (rule O3)
-};
-
 // --- The engine ----------------------------------------------------------------------------------
 
 struct engine {
@@ -457,7 +438,7 @@ struct engine {
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;
     PART(epoch) struct epoch epoch;
-    PART(legacy_steady) struct legacy_steady legacy;
+    PART(candidates) bool has_met_older; // some member has had no lease (rule O1)
 #endif
 };
 

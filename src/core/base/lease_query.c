@@ -8,16 +8,6 @@ bool holds_lease(const struct engine *e)
     return e->lease.state == LEASE_LEADING || e->lease.state == LEASE_STOPPING;
 }
 
-bool group_is_mixed(const struct engine *e)
-{
-    return !e->legacy.all_use_lease;
-}
-
-bool lease_hides_unready(const struct engine *e)
-{
-    return e->lease.state == LEASE_STOPPING && group_is_mixed(e);
-}
-
 int64_t highest_epoch(const struct engine *e)
 {
     return e->epoch.highest;
@@ -26,11 +16,10 @@ int64_t highest_epoch(const struct engine *e)
 bool lease_refers_to(const struct engine *e, node_id id)
 {
     const struct lease *lease = &e->lease;
-    bool refers = id == e->legacy.named || id == e->lease_waits.leader ||
-                  id == e->lease_waits.deputy || id == e->lease_waits.resumer ||
-                  id == lease->successor || id == lease->confirmed_by || id == e->deputy.who ||
-                  id == lease->counted.deputy || id == lease->oldest.deputy ||
-                  id == lease->newest.deputy;
+    bool refers = id == e->lease_waits.leader || id == e->lease_waits.deputy ||
+                  id == e->lease_waits.resumer || id == lease->successor ||
+                  id == lease->confirmed_by || id == e->deputy.who || id == lease->counted.deputy ||
+                  id == lease->oldest.deputy || id == lease->newest.deputy;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         const struct lease_wait *wait = &e->lease_waits.items[i];
         refers |= wait->who == id && (wait->is_leader || wait->end_ns > e->now_ns);
@@ -50,10 +39,7 @@ int64_t steady_until_ns(const struct engine *e)
     return e->lease.state == LEASE_LEADING ? lease_until_ns(e) : 0;
 }
 
-// Returns this node's lease duration. It is capped if the group includes older releases, because
-// those replace a silent leader after 2 * (turn length + maximum latency) (rule O2).
 int64_t lease_length_ns(const struct engine *e)
 {
-    int64_t length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);
-    return group_is_mixed(e) ? earlier(length_ns, 2 * e->params.cycle_ns) : length_ns;
+    return params_lease_ns(&e->params, e->config.steady_lease_ns);
 }

@@ -9,10 +9,6 @@
 // waiting for its service to stop (rule L7).
 bool holds_lease(const struct engine *e);
 
-// Whether this node must hide from its peers that it can no longer lead. It does so while its
-// service is still stopping, because a peer of an older release would take over at once (rule L7).
-bool lease_hides_unready(const struct engine *e);
-
 // The highest epoch (fencing token) that any leader is known to have used; 0 if none.
 int64_t highest_epoch(const struct engine *e);
 
@@ -28,8 +24,5 @@ int64_t steady_until_ns(const struct engine *e);
 
 // The length of this node's lease under the parameters in force.
 int64_t lease_length_ns(const struct engine *e);
-
-// Whether any member may run an older release that has no leases (rule O1).
-bool group_is_mixed(const struct engine *e);
 
 #endif

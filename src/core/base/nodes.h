@@ -16,10 +16,6 @@ typedef uint32_t node_id;
 
 enum readiness { READY_UNKNOWN, READY_YES, READY_NO };
 
-// Whether a peer's software version supports leases (rule O1). SUPPORT_DOUBTFUL means that the peer
-// is in a member list that may include older releases. SUPPORT_NO and SUPPORT_YES are certain.
-enum lease_support { SUPPORT_UNKNOWN, SUPPORT_DOUBTFUL, SUPPORT_NO, SUPPORT_YES };
-
 enum { VIEWLESS_MAX = 3 };
 
 // PART(FILE) marks fields that only FILE.c may write. tests/parts enforces this by defining the
@@ -105,14 +101,7 @@ struct node {
         int64_t back_by_ns; // the announced end of the node's planned absence, or 0 (rule S5)
     };
 #if CORE_HAS_LEASE
-    PART(legacy_steady) struct {
-        enum lease_support lease_support;
-        // When the node was replaced as leader for not sending any messages, or 0.
-        int64_t silent_ns;
-        // Until when the node may be acting as leader because a member list named it, as older
-        // releases do; 0 if it is known to have stepped down (rule O3).
-        int64_t named_end_ns;
-    };
+    PART(candidates) bool lacks_lease; // runs release 0.2.0 or older (rule O1)
     PART(deputy) struct {
         int64_t unconfirmed_ns; // when the node last failed to confirm as deputy, or 0 (rule L11)
     };

@@ -22,7 +22,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->params = e->params;
     m->use = current_params_usage(e);
     m->nonce = e->config.nonce;
-    m->unready = !is_ready(e) && !lease_hides_unready(e);
+    m->unready = !is_ready(e);
 #if CORE_HAS_LEASE
     m->epoch = highest_epoch(e);
     // Tell the peers how much of this node's announced downtime is left (rule S5).
@@ -63,8 +63,7 @@ static struct message *introduce(struct engine *e, struct effects *fx)
     e->vers.last_vers_ns = e->now_ns;
     e->vers.vers_ns = NEVER;
     e->vers.introduce_ns = NEVER;
-    m->resigns = e->vers.resigns && !holds_lease(e);
-    e->vers.introduce = e->vers.resigns = false;
+    e->vers.introduce = false;
     return m;
 }
 
@@ -76,12 +75,6 @@ void vers_send(struct engine *e, struct effects *fx)
 void vers_send_follows(struct engine *e, struct effects *fx)
 {
     introduce(e, fx)->follows = nodes_name(&e->nodes, e->turn.ring.ids[0]);
-}
-
-void vers_schedule_resignation(struct engine *e)
-{
-    e->vers.resigns = true;
-    e->vers.introduce_ns = e->now_ns;
 }
 
 void vers_schedule_params(struct engine *e, int64_t at_ns)

@@ -22,9 +22,6 @@ void vers_send_successor(struct engine *e, struct name successor, struct effects
 // (rule W2).
 void vers_send_follows(struct engine *e, struct effects *fx);
 
-// Broadcasts as soon as possible that this node is no longer the steady leader (rule O2).
-void vers_schedule_resignation(struct engine *e);
-
 // Discovers Python peers: sends a status message with an outdated parameter version, which they
 // answer with their own parameters (rule J1).
 void vers_send_probe(struct engine *e, struct effects *fx);

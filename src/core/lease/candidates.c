@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "candidates.h"
 
+#include "core/base/effects.h"
 #include "core/base/predicates.h"
 #include "deputy.h"
 
@@ -15,52 +16,110 @@ bool is_lease_candidate(const struct engine *e, node_id id)
         return false;
     }
     const struct node *node = nodes_get(&e->nodes, id);
-    bool only_listens = node->present && !node->heard && id != e->legacy.named;
+    bool only_listens = node->present && !node->heard;
     return node->seen && !only_listens && !node->gone && node->send_only_ns == 0 &&
            node->ready != READY_NO && !node->preference.never;
 }
 
 bool may_succeed(const struct engine *e, node_id id)
 {
-    return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id);
+    return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id) &&
+           !nodes_get(&e->nodes, id)->lacks_lease;
 }
 
+// Visits the members and possibly other nodes; `at` starts at 0. The member list is shorter than
+// the node table, and is used whenever it names all members.
+static bool next_node(const struct engine *e, uint32_t *at, node_id *id)
+{
+    bool is_listed = e->ranks.named == e->ranks.seen;
+    if (*at >= (is_listed ? e->ranks.count : e->nodes.count)) {
+        return false;
+    }
+    *id = is_listed ? e->ranks.ids[(*at)++] : e->nodes.order[(*at)++];
+    return true;
+}
+
+// Members that are not listed yet follow by name, as the next member list will order them.
 static bool precedes(const struct engine *e, node_id a, node_id b)
 {
     const struct node *first = nodes_get(&e->nodes, a), *second = nodes_get(&e->nodes, b);
     if (first->preference.prefer != second->preference.prefer) {
         return first->preference.prefer > second->preference.prefer;
     }
-    return first->rank < second->rank;
+    if (first->rank != second->rank) {
+        return second->rank == 0 || (first->rank != 0 && first->rank < second->rank);
+    }
+    return name_compare(nodes_name(&e->nodes, a), nodes_name(&e->nodes, b)) < 0;
 }
 
-node_id best_other_candidate(const struct engine *e)
+static node_id best_of(const struct engine *e, bool (*qualifies)(const struct engine *, node_id))
 {
-    node_id best = NODE_ABSENT;
-    for (uint32_t i = 0; i < e->ranks.count; i++) {
-        node_id id = e->ranks.ids[i];
-        if (may_succeed(e, id) && (best == NODE_ABSENT || precedes(e, id, best))) {
+    node_id best = NODE_ABSENT, id = NODE_ABSENT;
+    for (uint32_t at = 0; next_node(e, &at, &id);) {
+        if (qualifies(e, id) && (best == NODE_ABSENT || precedes(e, id, best))) {
             best = id;
         }
     }
     return best;
 }
 
+node_id best_other_candidate(const struct engine *e)
+{
+    return best_of(e, may_succeed);
+}
+
 uint32_t candidate_rank(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
     uint32_t rank = 0;
+    node_id id = NODE_ABSENT;
     if (waits->deputy == SELF || waits->resumer == SELF) {
         return 0;
     }
-    for (uint32_t i = 0; i < e->ranks.count; i++) {
-        node_id id = e->ranks.ids[i];
+    for (uint32_t at = 0; rank < CANDIDATE_RANK_MAX && next_node(e, &at, &id);) {
         bool competes =
             id != SELF && id != waits->leader && id != waits->resumer && is_lease_candidate(e, id);
         rank += competes && (id == waits->deputy || precedes(e, id, SELF));
     }
     return rank;
 }
+
+int64_t preferred_joined_ns(const struct engine *e)
+{
+    int64_t joined_ns = LONG_AGO_NS;
+    node_id id = NODE_ABSENT;
+    for (uint32_t at = 0; next_node(e, &at, &id);) {
+        const struct node *node = may_succeed(e, id) ? nodes_get(&e->nodes, id) : NULL;
+        if (node != NULL && node->preference.prefer > e->config.preference.prefer) {
+            joined_ns = later(joined_ns, node->joined_ns);
+        }
+    }
+    return joined_ns;
+}
+
+// --- Members without a lease (rule O1) -----------------------------------------------------------
+
+void candidates_note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (rules < RULES_LEASE && !node->lacks_lease) {
+        emit_note(fx, NOTE_LACKS_LEASE, nodes_name(&e->nodes, id));
+        e->has_met_older = true;
+    }
+    node->lacks_lease = rules < RULES_LEASE;
+}
+
+static bool is_older_candidate(const struct engine *e, node_id id)
+{
+    return is_lease_candidate(e, id) && nodes_get(&e->nodes, id)->lacks_lease;
+}
+
+node_id older_candidate(const struct engine *e)
+{
+    return e->has_met_older ? best_of(e, is_older_candidate) : NODE_ABSENT;
+}
+
+// --- A blocked channel (rule L2) -----------------------------------------------------------------
 
 // A member's missed member lists count towards the group's total until it has been silent for at
 // least this many rotation periods. That is long enough for the total to exceed VIEWLESS_MAX when

@@ -15,9 +15,21 @@ bool may_succeed(const struct engine *e, node_id id);
 // setting wins; in a tie, the node that is earlier in the member list.
 node_id best_other_candidate(const struct engine *e);
 
+enum { CANDIDATE_RANK_MAX = 16 };
+
 // Returns this node's place in the failover order: the number of candidates that may claim
-// leadership before it. The designated backup comes first; the previous leader is not counted.
+// leadership before it, up to CANDIDATE_RANK_MAX. The designated backup comes first; the previous
+// leader is not counted.
 uint32_t candidate_rank(const struct engine *e);
+
+// Returns when the last candidate with a higher `prefer` than this node's joined, or LONG_AGO_NS.
+int64_t preferred_joined_ns(const struct engine *e);
+
+// Records a member's protocol version, and reports a member that has no lease as an error.
+void candidates_note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx);
+
+// Returns the best candidate that has no lease, and so may lead unnoticed, or NODE_ABSENT.
+node_id older_candidate(const struct engine *e);
 
 // These functions detect a network failure that blocks only the channel for member lists and
 // heartbeats, while other messages still arrive (rule S2). If such a failure is likely, this node

@@ -5,11 +5,9 @@
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
-#include "core/base/vers.h"
 #include "deputy.h"
 #include "epoch.h"
 #include "lease_waits.h"
-#include "legacy_steady.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
@@ -34,11 +32,6 @@ void lease_init(struct engine *e)
 static int64_t repeat_ns(const struct engine *e)
 {
     return e->params.gap_ns / 8;
-}
-
-int64_t lease_free_ns(const struct engine *e, bool is_forced)
-{
-    return later(lease_waits_end_ns(e, is_forced), legacy_steady_wait_end_ns(e));
 }
 
 // --- Sending -----------------------------------------------------------------------------------
@@ -71,7 +64,7 @@ static uint32_t length_ms(const struct engine *e)
 static int64_t end_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e);
-    return earlier(e->now_ns + length_ns - length_ns / 50, legacy_steady_limit_ns(e));
+    return e->now_ns + length_ns - length_ns / 50;
 }
 
 // Records a lease renewal that has just been sent. Of the renewals that await acknowledgement, only
@@ -98,9 +91,6 @@ static void send_claim(struct engine *e, struct effects *fx)
 
 static node_id choose_deputy(const struct engine *e)
 {
-    if (group_is_mixed(e)) {
-        return NODE_ABSENT; // older releases do not support a backup leader (rule O2)
-    }
     return may_succeed(e, e->lease.successor) ? e->lease.successor : best_other_candidate(e);
 }
 
@@ -238,7 +228,8 @@ static int64_t begin_ns(const struct engine *e)
         return NEVER;
     }
     int64_t aged_ns = lease->claimed_ns + (lease->is_successor ? 0 : e->params.gap_ns);
-    return later(later(aged_ns, e->suspend.quiet_until_ns), lease_free_ns(e, lease->is_forced));
+    return later(later(aged_ns, e->suspend.quiet_until_ns),
+                 lease_waits_end_ns(e, lease->is_forced));
 }
 
 static void begin(struct engine *e)
@@ -263,7 +254,6 @@ static void report_end(struct engine *e, enum untag_reason reason, struct effect
 
 static void release(struct engine *e, node_id successor, struct effects *fx)
 {
-    bool owes_vers = lease_hides_unready(e) && !is_ready(e);
     reset(e);
     if (!is_linked(e)) {
         return;
@@ -273,9 +263,6 @@ static void release(struct engine *e, node_id successor, struct effects *fx)
         m->successor = nodes_name(&e->nodes, successor);
         m->lease.for_ms = length_ms(e);
         lease_waits_for_successor(e, successor, m);
-    }
-    if (owes_vers) {
-        vers_send(e, fx);
     }
 }
 
@@ -307,14 +294,10 @@ static void yield(struct engine *e, enum untag_reason reason, struct effects *fx
         lease_abandon(e, reason, fx);
         return;
     }
-    bool owes_vers = lease_hides_unready(e) && !is_ready(e);
     e->lease.counted.end_ns = lease_until_ns(e);
     e->lease.confirm_by_ns = e->lease.release_ns = NEVER;
     deputy_reset(e);
     await_work(e, LEASE_LAPSING, reason, fx);
-    if (owes_vers) {
-        vers_send(e, fx);
-    }
 }
 
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
@@ -389,7 +372,7 @@ void lease_expire(struct engine *e, struct effects *fx)
 void lease_hand_over(struct engine *e, node_id successor)
 {
     struct lease *lease = &e->lease;
-    if (holds_lease(e) && !group_is_mixed(e) && may_succeed(e, successor)) {
+    if (holds_lease(e) && may_succeed(e, successor)) {
         lease->successor = successor;
         lease->confirm_by_ns = e->now_ns + deputy_timeout_ns(e);
         lease->is_extended = false;
@@ -511,9 +494,7 @@ void lease_params_changed(struct engine *e)
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
-    if (!legacy_steady_allows_lease(e)) {
-        yield(e, UNTAG_HANDOVER, fx);
-    } else if (lease->state == LEASE_CLAIMING) {
+    if (lease->state == LEASE_CLAIMING) {
         bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
         if (has_slept || highest_epoch(e) > lease->epoch || partition_is_likely(e)) {
             lease_abandon(e, UNTAG_HANDOVER, fx);
@@ -573,11 +554,6 @@ int64_t lease_due_ns(const struct engine *e)
     }
     if (lease->state == LEASE_LAPSING) {
         return lease->counted.end_ns;
-    }
-    if (!legacy_steady_allows_lease(e)) {
-        // The group includes older releases, and the member list no longer names this node as
-        // leader. The lease must be given up at once.
-        return e->now_ns;
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {

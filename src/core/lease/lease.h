@@ -46,7 +46,4 @@ void lease_expire(struct engine *e, struct effects *fx);
 void lease_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t lease_due_ns(const struct engine *e);
 
-// When no other process can hold the lease any longer, including nodes of older releases.
-int64_t lease_free_ns(const struct engine *e, bool is_forced);
-
 #endif

@@ -7,7 +7,6 @@
 #include "core/base/predicates.h"
 #include "lease.h"
 #include "lease_waits.h"
-#include "legacy_steady.h"
 
 #include <stddef.h>
 
@@ -34,9 +33,18 @@ void standby_init(struct engine *e)
 
 static bool is_eligible(const struct engine *e)
 {
-    bool is_listed = nodes_get(&e->nodes, SELF)->rank > 0 || e->lease_waits.deputy == SELF;
-    return is_linked(e) && is_listed && is_lease_candidate(e, SELF) &&
-           legacy_steady_allows_claim(e) && !partition_is_likely(e);
+    return is_linked(e) && is_lease_candidate(e, SELF) && older_candidate(e) == NODE_ABSENT &&
+           !partition_is_likely(e);
+}
+
+// Returns when every candidate with a higher `prefer` has waited long enough to claim. In a group
+// that is starting, the preferred node thereby leads although it started a little later. The limit
+// keeps a node that restarts again and again from blocking the others.
+static int64_t preferred_ready_ns(const struct engine *e)
+{
+    int64_t gap_ns = e->params.gap_ns, limit_ns = e->lease_waits.resumed_ns + 5 * gap_ns;
+    bool is_starting = e->epoch.of_heartbeats == 0 && e->now_ns <= limit_ns;
+    return is_starting ? earlier(preferred_joined_ns(e) + 2 * gap_ns, limit_ns) : LONG_AGO_NS;
 }
 
 // Returns the earliest time at which this node may claim leadership. After a connection outage,
@@ -46,8 +54,8 @@ static int64_t earliest_claim_ns(const struct engine *e)
 {
     const struct lease_waits *waits = &e->lease_waits;
     int64_t gap_ns = e->params.gap_ns;
-    int64_t at_ns = lease_free_ns(e, true) - gap_ns;
-    if (waits->resumer != NODE_ABSENT && waits->resumer != SELF && !group_is_mixed(e)) {
+    int64_t at_ns = later(lease_waits_end_ns(e, true) - gap_ns, preferred_ready_ns(e));
+    if (waits->resumer != NODE_ABSENT && waits->resumer != SELF) {
         at_ns = later(at_ns,
                       waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + 2 * gap_ns);
     }
@@ -65,8 +73,7 @@ void standby_note_blocked(struct engine *e)
 
 static bool may_inherit(const struct engine *e)
 {
-    return e->now_ns <= e->standby.inherit_by_ns && !group_is_mixed(e) &&
-           lease_free_ns(e, false) <= e->now_ns;
+    return e->now_ns <= e->standby.inherit_by_ns && lease_waits_end_ns(e, false) <= e->now_ns;
 }
 
 // Returns when this node should claim leadership. After a suspend it first reads the queued
@@ -85,17 +92,12 @@ static int64_t claim_ns(const struct engine *e, uint32_t rank)
     return link_ack_is_outstanding(e) || link_is_slow(e) ? NEVER : at_ns;
 }
 
-static uint32_t rank_of_claim(const struct engine *e)
-{
-    return group_is_mixed(e) ? 0 : candidate_rank(e);
-}
-
 // Claims leadership if the time has come. A low-ranked candidate first waits until all
 // better-ranked ones have had their chance, and then for a random delay (rule M5).
 static void claim_due(struct engine *e, struct effects *fx)
 {
     struct standby *standby = &e->standby;
-    uint32_t rank = rank_of_claim(e);
+    uint32_t rank = candidate_rank(e);
     if (!is_eligible(e) || e->now_ns < claim_ns(e, rank)) {
         return;
     }
@@ -116,10 +118,10 @@ static void claim_due(struct engine *e, struct effects *fx)
 // lead at once. For an obstacle without a known end, that is one maximum latency (rule L5).
 static int64_t succession_delay_ns(const struct engine *e)
 {
-    if (!is_eligible(e) || group_is_mixed(e)) {
+    if (!is_eligible(e)) {
         return e->params.gap_ns;
     }
-    int64_t at_ns = later(lease_waits_others_end_ns(e, true), legacy_steady_wait_end_ns(e));
+    int64_t at_ns = lease_waits_others_end_ns(e, true);
     return later(later(at_ns, e->suspend.quiet_until_ns), e->now_ns) - e->now_ns;
 }
 
@@ -155,10 +157,10 @@ static void handle_heartbeat(struct engine *e, node_id leader, const struct mess
         // (rule L4).
         standby->owes_response |= heartbeat->lease.confirm && leader == e->lease_waits.leader;
     }
-    if (heartbeat->lease.confirm || !preempts(e, leader) || group_is_mixed(e)) {
+    if (heartbeat->lease.confirm || !preempts(e, leader)) {
         standby->offer_ns = NEVER;
     } else if (standby->offer_ns == NEVER) {
-        standby->offer_ns = e->now_ns + earlier(candidate_rank(e), 16) * e->params.gap_ns / 32;
+        standby->offer_ns = e->now_ns + candidate_rank(e) * e->params.gap_ns / 32;
     }
 }
 
@@ -262,7 +264,7 @@ int64_t standby_due_ns(const struct engine *e)
     const struct standby *standby = &e->standby;
     int64_t at_ns = earlier(standby->wake_ns, earlier(standby->offer_ns, standby->relay_ns));
     if (e->lease.state == LEASE_IDLE && is_eligible(e)) {
-        at_ns = earlier(at_ns, claim_ns(e, rank_of_claim(e)));
+        at_ns = earlier(at_ns, claim_ns(e, candidate_rank(e)));
     }
     return at_ns;
 }

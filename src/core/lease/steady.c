@@ -12,7 +12,6 @@
 #include "epoch.h"
 #include "lease.h"
 #include "lease_waits.h"
-#include "legacy_steady.h"
 #include "standby.h"
 
 void steady_init(struct engine *e)
@@ -20,7 +19,6 @@ void steady_init(struct engine *e)
     lease_init(e);
     lease_waits_init(e);
     standby_init(e);
-    legacy_steady_init(e);
 }
 
 void steady_link_up(struct engine *e)
@@ -33,7 +31,6 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
     lease_waits_link_down(e, e->lease.state == LEASE_LEADING);
     lease_abandon(e, reason, fx);
     standby_link_down(e);
-    legacy_steady_link_down(e);
 }
 
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
@@ -58,7 +55,6 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
     if (m->type != MESSAGE_WAIT && sender != SELF &&
         (incarnation == 0 || incarnation == m->nonce)) {
         failure_detector_note_sender(e, m, fx);
-        legacy_steady_message_received(e, sender, m);
     }
 }
 
@@ -100,7 +96,6 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
         lease_received(e, sender, m, fx);
         if (m->type == MESSAGE_BEAT) {
             follow(e, sender, m, fx);
-            legacy_steady_heartbeat_received(e, m);
         }
         standby_received(e, sender, m);
     }
@@ -111,9 +106,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     if (!e->config.has_roster) {
         return;
     }
-    if (m->type == MESSAGE_PING || m->type == MESSAGE_HIST) {
-        legacy_steady_turn_received(e);
-    } else if (message_is_lease_type(m->type)) {
+    if (message_is_lease_type(m->type)) {
         handle_lease_message(e, m, fx);
     } else if (m->type == MESSAGE_INIT) {
         lease_schedule_heartbeat(e);
@@ -122,6 +115,9 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         index_forget_misses(e, node_cache_intern(e, m->node));
     } else if (!is_python_params(m)) {
         epoch_raise(e, m->epoch);
+    }
+    if (m->type == MESSAGE_VERS && !is_python_params(m) && !m->left) {
+        candidates_note_rules(e, node_cache_intern(e, m->node), m->rules, fx);
     }
     if (m->type == MESSAGE_VIEW) {
         failure_detector_view_received(e, m);
@@ -164,10 +160,21 @@ static node_id find_successor(const struct engine *e, struct name name)
     return id != NODE_UNKNOWN && may_succeed(e, id) ? id : NODE_ABSENT;
 }
 
+// Members of release 0.2.0 take the steady leader from the member list. Naming the lease holder
+// keeps them from leading beside it (rule O1).
+void steady_complete_view(const struct engine *e, struct message *view)
+{
+    node_id older = older_candidate(e);
+    node_id leader = holds_lease(e)                  ? SELF
+                     : lease_waits_leader(e) != NULL ? e->lease_waits.leader
+                                                     : older;
+    view->steady = leader != NODE_ABSENT ? nodes_get(&e->nodes, leader)->rank : 0;
+    view->rules = older == NODE_ABSENT ? RULES_LEASE : 0;
+}
+
 bool steady_may_hand_over(const struct engine *e, struct name successor)
 {
-    return e->lease.state == LEASE_LEADING && !group_is_mixed(e) &&
-           find_successor(e, successor) != NODE_ABSENT;
+    return e->lease.state == LEASE_LEADING && find_successor(e, successor) != NODE_ABSENT;
 }
 
 void steady_input(struct engine *e, const struct input *input, struct effects *fx)
@@ -225,7 +232,6 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
         standby_due(e, fx);
     }
     lease_due(e, is_timer, fx);
-    legacy_steady_due(e, fx);
 }
 
 int64_t steady_due_ns(const struct engine *e)
@@ -234,5 +240,5 @@ int64_t steady_due_ns(const struct engine *e)
         return NEVER;
     }
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
-    return later(earlier(at_ns, earlier(timeout_ns(e), e->legacy.report_ns)), e->now_ns);
+    return later(earlier(at_ns, timeout_ns(e)), e->now_ns);
 }

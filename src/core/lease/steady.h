@@ -34,6 +34,9 @@ void steady_expire(struct engine *e, struct effects *fx);
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 
+// Adds the steady leader and the members' protocol version to a turn holder's member list.
+void steady_complete_view(const struct engine *e, struct message *view);
+
 // Whether this node could hand the steady role over to `successor` now. NAME_NONE stands for any
 // candidate.
 bool steady_may_hand_over(const struct engine *e, struct name successor);

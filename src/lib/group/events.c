@@ -241,6 +241,8 @@ void events_emit_transport(const struct event_listener *to, bool up, const char 
 enum actor_log_level events_level(enum note note)
 {
     switch (note) {
+    case NOTE_LACKS_LEASE:
+        return ACTOR_LOG_ERROR;
     case NOTE_SUSPENDED:
     case NOTE_NO_ACK:
     case NOTE_VIEW_TOO_LONG:
