@@ -35,6 +35,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_HAND_OVER_STEADY] = {.input = "move", .bytes = "node", .is_name = true},
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
+    [INPUT_VOLUNTEER] = {.input = "volunteer"},
     [INPUT_STOP] = {.input = "stop"},
 };
 
@@ -104,6 +105,7 @@ struct record_input record_input_from(const struct input *input,
         recorded.numbers[0] = input->number;
         break;
     case INPUT_OVERRUN:
+    case INPUT_VOLUNTEER:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:
@@ -219,6 +221,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_HEALTH:
         return read_number(recorded, 0, 1, input);
     case INPUT_OVERRUN:
+    case INPUT_VOLUNTEER:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:

@@ -98,6 +98,8 @@ static void put_lease(struct out *out, const struct message *m)
     put(out, m->lease.confirm ? " late" : "");
     put(out, m->lease.offer ? " offer" : m->lease.heard > 0 ? " heard" : "");
     put(out, m->lease.heard > 0 && m->lease.for_ms > 0 ? " not yet" : "");
+    put(out, m->type == MESSAGE_RELEASE && m->epoch == 0 ? " alive" : "");
+    put_name(out, m->lease.asked.len > 0 ? " ask " : "", m->lease.asked);
 }
 
 static void put_message(struct out *out, const struct message *m)

@@ -422,11 +422,11 @@ static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_cha
         int64_t *to = key == KEY_EPOCH ? &m->epoch : key == KEY_SEQ ? &lease->seq : &lease->heard;
         return read_integer(r, key == KEY_EPOCH ? 0 : 1, EPOCH_MAX, to);
     }
-    if (key == KEY_FOR) {
-        return read_uint32(r, 1, LEASE_MAX_MS, &lease->for_ms);
+    if (key == KEY_FOR || key == KEY_NEXT) {
+        return read_uint32(r, 1, LEASE_MAX_MS, key == KEY_FOR ? &lease->for_ms : &lease->next_ms);
     }
-    if (key == KEY_DEPUTY) {
-        return read_name(r, &lease->deputy);
+    if (key == KEY_DEPUTY || key == KEY_ASK) {
+        return read_name(r, key == KEY_DEPUTY ? &lease->deputy : &lease->asked);
     }
     if (key == KEY_ALONE || key == KEY_BACKED) {
         return read_bool(r, key == KEY_ALONE ? &lease->alone : &lease->backed);

@@ -153,8 +153,10 @@ static int64_t number_of(enum key key, const struct message *m)
 #if CORE_HAS_LEASE
 static void write_lease_value(struct writer *w, enum key key, const struct message *m)
 {
-    if (key == KEY_DEPUTY) {
-        write_text(w, m->lease.deputy);
+    if (key == KEY_DEPUTY || key == KEY_ASK) {
+        write_text(w, key == KEY_DEPUTY ? m->lease.deputy : m->lease.asked);
+    } else if (key == KEY_NEXT) {
+        write_int(w, m->lease.next_ms);
     } else if (key == KEY_EPOCH || key == KEY_SEQ) {
         write_int(w, key == KEY_EPOCH ? m->epoch : m->lease.seq);
     } else if (key == KEY_FOR || key == KEY_HEARD) {
@@ -242,7 +244,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 26 : 17 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 28 : 17 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -280,6 +282,8 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_OFFER, is_lease && m->lease.offer},
         {KEY_ALONE, is_lease && m->lease.alone},
         {KEY_BACKED, is_lease && m->lease.backed},
+        {KEY_NEXT, is_lease && m->lease.next_ms > 0},
+        {KEY_ASK, is_lease && !name_is_none(m->lease.asked)},
 #endif
     };
     for (int i = 0; i < OPTIONAL_KEYS_MAX; i++) {

@@ -45,6 +45,8 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_OFFER] = {"offer", 5},
     [KEY_ALONE] = {"alone", 5},
     [KEY_BACKED] = {"backed", 6},
+    [KEY_NEXT] = {"next", 4},
+    [KEY_ASK] = {"ask", 3},
 #endif
 };
 

@@ -48,6 +48,8 @@ enum key {
     KEY_OFFER,
     KEY_ALONE,
     KEY_BACKED,
+    KEY_NEXT,
+    KEY_ASK,
     KEY_COUNT
 };
 

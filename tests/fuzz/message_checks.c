@@ -73,7 +73,8 @@ static bool same_lease(const struct message *a, const struct message *b)
     return name_equal(a->node, b->node) && a->nonce == b->nonce && a->epoch == b->epoch &&
            name_equal(a->successor, b->successor) && x->seq == y->seq && x->heard == y->heard &&
            x->for_ms == y->for_ms && x->forced == y->forced && x->confirm == y->confirm &&
-           x->offer == y->offer && name_equal(x->deputy, y->deputy);
+           x->offer == y->offer && name_equal(x->deputy, y->deputy) && x->next_ms == y->next_ms &&
+           name_equal(x->asked, y->asked);
 }
 
 bool same_message(const struct message *a, const struct message *b)

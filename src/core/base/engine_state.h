@@ -394,6 +394,18 @@ struct standby {
     bool owes_response;
 };
 
+// Member heartbeats, on a transport without presence notifications (rule H5).
+struct liveness {
+    int64_t sent_ns;      // when this node last sent a lease message
+    uint32_t promised_ms; // the time to its next one, as last promised, or 0
+    int64_t check_ns;     // when to look for overdue members
+    int64_t ask_ns;       // when to ask `suspect` to respond, or NEVER
+    node_id suspect;
+    bool is_asked;     // another member has asked this node to respond
+    bool has_expired;  // some member has been overdue for too long
+    bool is_volunteer; // this node sends heartbeats although it is disabled
+};
+
 // State for choosing epochs: fencing tokens that increase with each new leader (rule L8).
 struct epoch {
     int64_t highest; // highest epoch of any leader, whether seen directly or reported by others
@@ -437,6 +449,7 @@ struct engine {
     PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;
     PART(standby) struct standby standby;
+    PART(liveness) struct liveness liveness;
     PART(epoch) struct epoch epoch;
     PART(candidates) bool has_met_older; // some member has had no lease (rule O1)
 #endif

@@ -101,6 +101,10 @@ struct node {
         int64_t back_by_ns; // the announced end of the node's planned absence, or 0 (rule S5)
     };
 #if CORE_HAS_LEASE
+    PART(liveness) struct {
+        uint32_t promised_ms;  // the node's longest silence, as it has promised, or 0 (rule H5)
+        uint8_t silent_rounds; // for how many checks the node has been overdue
+    };
     PART(candidates) bool lacks_lease; // runs release 0.2.0 or older (rule O1)
     PART(deputy) struct {
         int64_t unconfirmed_ns; // when the node last failed to confirm as deputy, or 0 (rule L11)

@@ -8,6 +8,7 @@
 #include "deputy.h"
 #include "epoch.h"
 #include "lease_waits.h"
+#include "liveness.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
@@ -47,12 +48,22 @@ static struct message *send_message(struct engine *e, enum message_type type, st
     m->epoch = e->lease.epoch;
     m->lease.seq = e->lease.seq;
     epoch_seen(e, m);
+    liveness_complete(e, m);
     return m;
 }
 
 struct message *lease_send_release(struct engine *e, struct effects *fx)
 {
     return send_message(e, MESSAGE_RELEASE, fx);
+}
+
+// The message has no epoch, so that no claimant yields to it, and it does not delay this node's own
+// claim.
+void lease_send_member_heartbeat(struct engine *e, struct effects *fx)
+{
+    int64_t sent_ns = e->lease.sent_ns;
+    lease_send_release(e, fx)->epoch = 0;
+    e->lease.sent_ns = sent_ns;
 }
 
 static uint32_t length_ms(const struct engine *e)

@@ -28,6 +28,9 @@ void lease_hand_over(struct engine *e, node_id successor);
 // The caller may fill in more fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
+// Sends a `release` that only shows that this node is alive (rule H5). The node must be idle.
+void lease_send_member_heartbeat(struct engine *e, struct effects *fx);
+
 // Handles another process's lease message while this node leads or claims leadership (rule L4).
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx);
 // Makes this node send a heartbeat soon if it is the leader, for example to answer a join message.

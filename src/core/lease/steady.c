@@ -12,6 +12,7 @@
 #include "epoch.h"
 #include "lease.h"
 #include "lease_waits.h"
+#include "liveness.h"
 #include "standby.h"
 
 void steady_init(struct engine *e)
@@ -19,6 +20,7 @@ void steady_init(struct engine *e)
     lease_init(e);
     lease_waits_init(e);
     standby_init(e);
+    liveness_init(e);
 }
 
 void steady_link_up(struct engine *e)
@@ -55,6 +57,7 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
     if (m->type != MESSAGE_WAIT && sender != SELF &&
         (incarnation == 0 || incarnation == m->nonce)) {
         failure_detector_note_sender(e, m, fx);
+        liveness_received(e, sender, m);
     }
 }
 
@@ -109,10 +112,12 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     if (message_is_lease_type(m->type)) {
         handle_lease_message(e, m, fx);
     } else if (m->type == MESSAGE_INIT) {
+        node_id sender = node_cache_intern(e, m->node);
         lease_schedule_heartbeat(e);
         standby_init_received(e);
+        liveness_received(e, sender, m);
         // A restart or reconnection explains the member lists that the sender owes (rule L2).
-        index_forget_misses(e, node_cache_intern(e, m->node));
+        index_forget_misses(e, sender);
     } else if (!is_python_params(m)) {
         epoch_raise(e, m->epoch);
     }
@@ -191,6 +196,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         lease_hand_over(e, find_successor(e, input->name));
     } else if (input->type == INPUT_RETAIN) {
         lease_retain(e, input->number != 0, fx);
+    } else if (input->type == INPUT_VOLUNTEER) {
+        liveness_volunteer(e);
     }
 }
 
@@ -222,6 +229,28 @@ static void time_out_leader(struct engine *e, struct effects *fx)
     }
 }
 
+// Returns when to send a lease message for rule H5. A claimant sends often enough anyway, and a
+// lapsing node must send nothing.
+static int64_t sign_of_life_ns(const struct engine *e)
+{
+    if (holds_lease(e)) {
+        return later(liveness_send_ns(e), e->lease.sent_ns + e->params.gap_ns / 8);
+    }
+    return e->lease.state == LEASE_IDLE ? liveness_send_ns(e) : NEVER;
+}
+
+static void send_sign_of_life(struct engine *e, struct effects *fx)
+{
+    if (e->now_ns < sign_of_life_ns(e)) {
+        return;
+    }
+    if (holds_lease(e)) {
+        lease_schedule_heartbeat(e);
+    } else {
+        lease_send_member_heartbeat(e, fx);
+    }
+}
+
 void steady_due(struct engine *e, bool is_timer, struct effects *fx)
 {
     if (!e->config.has_roster || !is_linked(e)) {
@@ -230,6 +259,8 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
     if (is_timer) {
         time_out_leader(e, fx);
         standby_due(e, fx);
+        liveness_check(e, fx);
+        send_sign_of_life(e, fx);
     }
     lease_due(e, is_timer, fx);
 }
@@ -240,5 +271,6 @@ int64_t steady_due_ns(const struct engine *e)
         return NEVER;
     }
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
+    at_ns = earlier(at_ns, earlier(liveness_due_ns(e), sign_of_life_ns(e)));
     return later(earlier(at_ns, timeout_ns(e)), e->now_ns);
 }

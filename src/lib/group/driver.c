@@ -370,10 +370,20 @@ static void update_wall_clock(struct actor *actor, int64_t now_ns)
     }
 }
 
+// The engine of a strict group is disabled, but still reports which members are alive.
+static void volunteer_if_strict(struct actor *actor, int64_t now_ns)
+{
+    if (actor->election_ops != NULL && !actor->has_volunteered) {
+        actor->has_volunteered = true;
+        step_with(actor, &(struct input){.type = INPUT_VOLUNTEER, .now_ns = now_ns}, NULL);
+    }
+}
+
 void driver_step(struct actor *actor, const struct input *input)
 {
     deliver_ack(actor, input->now_ns);
     update_wall_clock(actor, input->now_ns);
+    volunteer_if_strict(actor, input->now_ns);
     step_with(actor, input, NULL);
 }
 
@@ -416,6 +426,17 @@ int64_t driver_deadline_ns(const struct link_group *handle)
     return (at_ns + step_ns - 1) & -step_ns;
 }
 
+// With several transports, a member is reported as gone only if all of them can report that
+// (PROTOCOL.md B4).
+static bool lacks_presence(const struct actor_link *link)
+{
+    bool lacks = false;
+    for (unsigned i = 0; i < link->config.transport_count; i++) {
+        lacks |= link->slots[i].ops->announce == NULL;
+    }
+    return lacks;
+}
+
 struct engine *driver_new_engine(struct actor *actor, const struct actor_config *config)
 {
     struct actor_link *link = actor->link;
@@ -434,6 +455,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .lease_ns = link_lease_ns(link),
         .echoes = link->ops->echoes,
         .lingers = link->ops->lingers,
+        .lacks_presence = lacks_presence(link),
         // On an encrypted link, replace a departed leader only when its time would have run out
         // anyway: the report of its departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,

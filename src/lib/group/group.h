@@ -130,6 +130,7 @@ struct actor {
     // they were not connected yet. When one connects, the messages are sent again (PROTOCOL.md B1).
     // Cleared when this node takes a role or learns of a leader.
     unsigned unjoined;
+    bool has_volunteered; // the engine has had INPUT_VOLUNTEER
     // The names of the turn holder and of the steady leader, as last reported in events.
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];
     // This node's rank among the members and the number of members, as last reported in events.

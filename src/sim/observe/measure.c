@@ -96,12 +96,14 @@ static uint64_t lease_bytes(const struct message *m)
     return (m->type == MESSAGE_RELEASE ? 3U
             : m->type == MESSAGE_CLAIM ? 1U
                                        : 0) +
-           15 + 15 + 4 + header_bytes((uint64_t)lease->seq) +
+           15 + (m->epoch > 0 ? 15 : 7) + 4 + header_bytes((uint64_t)lease->seq) +
            (lease->for_ms > 0 ? 4 + header_bytes(lease->for_ms) : 0) +
            (lease->deputy.len > 0 ? 7 + text_bytes(lease->deputy.len) : 0) +
            (m->successor.len > 0 ? 5 + text_bytes(m->successor.len) : 0) +
            (lease->heard > 0 ? 6 + header_bytes((uint64_t)lease->heard) : 0) +
-           (lease->forced ? 8 : 0) + (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
+           (lease->next_ms > 0 ? 5 + header_bytes(lease->next_ms) : 0) +
+           (lease->asked.len > 0 ? 4 + text_bytes(lease->asked.len) : 0) + (lease->forced ? 8 : 0) +
+           (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
 // Returns the size of a message when encoded in CBOR as PROTOCOL.md specifies. The message type

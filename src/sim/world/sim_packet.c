@@ -33,7 +33,8 @@ static struct name copy_name(char **at, struct name name)
 
 static size_t names_len(const struct message *m)
 {
-    size_t len = m->node.len + m->successor.len + m->follows.len + m->lease.deputy.len;
+    size_t len =
+        m->node.len + m->successor.len + m->follows.len + m->lease.deputy.len + m->lease.asked.len;
     for (size_t i = 0; i < m->history.count; i++) {
         len += m->history.names[i].len;
     }
@@ -76,6 +77,7 @@ struct sim_packet *sim_packet_new(const struct message *m)
     packet->message.successor = copy_name(&at, m->successor);
     packet->message.follows = copy_name(&at, m->follows);
     packet->message.lease.deputy = copy_name(&at, m->lease.deputy);
+    packet->message.lease.asked = copy_name(&at, m->lease.asked);
     for (size_t i = 0; i < m->history.count; i++) {
         packet->message.history.names[i] = copy_name(&at, m->history.names[i]);
     }

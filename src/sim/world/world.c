@@ -335,6 +335,7 @@ void world_start(struct world *w, int index)
         .value = value_of(member),
         .lease_ns = needs_acks ? w->config.lease_ns : 0,
         .echoes = w->config.echoes,
+        .lacks_presence = !w->config.hints.given && !w->config.manual_presence,
         .takeover = w->config.takeover,
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
         .has_roster = w->config.has_roster,

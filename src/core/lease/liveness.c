@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: MIT
+#include "liveness.h"
+
+#include "core/base/lease_query.h"
+#include "core/base/predicates.h"
+#include "core/membership/failure_detector.h"
+
+enum {
+    // An overdue member expires after this many rounds of a quarter gap. That covers a question and
+    // its response at the maximum latency. Counting rounds excludes the time in which this node
+    // itself was stalled or disconnected.
+    ROUNDS_MAX = 9,
+    MEMBERS_PER_INTERVAL = 16, // larger groups send proportionally less often
+};
+
+void liveness_init(struct engine *e)
+{
+    e->liveness = (struct liveness){
+        .sent_ns = LONG_AGO_NS, .check_ns = NEVER, .ask_ns = NEVER, .suspect = NODE_ABSENT};
+}
+
+void liveness_volunteer(struct engine *e)
+{
+    e->liveness.is_volunteer = true;
+}
+
+static int64_t round_ns(const struct engine *e)
+{
+    return e->params.gap_ns / 4;
+}
+
+// A node that has never joined only listens.
+static bool may_send(const struct engine *e)
+{
+    return e->join.sent_init || e->liveness.is_volunteer;
+}
+
+// The longest lease is chosen to save traffic. So is `never` on all nodes, which leaves the group
+// without a member list.
+static bool makes_promises(const struct engine *e)
+{
+    bool is_needed = !e->config.preference.never || nodes_get(&e->nodes, SELF)->rank > 0 ||
+                     e->liveness.is_volunteer;
+    return e->config.lacks_presence && is_needed && may_send(e) &&
+           lease_length_ns(e) < params_lease_ns(&e->params, 0);
+}
+
+// Longer than a lease, so that the deputy's confirmations (rule L11) keep its promise.
+static int64_t interval_ns(const struct engine *e)
+{
+    return lease_length_ns(e) / 5 * 6 * (1 + e->ranks.seen / MEMBERS_PER_INTERVAL);
+}
+
+// --- Messages ------------------------------------------------------------------------------------
+
+void liveness_complete(struct engine *e, struct message *m)
+{
+    struct liveness *liveness = &e->liveness;
+    if (m->type == MESSAGE_RELEASE) {
+        int64_t next_ms = makes_promises(e) ? interval_ns(e) / NS_PER_MS + 1 : 0;
+        m->lease.next_ms = (uint32_t)earlier(next_ms, LEASE_MAX_MS);
+        liveness->promised_ms = m->lease.next_ms;
+    }
+    if (liveness->ask_ns != NEVER) {
+        m->lease.asked = nodes_name(&e->nodes, liveness->suspect);
+        liveness->ask_ns = NEVER;
+    }
+    liveness->sent_ns = e->now_ns;
+    liveness->is_asked = false;
+}
+
+static int64_t overdue_ns(const struct engine *e, const struct node *node)
+{
+    return node->last_message_ns + node->promised_ms * NS_PER_MS + round_ns(e);
+}
+
+void liveness_received(struct engine *e, node_id sender, const struct message *m)
+{
+    struct liveness *liveness = &e->liveness;
+    struct node *node = nodes_get(&e->nodes, sender);
+    if (m->type != MESSAGE_CLAIM) {
+        // A leader times out with its lease instead (rule L1).
+        node->promised_ms = m->type == MESSAGE_RELEASE ? m->lease.next_ms : 0;
+    }
+    if (node->promised_ms > 0) {
+        liveness->check_ns = earlier(liveness->check_ns, overdue_ns(e, node));
+    }
+    if (m->type == MESSAGE_INIT) {
+        return;
+    }
+    liveness->is_asked |= name_equal(m->lease.asked, e->config.name);
+    // All members read the response, so one question is enough.
+    if (liveness->ask_ns != NEVER &&
+        (sender == liveness->suspect ||
+         name_equal(m->lease.asked, nodes_name(&e->nodes, liveness->suspect)))) {
+        liveness->ask_ns = NEVER;
+    }
+}
+
+// --- Time ----------------------------------------------------------------------------------------
+
+// Counts a round for each overdue member. The one that became overdue last is asked, because the
+// others have had their questions.
+static void count_round(struct engine *e)
+{
+    struct liveness *liveness = &e->liveness;
+    int fewest = ROUNDS_MAX + 1;
+    int64_t next_ns = NEVER;
+    liveness->suspect = NODE_ABSENT;
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
+        int64_t at_ns = node->promised_ms > 0 && !node->gone ? overdue_ns(e, node) : NEVER;
+        node->silent_rounds = e->now_ns >= at_ns ? node->silent_rounds + 1 : 0;
+        next_ns = earlier(next_ns, at_ns);
+        liveness->has_expired |= node->silent_rounds > ROUNDS_MAX;
+        if (node->silent_rounds > 0 && node->silent_rounds < fewest) {
+            fewest = node->silent_rounds;
+            liveness->suspect = e->nodes.order[i];
+        }
+    }
+    liveness->check_ns = later(next_ns, e->now_ns + round_ns(e));
+    bool asks = liveness->suspect != NODE_ABSENT && may_send(e);
+    liveness->ask_ns = asks ? e->now_ns + random_up_to_ns(e, round_ns(e) / 2) : NEVER;
+}
+
+// Lets one member expire, because a step has room for few events.
+static void expire_one(struct engine *e, struct effects *fx)
+{
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
+        if (node->silent_rounds > ROUNDS_MAX) {
+            node->silent_rounds = 0;
+            if (!node->gone && e->now_ns >= overdue_ns(e, node)) {
+                node->promised_ms = 0;
+                failure_detector_timed_out(e, e->nodes.order[i], fx);
+            }
+            return;
+        }
+    }
+    e->liveness.has_expired = false;
+}
+
+void liveness_check(struct engine *e, struct effects *fx)
+{
+    if (!e->liveness.has_expired && e->now_ns >= e->liveness.check_ns) {
+        count_round(e);
+    }
+    if (e->liveness.has_expired) {
+        expire_one(e, fx);
+    }
+}
+
+int64_t liveness_send_ns(const struct engine *e)
+{
+    const struct liveness *liveness = &e->liveness;
+    int64_t at_ns = liveness->ask_ns;
+    if (liveness->is_asked && may_send(e)) {
+        at_ns = earlier(at_ns, liveness->sent_ns + e->params.gap_ns / 8);
+    }
+    if (e->lease.state == LEASE_IDLE && (makes_promises(e) || liveness->promised_ms > 0)) {
+        at_ns = earlier(at_ns, liveness->sent_ns + liveness->promised_ms * NS_PER_MS);
+    }
+    return at_ns;
+}
+
+int64_t liveness_due_ns(const struct engine *e)
+{
+    return e->liveness.has_expired ? e->now_ns : e->liveness.check_ns;
+}

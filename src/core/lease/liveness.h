@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: MIT
+// Detects dead members on a transport without presence notifications (rule H5). Each member
+// promises the time of its next lease message. One that is overdue is asked to respond, and expires
+// if it does not.
+#ifndef CORE_LEASE_LIVENESS_H
+#define CORE_LEASE_LIVENESS_H
+
+#include "core/base/engine_state.h"
+
+void liveness_init(struct engine *e);
+
+// Makes this node send member heartbeats although it takes no part in elections.
+void liveness_volunteer(struct engine *e);
+
+// Adds this node's promise and question to an outgoing lease message.
+void liveness_complete(struct engine *e, struct message *m);
+
+// Handles a lease message or an `init` that the node's current process has sent itself.
+void liveness_received(struct engine *e, node_id sender, const struct message *m);
+
+// Looks for overdue members, and lets one expire. Call only from a timer, when nothing is left to
+// read.
+void liveness_check(struct engine *e, struct effects *fx);
+
+// When this node has to send a lease message: to keep its promise, to ask or to respond.
+int64_t liveness_send_ns(const struct engine *e);
+
+int64_t liveness_due_ns(const struct engine *e);
+
+#endif
