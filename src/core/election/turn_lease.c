@@ -103,9 +103,10 @@ static void probe_slow_link(struct engine *e, struct effects *fx)
 void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 {
     probe_slow_link(e, fx);
-    if (holds_lease(e) && e->turn_lease.request_ack_ns == NEVER) {
+    bool renews = holds_lease(e) && is_linked(e);
+    if (renews && e->turn_lease.request_ack_ns == NEVER) {
         e->turn_lease.request_ack_ns = next_ack_request_ns(e);
-    } else if (!holds_lease(e) && e->turn_lease.state == TURN_LEASE_NONE) {
+    } else if (!renews && e->turn_lease.state == TURN_LEASE_NONE) {
         e->turn_lease.request_ack_ns = NEVER;
     }
     if (e->now_ns >= e->turn_lease.request_ack_ns) {

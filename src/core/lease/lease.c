@@ -311,6 +311,33 @@ static void yield(struct engine *e, enum untag_reason reason, struct effects *fx
     await_work(e, LEASE_LAPSING, reason, fx);
 }
 
+// Whether another node may lead before this one's lease has ended, because the transport reports
+// this one as gone (rule L6).
+static bool may_be_forced_out(const struct engine *e)
+{
+    return e->config.takeover == TAKEOVER_AT_ONCE && !e->config.lacks_presence;
+}
+
+// The lease is cut to two maximum latencies, because a node that starts now waits only for three
+// (rule L1). Renewals that have not counted may be lost, and must not count after a reconnection.
+void lease_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
+{
+    struct lease *lease = &e->lease;
+    if (reason != UNTAG_LINK || may_be_forced_out(e) || !holds_lease(e) ||
+        lease->release_ns != NEVER) {
+        lease_abandon(e, reason, fx);
+        return;
+    }
+    lease->counted.end_ns = earlier(lease_until_ns(e), e->now_ns + 2 * e->params.gap_ns);
+    lease->oldest = lease->newest = no_renewal;
+    lease->successor = NODE_ABSENT;
+    lease->confirm_by_ns = NEVER;
+    // A connection counts as an acknowledgement of all that was sent until then.
+    lease->send_ns = e->now_ns + 1;
+    deputy_reset(e);
+    report(e, fx);
+}
+
 void lease_step_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     struct lease *lease = &e->lease;
@@ -331,7 +358,8 @@ void lease_retain(struct engine *e, bool retains, struct effects *fx)
     lease->retains = retains;
     if (retains && holds_lease(e)) {
         lease->send_ns = earlier(lease->send_ns, lease->sent_ns + interval_ns(e));
-    } else if (!retains && lease->state == LEASE_LAPSING) {
+    } else if (!retains && (lease->state == LEASE_LAPSING ||
+                            (lease->state == LEASE_STOPPING && !is_linked(e)))) {
         lease_abandon(e, UNTAG_HANDOVER, fx);
     } else if (!retains && lease->state == LEASE_STOPPING && lease->release_ns == NEVER) {
         lease->release_ns = e->now_ns + e->params.gap_ns / 4;
@@ -366,7 +394,8 @@ void lease_expire(struct engine *e, struct effects *fx)
         if (lease->state == LEASE_LEADING && !has_slept) {
             lease_waits_lapse(e);
         }
-        lease_abandon(e, has_slept ? UNTAG_SUSPEND : UNTAG_LEASE, fx);
+        enum untag_reason reason = is_linked(e) ? UNTAG_LEASE : UNTAG_LINK;
+        lease_abandon(e, has_slept ? UNTAG_SUSPEND : reason, fx);
     } else if (e->now_ns >= lease->confirm_by_ns) {
         emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
         lease->successor = NODE_ABSENT;
@@ -524,7 +553,7 @@ static void renew(struct engine *e, struct effects *fx)
         lease->epoch = epoch_next(e);
         lease->send_ns = e->now_ns;
     }
-    if (choose_deputy(e) != lease->newest.deputy) {
+    if (choose_deputy(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
         lease_schedule_heartbeat(e);
     }
     if (e->now_ns >= lease->send_ns) {
@@ -563,7 +592,7 @@ int64_t lease_due_ns(const struct engine *e)
     if (lease->state == LEASE_IDLE) {
         return NEVER;
     }
-    if (lease->state == LEASE_LAPSING) {
+    if (lease->state == LEASE_LAPSING || !is_linked(e)) {
         return lease->counted.end_ns;
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);

@@ -26,12 +26,15 @@ void steady_init(struct engine *e)
 void steady_link_up(struct engine *e)
 {
     lease_waits_resume(e);
+    if (holds_lease(e)) {
+        lease_waits_lead(e);
+    }
 }
 
 void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     lease_waits_link_down(e, e->lease.state == LEASE_LEADING);
-    lease_abandon(e, reason, fx);
+    lease_link_down(e, reason, fx);
     standby_link_down(e);
 }
 
@@ -179,7 +182,8 @@ void steady_complete_view(const struct engine *e, struct message *view)
 
 bool steady_may_hand_over(const struct engine *e, struct name successor)
 {
-    return e->lease.state == LEASE_LEADING && find_successor(e, successor) != NODE_ABSENT;
+    return e->lease.state == LEASE_LEADING && is_linked(e) &&
+           find_successor(e, successor) != NODE_ABSENT;
 }
 
 void steady_input(struct engine *e, const struct input *input, struct effects *fx)
@@ -268,7 +272,7 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
 int64_t steady_due_ns(const struct engine *e)
 {
     if (!e->config.has_roster || !is_linked(e)) {
-        return NEVER;
+        return lease_due_ns(e);
     }
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
     at_ns = earlier(at_ns, earlier(liveness_due_ns(e), sign_of_life_ns(e)));

@@ -9,8 +9,7 @@
 void steady_init(struct engine *e);
 void steady_link_up(struct engine *e);
 
-// Gives up this node's leadership, or its claim to it, on disconnecting. Call after updating
-// `e->join.phase`.
+// Handles a disconnection. Call after updating `e->join.phase`.
 void steady_link_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
 // Withdraws this node's leadership claim, or hands its leadership over. Call when the node is

@@ -96,11 +96,12 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
 }
 
 // Handles the agent's loss of its network connection by shortening the command's deadline, as if
-// the agent had died. The other nodes may learn that this node is gone, and take over early.
+// the agent had died. The other nodes may learn that this node is gone, and take over early. Where
+// they cannot, the agent has not ended the steady role (PROTOCOL.md L9).
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;
-    if (!role->is_strict) {
+    if (!role->is_strict && !(role->kind == ROLE_STEADY && role->is_held)) {
         shorten(role, now_ns);
     }
 }

@@ -117,7 +117,8 @@ static bool track_steady(struct steady_leader *steady, const struct actor_event 
         (type == ACTOR_EVENT_LEAVE && strcmp(event->member, steady->name) == 0)) {
         return set_steady(steady, "", group_state_reason_text(event->reason));
     }
-    if (type == ACTOR_EVENT_LINK_DOWN || type == ACTOR_EVENT_STRICT_LOST) {
+    bool loses_sight = type == ACTOR_EVENT_LINK_DOWN && strcmp(event->node, steady->name) != 0;
+    if (loses_sight || type == ACTOR_EVENT_STRICT_LOST) {
         return set_steady(steady, "",
                           type == ACTOR_EVENT_LINK_DOWN ? "this node is disconnected"
                                                         : "no majority");

@@ -252,7 +252,10 @@ void receive_link_change(struct link_group *handle, bool up)
     actor->unjoined = up ? transports_down(link) : 0;
     sealed_link_changed(actor, up);
     if (!up) {
-        actor->leader[0] = actor->steady_leader[0] = '\0';
+        actor->leader[0] = '\0';
+        if (strcmp(actor->steady_leader, link->config.name) != 0) {
+            actor->steady_leader[0] = '\0'; // this node's own role may outlast the disconnection
+        }
         explain_record_link_down(&actor->explain, explain_now(), link->down_reason);
         driver_step(actor, &input);
     }
