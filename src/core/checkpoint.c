@@ -76,6 +76,7 @@ static const struct field engine_fields[] = {
     FLAG(config.locked),
     TIME(config.lease_ns),
     TIME(config.steady_lease_ns),
+    FLAG(config.reports_sends),
     FLAG(config.echoes),
     FLAG(config.lingers),
     FLAG(config.lacks_presence),

@@ -163,13 +163,33 @@ void lease_schedule_heartbeat(struct engine *e)
 
 // --- Applying and reporting renewals -------------------------------------------------------------
 
+// An acknowledgement covers all earlier packets, but the report of a send covers only that one. A
+// late heartbeat needs no report, because it needs the deputy's confirmation.
+static bool has_left_host(const struct engine *e, const struct renewal *renewal)
+{
+    if (e->config.lease_ns > 0) {
+        return e->turn_lease.acked_ns >= renewal->sent_ns;
+    }
+    return !e->config.reports_sends || e->turn_lease.acked_ns == renewal->sent_ns ||
+           renewal->is_late;
+}
+
+// A heartbeat that the kernel has refused costs no traffic, and is soon tried again.
+static int64_t heartbeat_due_ns(const struct engine *e)
+{
+    const struct lease *lease = &e->lease;
+    bool was_refused = e->config.reports_sends && lease->newest.sent_ns != NEVER &&
+                       e->turn_lease.acked_ns < lease->newest.sent_ns;
+    return earlier(lease->send_ns, was_refused ? lease->sent_ns + e->params.gap_ns / 32 : NEVER);
+}
+
 static bool counts(const struct engine *e, const struct renewal *renewal)
 {
     const struct lease *lease = &e->lease;
-    bool is_acknowledged = e->config.lease_ns == 0 || e->turn_lease.acked_ns >= renewal->sent_ns;
     bool is_confirmed =
         lease->confirmed_by == renewal->deputy && lease->confirmed_seq >= renewal->seq;
-    return renewal->sent_ns != NEVER && is_acknowledged && (!renewal->is_late || is_confirmed);
+    return renewal->sent_ns != NEVER && has_left_host(e, renewal) &&
+           (!renewal->is_late || is_confirmed);
 }
 
 // Extends the lease, because the transport has acknowledged this renewal. The renewal also names
@@ -556,7 +576,7 @@ static void renew(struct engine *e, struct effects *fx)
     if (choose_deputy(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
         lease_schedule_heartbeat(e);
     }
-    if (e->now_ns >= lease->send_ns) {
+    if (e->now_ns >= heartbeat_due_ns(e)) {
         send_heartbeat(e, fx);
         count_renewals(e);
     }
@@ -597,6 +617,7 @@ int64_t lease_due_ns(const struct engine *e)
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {
+        at_ns = earlier(at_ns, heartbeat_due_ns(e));
         return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));
     }
     return earlier(earlier(at_ns, lease->counted.end_ns), ack_is_stale(e) ? NEVER : begin_ns(e));

@@ -4,6 +4,7 @@
 #include "driver.h"
 #include "lib/link/packet.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -185,6 +186,14 @@ size_t driver_encrypt(const struct actor *actor, const char *channel, uint8_t *p
     return seal_encrypt(link->seal, &context, &header, packet, len);
 }
 
+// Whether this host has refused a packet, as its firewall may. The excepted errors also occur when
+// the peer is dead, and must not keep the survivor from leading.
+static bool is_refusal(int error)
+{
+    return error != 0 && error != -EHOSTUNREACH && error != -ENETUNREACH &&
+           error != -EDESTADDRREQ && error != -ENOKEY;
+}
+
 void driver_send(struct actor *actor, const struct message *message, int64_t now_ns)
 {
     const struct actor_link *link = actor->link;
@@ -201,15 +210,19 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     const char *channel = message_uses_view_channel(message->type) ? actor->views : actor->group;
     len = driver_encrypt(actor, channel, packet, len);
     actor->beacons_sent += message->type == MESSAGE_PING;
+    bool is_renewal = message->type == MESSAGE_CLAIM || message->type == MESSAGE_BEAT;
     if (message->type == MESSAGE_PING) {
         actor->beacon = (struct send_window){now_ns, clock_boottime_ns()};
-    } else if (message->type == MESSAGE_CLAIM || message->type == MESSAGE_BEAT) {
+    } else if (is_renewal) {
         actor->renewal = (struct send_window){now_ns, clock_boottime_ns()};
     }
     int error = link->ops->send(link->transport, channel, packet, len);
     if (error != 0) {
         link_log(link, ACTOR_LOG_INFO, "%s: cannot send a packet: %s", actor->group,
                  strerror(-error));
+    }
+    if (is_renewal && !link->ops->proves && !is_refusal(error)) {
+        actor->accepted_ns = now_ns;
     }
 }
 
@@ -316,7 +329,7 @@ static void apply_effects(struct actor *actor, int64_t now_ns)
 
 // Runs one engine step and applies its effects. `received` is the raw packet if the input is a
 // message, and otherwise NULL.
-static void step_with(struct actor *actor, const struct input *input,
+static void step_once(struct actor *actor, const struct input *input,
                       const struct received_packet *received)
 {
     struct actor_link *link = actor->link;
@@ -334,6 +347,20 @@ static void step_with(struct actor *actor, const struct input *input,
     }
     driver_publish_roles(actor); // do this first: event callbacks may query the roles
     apply_effects(actor, input->now_ns);
+}
+
+// Like step_once(), but also reports a claim or heartbeat that a transport without acknowledgements
+// has accepted (PROTOCOL.md L3).
+static void step_with(struct actor *actor, const struct input *input,
+                      const struct received_packet *received)
+{
+    step_once(actor, input, received);
+    while (actor->accepted_ns != 0) {
+        const struct input ack = {
+            .type = INPUT_ACK, .now_ns = input->now_ns, .sent_ns = actor->accepted_ns};
+        actor->accepted_ns = 0;
+        step_once(actor, &ack, NULL);
+    }
 }
 
 // Passes the link's latest acknowledgement to the engine, with the time of its arrival, unless the
@@ -453,6 +480,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .enabled = config->enabled,
         .value = {config->value, config->value_len},
         .lease_ns = link_lease_ns(link),
+        .reports_sends = !link->ops->proves,
         .echoes = link->ops->echoes,
         .lingers = link->ops->lingers,
         .lacks_presence = lacks_presence(link),

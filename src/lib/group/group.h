@@ -119,6 +119,8 @@ struct actor {
     // When this node last sent a claim to the turn (`beacon`), and a claim or heartbeat for the
     // steady role (`renewal`).
     struct send_window beacon, renewal;
+    int64_t
+        accepted_ns; // send time of a renewal whose acceptance the engine has yet to learn, or 0
     uint8_t pending[REQUEST_COUNT], pending_count; // pending requests, oldest first
     struct request_args *args;                     // their arguments; NULL if there are none
     // When each of this node's roles (enum actor_roles) expires; 0: not held. Any thread may read
