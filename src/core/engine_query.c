@@ -4,6 +4,7 @@
 #include "core/base/predicates.h"
 #include "core/election/handover.h"
 #include "core/election/turn_lease.h"
+#include "core/lease/lease_waits.h"
 #include "core/lease/steady.h"
 #include "core/membership/node_cache.h"
 
@@ -23,6 +24,13 @@ int64_t engine_steady_until_ns(const struct engine *e)
 {
     return steady_until_ns(e);
 }
+
+#if CORE_HAS_LEASE
+int64_t engine_followed_until_ns(const struct engine *e)
+{
+    return lease_waits_leader_until_ns(e);
+}
+#endif
 
 int64_t engine_settled_until_ns(const struct engine *e)
 {

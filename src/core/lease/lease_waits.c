@@ -254,6 +254,13 @@ const struct lease_wait *lease_waits_leader(const struct engine *e)
     return NULL;
 }
 
+int64_t lease_waits_leader_until_ns(const struct engine *e)
+{
+    const struct lease_wait *wait = lease_waits_leader(e);
+    int64_t extra_ns = e->lease_waits.deputy == SELF ? 0 : e->params.gap_ns;
+    return wait != NULL ? wait->end_ns - extra_ns : 0;
+}
+
 int64_t lease_waits_timeout_ns(const struct engine *e)
 {
     int64_t at_ns = NEVER;

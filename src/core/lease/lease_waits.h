@@ -47,6 +47,9 @@ int64_t lease_waits_others_end_ns(const struct engine *e, bool is_forced);
 // The entry for the current leader's unexpired lease, or NULL.
 const struct lease_wait *lease_waits_leader(const struct engine *e);
 
+// Returns when the lease of that leader ends at the latest, or 0 if there is no such leader.
+int64_t lease_waits_leader_until_ns(const struct engine *e);
+
 // The earliest time at which a known leader's lease expires; NEVER if there is no such lease.
 int64_t lease_waits_timeout_ns(const struct engine *e);
 

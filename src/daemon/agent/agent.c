@@ -47,6 +47,13 @@ enum participation agent_group_participation(const struct agent_group *group)
                                                                 : PARTICIPATION_ENABLED;
 }
 
+const char *agent_group_steady_leader(const struct agent_group *group)
+{
+    char name[sizeof group->state.steady.name];
+    bool has_lease = actor_steady_leader(group->actor, name, sizeof name) > 0;
+    return has_lease && group->state.steady.name[0] != '\0' ? group->state.steady.name : NULL;
+}
+
 bool agent_group_only_listens(const struct agent_group *group)
 {
     unsigned ignored = group->settings->is_strict ? 0 : DISABLED_BY_HEALTH;

@@ -24,6 +24,9 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 // is joined.
 void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set);
 bool agent_group_is_enabled(const struct agent_group *group);
+// Returns the name of the steady leader, or NULL if there is none or its lease has ended.
+const char *agent_group_steady_leader(const struct agent_group *group);
+
 // Whether the library's node must be disabled. Outside strict groups a failed health check does not
 // need that, so the node stays a member.
 bool agent_group_only_listens(const struct agent_group *group);

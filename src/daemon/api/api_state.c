@@ -69,7 +69,7 @@ const char *api_state_leader(const struct agent_group *group)
 
 const char *api_state_steady(const struct agent_group *group)
 {
-    return group->state.steady.name[0] != '\0' ? group->state.steady.name : NULL;
+    return agent_group_steady_leader(group);
 }
 
 // Copies `keys` from an event to `to`. A missing key or a NULL event yields null.

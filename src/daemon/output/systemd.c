@@ -103,7 +103,7 @@ static const char *health_summary(struct service *service)
     struct agent *agent = service->agent;
     for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
-        if (group->state.steady.name[0] == '\0') {
+        if (agent_group_steady_leader(group) == NULL) {
             summary = "a group has no steady leader";
         }
         if (!agent_group_is_enabled(group)) {
@@ -124,7 +124,8 @@ static void notify_status(struct service *service)
     if (group == NULL) {
         return;
     }
-    const char *group_name = group->settings->name, *leader = group->state.steady.name;
+    const char *group_name = group->settings->name, *leader = agent_group_steady_leader(group);
+    leader = leader != NULL ? leader : "";
     int members = group->state.others + 1;
     if (!actor_link_is_up(link)) {
         snprintf(status, sizeof status, "%s: steady leader unknown; link down", group_name);
