@@ -225,6 +225,7 @@ static const struct field engine_fields[] = {
     DUE(lease.confirm_by_ns),
     FLAG(lease.is_extended),
     DUE(lease.release_ns),
+    DUE(lease.overtake_ns),
     FLAG(lease.has_met),
     TIME(lease.alone_ns),
     FLAG(lease.retains),

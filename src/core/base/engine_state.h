@@ -332,6 +332,8 @@ struct lease {
     int64_t release_ns;
     int64_t
         alone_ns; // the last time at which this node led without having known a member (rule L4)
+    // A higher epoch that was only reported is exceeded at this time; otherwise NEVER (rule L8).
+    int64_t overtake_ns;
     bool is_extended; // `confirm_by_ns` was extended for a successor that cannot lead yet
     bool has_met;     // this process has known another member
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)

@@ -19,7 +19,7 @@ static void reset(struct engine *e)
     lease->state = LEASE_IDLE;
     lease->counted = lease->oldest = lease->newest = no_renewal;
     lease->successor = lease->confirmed_by = NODE_ABSENT;
-    lease->send_ns = lease->confirm_by_ns = lease->release_ns = NEVER;
+    lease->send_ns = lease->confirm_by_ns = lease->release_ns = lease->overtake_ns = NEVER;
     lease->confirmed_ns = LONG_AGO_NS;
     lease->reported_ns = 0;
 }
@@ -505,9 +505,20 @@ static void handle_rival(struct engine *e, node_id rival, const struct message *
     if (e->lease.state == LEASE_LEADING && m->epoch > e->lease.epoch &&
         has_more_support(e, rival, m)) {
         emit_note(fx, NOTE_INCUMBENT, m->node);
+        e->lease.overtake_ns = NEVER;
     } else {
         emit_note(fx, NOTE_OTHER_LEADER, m->node);
         yield(e, UNTAG_HANDOVER, fx);
+    }
+}
+
+// The epoch may be that of another leader, who responds to a heartbeat. Exceeding it before rule L4
+// has decided between the two would restart the work of the one that stays.
+void lease_epoch_reported(struct engine *e, int64_t epoch)
+{
+    if (holds_lease(e) && epoch > highest_epoch(e) && e->lease.overtake_ns == NEVER) {
+        e->lease.overtake_ns = e->now_ns + deputy_timeout_ns(e);
+        lease_schedule_heartbeat(e);
     }
 }
 
@@ -568,7 +579,8 @@ static void renew(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
     lease->alone_ns = lease->has_met ? lease->alone_ns : e->now_ns;
-    if (highest_epoch(e) > lease->epoch) {
+    lease->overtake_ns = e->now_ns >= lease->overtake_ns ? NEVER : lease->overtake_ns;
+    if (highest_epoch(e) > lease->epoch && lease->overtake_ns == NEVER) {
         // Another leader has used a higher epoch, so switch to one that is higher still (rule L8).
         lease->epoch = epoch_next(e);
         lease->send_ns = e->now_ns;
@@ -617,7 +629,7 @@ int64_t lease_due_ns(const struct engine *e)
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
     if (holds_lease(e)) {
-        at_ns = earlier(at_ns, heartbeat_due_ns(e));
+        at_ns = earlier(at_ns, earlier(heartbeat_due_ns(e), lease->overtake_ns));
         return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));
     }
     return earlier(earlier(at_ns, lease->counted.end_ns), ack_is_stale(e) ? NEVER : begin_ns(e));

@@ -40,6 +40,9 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
 // Makes this node send a heartbeat soon if it is the leader, for example to answer a join message.
 void lease_schedule_heartbeat(struct engine *e);
 
+// Call before recording the epoch of a status message or member list (rule L8).
+void lease_epoch_reported(struct engine *e, int64_t epoch);
+
 // Call when the group's parameters have changed (rule V1).
 void lease_params_changed(struct engine *e);
 

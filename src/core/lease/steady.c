@@ -122,6 +122,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         // A restart or reconnection explains the member lists that the sender owes (rule L2).
         index_forget_misses(e, sender);
     } else if (!is_python_params(m)) {
+        lease_epoch_reported(e, m->epoch);
         epoch_raise(e, m->epoch);
     }
     if (m->type == MESSAGE_VERS && !is_python_params(m) && !m->left) {
