@@ -129,6 +129,19 @@ def runner_agent_dies(world: World) -> None:
     world.check_unless_stalled(witness.times("term"), "the command has logged no SIGTERM before its SIGKILL")
 
 
+@case(seconds=12, timing=Timing(10.0, 2.0))
+def restarted_runner_waits_for_old_command(world: World) -> None:
+    """The command ignores SIGTERM, and so outlives its killed runner by half a gap."""
+    node, witness = start_agent(world, "a"), Witness(world)
+    first = Runner(world, node, *witness.command)
+    witness.await_start()
+    first.process.kill()
+    world.wait("SIGTERM", 5, lambda: witness.times("term"))
+    second = Runner(world, node, *witness.command)
+    world.wait("the second command", 10, second.command)
+    check(not first.command(), "the command runs twice")
+
+
 @case(seconds=10, timing=STEADY)
 def runner_cannot_kill(world: World) -> None:
     """A command that has become another user is reported."""

@@ -6,6 +6,7 @@
 #include "cgroup.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
+#include "orphan.h"
 #include "os/timer.h"
 #include "process_tree.h"
 #include "runner_registration.h"
@@ -429,6 +430,9 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
     }
     runner.subscription.agent = &runner.agent;
     runner.subscription.context = &runner;
+    if (settings->kind != ROLE_LOCK) { // the agent holds a lock until its command is dead
+        orphan_await();
+    }
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     cgroup_create(&runner.cgroup);
     if (!supervisor_start(&runner.supervisor, &settings->task, &runner.cgroup)) {

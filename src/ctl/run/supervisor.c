@@ -3,6 +3,7 @@
 // orders and reads its reports.
 #include "supervisor.h"
 
+#include "orphan.h"
 #include "os/timer.h"
 #include "process_tree.h"
 
@@ -264,6 +265,9 @@ static void read_orders(struct watch *watch)
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
+        if (watch->is_busy) {
+            orphan_announce();
+        }
         limit_deadline(watch); // nothing reads the agent's events any more
         execute_order(watch, &(struct order){.kind = ORDER_STOP, .deadline = watch->deadline});
     }
