@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: MIT
+"""What members conclude from silence and disconnections (PROTOCOL.md H5, L3, L9, O1)."""
+
+from case_input import TOPIC, vers
+from case_links import key_options
+from case_service import await_leader, serve
+from case_udp import host_of, start_lan
+from cases import case
+from clock import check, check_duration, check_unless_stalled, now
+from ctl import ask, ctl, start_agent
+from world import STEADY, Timing, World
+
+DEFAULTS = Timing(10.0, 1.5)
+LONG_TURNS = Timing(600.0, 0.5)  # no member can miss a turn
+
+
+@case(seconds=22, timing=DEFAULTS)
+def job_outlasts_broker_restart_with_key(world: World) -> None:
+    """No presence notification counts in an encrypted group, so a disconnection ends no role."""
+    broker = world.start_broker()
+    nodes = [start_agent(world, name, *key_options(world)) for name in "ab"]
+    leader = world.await_event("steady", 15).node
+    service = serve(world, sorted(nodes, key=lambda node: node is not leader))
+    world.wait("both members", 10, lambda: all(world.events("join", node=node) for node in nodes))
+    down = broker.kill()
+    world.await_event("link-down", 5, down, leader)
+    broker.start()
+    up = world.await_event("link-up", 5, down, leader).mono
+    world.await_event("steady", 10, after=up + 3 * DEFAULTS.gap)
+    check_unless_stalled(service.history() == [f"start {leader.name}"] and not world.events("unsteady"),
+                         f"the job was interrupted by an outage of {up - down:.2f} s: {service.history()}",
+                         DEFAULTS.gap / 2, down)
+
+
+@case(seconds=8, timing=LONG_TURNS)
+def dead_member_leaves_on_udp(world: World) -> None:
+    """The leader and a follower both notice the death of another follower, and a living one stays."""
+    start_lan(world, "abc")
+    nodes = world.group("abc")
+    leader = world.await_event("steady", 10).node
+    dead, living = (node for node in nodes if node is not leader)
+    world.wait("all members", 10, lambda: all(len(world.events("join", node=node)) == 2 for node in nodes))
+    died = dead.kill()
+    for node in (leader, living):
+        left = world.await_event("leave", 6 * LONG_TURNS.gap, died, node)
+        check_unless_stalled((left["member"], left["reason"]) == (dead.name, "expired"), left.data, LONG_TURNS.gap, died)
+        check_duration(left.mono - died, 5.25 * LONG_TURNS.gap, f"{node.name} noticed it only later: {left.data}")
+
+
+@case(seconds=14, timing=STEADY)
+def leader_behind_own_firewall_ends(world: World) -> None:
+    """The leader's kernel refuses its heartbeats, so its role ends before the deputy's begins."""
+    world.overlap_allowed = float("inf")  # of turns, which need no acknowledgement on UDP
+    lan = start_lan(world, "ab")
+    world.group("ab")
+    old = world.await_event("steady", 10).node
+    world.await_event("steady-ping", 5)
+    blocked = now()
+    lan.host(host_of(lan, old, "ab")).run("nft", "-f", "-", given=(
+        "table inet mute { chain out { type filter hook output priority 0; meta l4proto udp drop; }; }\n"))
+    ended = world.await_event("unsteady", 5, blocked, old)
+    new = world.await_event("steady", 10, ended.mono, but=old)
+    world.await_event("steady", 10, new.mono + 4 * STEADY.gap, new.node)
+    check(not world.events("steady", ended.mono, old), f"{old.name} leads again although it cannot send")
+
+
+@case(seconds=12, timing=STEADY)
+def no_leader_is_named_after_its_lease(world: World) -> None:
+    """A disabled node sends nothing, and so cannot tell a frozen leader from a fault of its own connection."""
+    world.start_broker()
+    leader, other = await_leader(world, [start_agent(world, name, "--keepalive", "60") for name in "ab"])
+    check(ctl(other, "disable").returncode == 0, "the node cannot be disabled")
+    world.wait("the leader's name", 5, lambda: ask(other, "status")["groups"][0]["steady"] == leader.name)
+    leader.freeze()
+    world.wait("the end of the name", 3, lambda: ask(other, "status")["groups"][0]["steady"] is None)
+
+
+@case(seconds=8, timing=STEADY)
+def member_without_lease_is_an_error(world: World) -> None:
+    """A member of release 0.2.0 would elect a steady leader of its own."""
+    world.start_broker()
+    tap, node = world.tap(TOPIC), world.node("a")
+    world.await_event("link-up", 5)
+    tap.say(TOPIC, vers("old", 0, cycle=STEADY.cycle, gap=STEADY.gap, nonce=7, rules=3))
+    world.await_word(node, r"error: .*0\.2\.0.*upgrade that member \(old\)")
+    world.await_turns(2)
+    check(not world.events("steady"), "the node leads beside a member that cannot know of it")
