@@ -262,6 +262,8 @@ static const struct {
                         "leads too, but was isolated -> this node keeps the role"},
     [NOTE_SILENT_DEPUTY] = {EXPLAIN_STEADY, true,
                             "does not confirm heartbeats -> it is no longer the deputy"},
+    [NOTE_LACKS_LEASE] = {EXPLAIN_STEADY, true,
+                          "runs release 0.2.0 or older -> this node claims no steady role"},
 };
 
 // Whether this diagnostic means that the node it names is about to become the leader. The event
@@ -278,7 +280,8 @@ static void record_note(const struct recording *recording, enum note note, struc
     if (begins_turn(note)) {
         copy_name(recording->history->leader, node);
     }
-    const char *phrase = note_texts[note].phrase;
+    bool has_entry = (size_t)note < sizeof note_texts / sizeof *note_texts;
+    const char *phrase = has_entry ? note_texts[note].phrase : NULL;
     if (phrase != NULL && note_texts[note].has_name) {
         add_entry(recording, note_texts[note].topic, "%.*s %s", NAME(node), phrase);
     } else if (phrase != NULL) {
