@@ -354,7 +354,7 @@ const struct option_def options_table[] = {
      .argument = "WHEN",
      .words = takeovers,
      .help = "when to replace a leader that is reported gone: at-once, after-lease (one keepalive "
-             "later), or slot (when its turn has ended)",
+             "later), or slot (when its turn has ended); use the same on all members",
      .default_value = "at-once",
      .set_value = option_set_takeover},
     {.name = "tag",
