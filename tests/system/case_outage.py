@@ -83,5 +83,5 @@ def member_without_lease_is_an_error(world: World) -> None:
     world.await_event("link-up", 5)
     tap.say(TOPIC, vers("old", 0, cycle=STEADY.cycle, gap=STEADY.gap, nonce=7, rules=3))
     world.await_word(node, r"error: .*0\.2\.0.*upgrade that member \(old\)")
-    world.await_turns(2)
+    world.await_turns(1)  # which begins after a leader would
     check(not world.events("steady"), "the node leads beside a member that cannot know of it")

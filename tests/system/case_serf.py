@@ -138,7 +138,7 @@ def members_serf(world: World) -> None:
     check_said(world, [nodes[2]], "b", 0, "new", "lost", "returned")
 
 
-@case(seconds=60)
+@case(seconds=60, long_lease=True)
 def lost_agent_serf(world: World) -> None:
     """The holder's agent is killed with -9, long before the cycle is over: when the other agents
     have noticed, the holder is lost, and another one leads within 2 gap; when the agent is back, it
