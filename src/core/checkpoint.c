@@ -190,6 +190,7 @@ static const struct field engine_fields[] = {
     TIME(index.heard_ns),
     TIME(index.stale_until_ns),
     DUE(index.view_due_ns),
+    TIME(index.missed_ns),
     NODE(index.view_of),
     FLAG(index.reported_settling),
     TIME(view_timer.sent_ns),

@@ -252,6 +252,7 @@ struct index {
     int64_t heard_ns;       // when the last message from any node arrived
     int64_t stale_until_ns; // messages read before this time may have been queued for long
     int64_t view_due_ns;    // by when the current leader must have published its member list
+    int64_t missed_ns;      // when a member list last failed to arrive
     node_id view_of;        // the node that should publish the current turn's member list
     bool reported_settling;
 };

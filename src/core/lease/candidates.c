@@ -143,10 +143,12 @@ static bool has_missed_views(const struct engine *e, int turns)
     int64_t round = params_ring_size(&e->params) + 1;
     bool has_missed = false;
     int total = 0;
-    for (uint32_t i = 0; i < e->ranks.count; i++) {
-        node_id id = e->ranks.ids[i];
-        const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        if (node == NULL || node->viewless == 0) {
+    // The members beyond a blocked channel expire (rule H5), and so are not in the member list.
+    bool is_recent =
+        e->now_ns - e->index.missed_ns <= later(round, TOTAL_PERIODS_MIN) * cycle_max_ns(e);
+    for (uint32_t i = 0; i < e->nodes.count && is_recent; i++) {
+        const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
+        if (node->viewless == 0) {
             continue;
         }
         bool is_single = turns == 1 && node->viewless == 1;
