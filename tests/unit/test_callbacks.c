@@ -65,7 +65,8 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     void (*deed)(void) = on_tag;
     (void)context;
     (void)actor;
-    if (event->type == ACTOR_EVENT_SLOT || event->type == ACTOR_EVENT_ROSTER) {
+    if (event->type == ACTOR_EVENT_SLOT || event->type == ACTOR_EVENT_ROSTER ||
+        event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY) {
         return;
     }
     note("%s %s%s%s\n", event->group, actor_event_name(event->type),

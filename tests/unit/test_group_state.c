@@ -16,6 +16,7 @@ static int64_t ns(int64_t ms)
 static void tell(enum actor_event_type type, int64_t at_ms, const char *who)
 {
     group_state_event(&state, &(struct actor_event){.type = type,
+                                                    .node = "m",
                                                     .mono_ns = ns(at_ms),
                                                     .until_ns = ns(at_ms + TURN),
                                                     .cycle_ns = ns(CYCLE),

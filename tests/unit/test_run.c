@@ -97,6 +97,9 @@ START_TEST(a_lost_connection_leaves_half_a_gap)
     ck_assert_int_eq(role.until_ns, ns(3000));
     role_disconnect(&role, ns(2900));
     ck_assert_int_eq(role.until_ns, ns(3000));
+    tell("{\"event\": \"link-down\", \"group\": \"g\"}"); // the agent has kept the role
+    ck_assert_int_eq(role.until_ns, ns(3000));
+    tell("{\"event\": \"unsteady\", \"group\": \"g\", \"reason\": \"link\"}");
     tell("{\"event\": \"link-down\", \"group\": \"g\"}");
     ck_assert_int_eq(role.until_ns, ns(750));
 }
