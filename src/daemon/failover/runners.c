@@ -3,11 +3,10 @@
 // and hands the leadership to another node when placement.c decides so.
 #include "runners.h"
 
-#include "placement.h"
-
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "os/clock.h"
+#include "placement/placement.h"
 
 #include <jansson.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
 // Decides when the steady leader should hand the leadership to another member that is better able
 // to run the service (PROTOCOL.md L10). A "runner" is an `actorctl run` process, which runs a
 // command while its node leads. Reads no clock; times are CLOCK_BOOTTIME.
-#ifndef DAEMON_FAILOVER_PLACEMENT_H
-#define DAEMON_FAILOVER_PLACEMENT_H
+#ifndef PLACEMENT_PLACEMENT_H
+#define PLACEMENT_PLACEMENT_H
 
 #include <stdbool.h>
 #include <stdint.h>
