@@ -247,6 +247,15 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
     return best;
 }
 
+void placement_defer(struct placement *placement, const char *node, int64_t retry_ns)
+{
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        if (strcmp(placement->standbys[i].node, node) == 0) {
+            placement->standbys[i].retry_ns = retry_ns;
+        }
+    }
+}
+
 // Returns false if the `standbys` array is full, because `node` may then be able to run the service
 // although it has no entry.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns)

@@ -63,6 +63,9 @@ void placement_depart(struct placement *placement);
 // Returns the member to which this node should hand the leadership now, or NULL.
 struct standby *placement_successor(struct placement *placement, int64_t now_ns);
 
+// Keeps placement_successor() from returning `node` before `retry_ns`.
+void placement_defer(struct placement *placement, const char *node, int64_t retry_ns);
+
 // Whether handing the leadership to `node` would stop the service: this node leads and runs it, and
 // `node` is known to have no `actorctl run` process.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns);

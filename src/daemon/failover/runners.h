@@ -6,8 +6,7 @@
 #define DAEMON_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
-
-enum { RUNNER_ID_MAX = 32 };
+#include "placement/runner_table.h"
 
 struct runner_options {
     const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
@@ -24,15 +23,6 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
 // Call when a client's connection has closed. Does nothing unless an `actorctl run` process has
 // registered over that connection.
 void runners_disconnect(struct agent *agent, const void *connection);
-
-enum runner_report {
-    RUNNER_STARTED, // the runner has learned that this node leads, and starts its command
-    RUNNER_STOPPED, // the runner has learned that the leadership ended, and its command is dead
-    // With the following reports the runner itself exits, and its command is dead.
-    RUNNER_LEFT,     // the runner was asked to stop
-    RUNNER_FINISHED, // the command has ended by itself with status 0
-    RUNNER_FAILED    // the command has ended by itself with an error or a signal
-};
 
 // Records what an `actorctl run` process reports about its command. Returns false if no process
 // with this ID is registered in the group.

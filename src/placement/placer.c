@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: MIT
+#include "placer.h"
+#include "util/time_units.h"
+
+#include <stddef.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define ANNOUNCE_NS (2 * NS_PER_S) // time for a new member's runner to register and be announced
+#define POLL_NS \
+    (100 * NS_PER_MS) // how often a leader that cannot run its service seeks a successor
+
+enum {
+    MEMBERS_PER_CYCLE = 16, // the interval of announcements grows by one cycle per 16 members
+    IDLE_PERIODS = 30,      // announcements are this much rarer while the service runs
+};
+
+void placer_init(struct placer *placer)
+{
+    *placer = (struct placer){.review_ns = PLACEMENT_NEVER, .announce_ns = PLACEMENT_NEVER};
+}
+
+static void count_runners(struct placer *placer, const struct runner_table *table,
+                          const struct group_view *group)
+{
+    int count = runner_table_count(table, group->name, placer->placement.runners);
+    placement_set_runners(&placer->placement, count, group->now_ns);
+}
+
+// --- Announcements -------------------------------------------------------------------------------
+
+static void announce_now(struct placer *placer)
+{
+    placer->announce_ns = 0;
+    placer->repeats = true;
+}
+
+static bool leader_has_runners(const struct placer *placer, const struct group_view *group)
+{
+    return group->is_steady || placement_is_able(&placer->placement, group->leader, group->now_ns);
+}
+
+// Announces the number of local runners, if that is due. A disabled node reports 0. Nothing is sent
+// in a group where no node has a runner.
+static void announce(struct placer *placer, const struct group_view *group, uint32_t members,
+                     struct placer_effects *fx)
+{
+    int64_t now_ns = group->now_ns;
+    int count = group->is_enabled ? placer->placement.runners : 0;
+    if (count != placer->announced) {
+        announce_now(placer);
+    }
+    if (now_ns < placer->announce_ns) {
+        return;
+    }
+    int64_t period_ns = group->cycle_ns * (1 + members / MEMBERS_PER_CYCLE);
+    int64_t idle_ns = IDLE_PERIODS * period_ns;
+    bool is_repetition = placer->announce_ns >= placer->sent_ns + period_ns;
+    if (is_repetition && now_ns < placer->sent_ns + idle_ns && leader_has_runners(placer, group)) {
+        placer->announce_ns = now_ns + period_ns;
+        return;
+    }
+    fx->announces = true;
+    fx->announcement = (struct announcement){
+        .count = count,
+        .prefer = group->prefer,
+        .backoff_ms = (int)(MAX(placer->placement.backoff_end_ns - now_ns, 0) / NS_PER_MS),
+        .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX)};
+    placer->announced = count;
+    placer->sent_ns = now_ns;
+    placer->announce_ns = placer->repeats ? now_ns + group->gap_ns / 2
+                          : count > 0     ? now_ns + period_ns
+                                          : PLACEMENT_NEVER;
+    placer->repeats = false;
+}
+
+static void receive_announcement(struct placer *placer, const struct group_view *group,
+                                 const struct placer_input *input)
+{
+    const struct announcement *heard = &input->announcement;
+    struct standby standby = {.runners = heard->count,
+                              .prefer = heard->prefer,
+                              .backoff_end_ns = group->now_ns + heard->backoff_ms * NS_PER_MS,
+                              .expires_ns = group->now_ns + heard->for_ms * NS_PER_MS};
+    memcpy(standby.node, input->node, MIN(strlen(input->node), sizeof standby.node - 1));
+    bool had_runners = leader_has_runners(placer, group);
+    placement_update_standby(&placer->placement, &standby, group->now_ns);
+    if (had_runners && !leader_has_runners(placer, group) && placer->announced > 0) {
+        // The leader can no longer run the service. Tell it again that this node can, because it
+        // may have missed or forgotten the last announcement.
+        announce_now(placer);
+    }
+}
+
+// --- Hand-over -----------------------------------------------------------------------------------
+
+static const char *hand_over_cause(const struct placement *placement, int64_t now_ns)
+{
+    return placement->is_departing ? "this agent is stopping"
+           : now_ns < placement->backoff_end_ns
+               ? "a command has failed on this node"
+               : "no runner (actorctl run, vip or unit) is connected on this node";
+}
+
+// Requests a hand-over to a better member, if there is one and no hand-over is in progress.
+static void seek_successor(struct placer *placer, const struct group_view *group,
+                           struct placer_effects *fx)
+{
+    if (group->now_ns < placer->move_ns) {
+        return;
+    }
+    struct standby *successor = placement_successor(&placer->placement, group->now_ns);
+    fx->hands_over = successor != NULL || placer->may_ask_any;
+    fx->cause = hand_over_cause(&placer->placement, group->now_ns);
+    if (successor != NULL) {
+        successor->retry_ns = group->now_ns + group->gap_ns;
+        memcpy(fx->successor, successor->node, sizeof fx->successor);
+    } else {
+        placer->may_ask_any = false;
+    }
+}
+
+// The next attempt waits until the library has given up on this one, which it does if the successor
+// does not answer within 2.125 gap (rule L5).
+static void await_hand_over(struct placer *placer, const struct group_view *group, const char *node)
+{
+    placer->move_ns = group->now_ns + 9 * group->gap_ns / 4;
+    placement_defer(&placer->placement, node,
+                    placer->placement.is_departing ? placer->move_ns
+                                                   : group->now_ns + 4 * group->gap_ns);
+}
+
+static bool has_service(const struct group_view *group)
+{
+    return group->is_steady && group->retains_lease && group->is_enabled;
+}
+
+static void depart(struct placer *placer, const struct group_view *group, struct placer_effects *fx)
+{
+    if (!has_service(group)) {
+        return;
+    }
+    if (!placer->placement.is_departing) {
+        placement_depart(&placer->placement);
+        placer->depart_ns = group->now_ns + 9 * group->gap_ns / 2;
+    }
+    if (group->now_ns < placer->depart_ns) {
+        // Without a runner, hooks control the service, so any candidate can take it over.
+        placer->may_ask_any = placer->placement.runners == 0;
+        seek_successor(placer, group, fx);
+    }
+}
+
+bool placer_awaits_successor(const struct placer *placer, const struct group_view *group)
+{
+    bool expects_runner =
+        placer->placement.runners > 0 && group->now_ns < placer->joined_ns + ANNOUNCE_NS;
+    return has_service(group) && group->now_ns < placer->depart_ns &&
+           (group->now_ns < placer->move_ns || expects_runner);
+}
+
+// --- Steps ---------------------------------------------------------------------------------------
+
+static void review(struct placer *placer, struct runner_table *table,
+                   const struct group_view *group, uint32_t members, struct placer_effects *fx)
+{
+    int64_t next_ns = runner_table_expire(table, group, &fx->unresponsive);
+    count_runners(placer, table, group);
+    announce(placer, group, members, fx);
+    placer->may_ask_any = false;
+    seek_successor(placer, group, fx);
+    fx->is_suspended = !placement_may_preempt(&placer->placement, group->now_ns);
+    fx->changes_preemption = fx->is_suspended != placer->is_suspended;
+    placer->is_suspended = fx->is_suspended;
+    if (placement_is_unsettled(&placer->placement, group->now_ns)) {
+        next_ns = MIN(next_ns, group->now_ns + POLL_NS);
+    }
+    placer->review_ns = MIN(next_ns, placer->announce_ns);
+}
+
+static void follow_role(struct placer *placer, struct runner_table *table,
+                        const struct group_view *group, int64_t until_ns)
+{
+    if (group->is_steady) {
+        placer->until_ns = until_ns;
+    } else {
+        placer->move_ns = 0;
+    }
+    runner_table_follow_role(table, group, placer->until_ns);
+    placement_set_leader(&placer->placement, group->is_steady, group->now_ns);
+}
+
+// Tracks the leader, and repeats this node's announcement when others may have missed it. A new
+// leader must learn which nodes can run the service, and the other members must learn if the leader
+// cannot.
+static void follow_event(struct placer *placer, struct runner_table *table,
+                         const struct group_view *group, const struct placer_input *event)
+{
+    bool is_steady = event->type == PLACER_STEADY;
+    bool is_new_leader =
+        (is_steady || event->type == PLACER_OTHER_LEADER) && event->epoch != placer->epoch;
+    bool has_standbys = placement_has_standbys(&placer->placement, group->now_ns);
+    if (is_steady || event->type == PLACER_UNSTEADY) {
+        follow_role(placer, table, group, event->until_ns);
+    } else if (event->type == PLACER_LEAVE) {
+        placement_forget(&placer->placement, event->node);
+        placer->move_ns = placer->placement.is_departing ? 0 : placer->move_ns;
+    } else if (event->type == PLACER_JOIN) {
+        placer->joined_ns = group->now_ns;
+    }
+    if (is_new_leader) {
+        placer->epoch = event->epoch;
+    }
+    bool has_audience = is_new_leader || event->type == PLACER_LINK_UP ||
+                        (event->type == PLACER_JOIN && group->is_steady);
+    if ((has_audience && placer->announced > 0) || (is_new_leader && is_steady && has_standbys)) {
+        announce_now(placer);
+    }
+    if (has_standbys || runner_table_next(table, group->name, -1) >= 0 || placer->is_suspended) {
+        placer->review_ns = 0;
+    }
+}
+
+void placer_step(struct placer *placer, struct runner_table *table, const struct group_view *group,
+                 const struct placer_input *input, struct placer_effects *effects)
+{
+    *effects = (struct placer_effects){0};
+    switch (input->type) {
+    case PLACER_REVIEW:
+        review(placer, table, group, input->members, effects);
+        return;
+    case PLACER_DEPART:
+        depart(placer, group, effects);
+        return;
+    case PLACER_ACCEPTED:
+        await_hand_over(placer, group, input->node);
+        return;
+    case PLACER_REFUSED:
+        seek_successor(placer, group, effects);
+        return;
+    case PLACER_ANNOUNCEMENT:
+        receive_announcement(placer, group, input);
+        break;
+    case PLACER_RUNNERS_CHANGED:
+        break;
+    case PLACER_COMMAND_FINISHED:
+    case PLACER_COMMAND_FAILED:
+        placement_command_ended(&placer->placement, input->type == PLACER_COMMAND_FAILED,
+                                group->now_ns);
+        count_runners(placer, table, group);
+        announce_now(placer);
+        break;
+    case PLACER_STEADY:
+    case PLACER_UNSTEADY:
+    case PLACER_OTHER_LEADER:
+    case PLACER_JOIN:
+    case PLACER_LEAVE:
+    case PLACER_LINK_UP:
+    case PLACER_OTHER_EVENT:
+        follow_event(placer, table, group, input);
+        return;
+    }
+    placer->review_ns = 0;
+}

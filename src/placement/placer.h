@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: MIT
+// The placer: the state machine of PROTOCOL.md L10 for one group of one agent. It decides when to
+// announce the local runners, when to hand the steady role to the member that placement.h chooses,
+// and how long a stopping agent waits for a successor. It reads no clock and allocates nothing.
+#ifndef PLACEMENT_PLACER_H
+#define PLACEMENT_PLACER_H
+
+#include "placement.h"
+#include "runner_table.h"
+
+enum { ANNOUNCEMENT_NUMBER_MAX = 2000000000 };
+
+// The numbers of a `runners:` message, each from 0 to ANNOUNCEMENT_NUMBER_MAX.
+struct announcement {
+    int count, prefer, backoff_ms, for_ms;
+};
+
+struct placer {
+    struct placement placement;
+    int64_t review_ns;   // the deadline: when PLACER_REVIEW is due; 0: at once
+    int64_t until_ns;    // end of this node's last lease as the steady leader
+    uint64_t epoch;      // fencing token of the last leader seen; a change means a new leader
+    int64_t move_ns;     // a hand-over is in progress until then
+    int64_t joined_ns;   // when a member last joined
+    int64_t depart_ns;   // a stopping agent waits for a successor until then
+    int announced;       // number of local runners, as last announced
+    int64_t announce_ns; // when the next announcement is due
+    int64_t sent_ns;     // when the last announcement was sent
+    bool repeats;        // a changed announcement is sent a second time, in case of loss
+    bool is_suspended;   // this node refrains from preempting a lower-priority leader
+    bool may_ask_any;    // if no member with a runner accepts, any candidate is asked
+};
+
+enum placer_input_type {
+    PLACER_REVIEW, // `review_ns` has passed; an early review is harmless; field: members
+    PLACER_DEPART, // the agent is stopping; repeat while placer_awaits_successor() is true
+    // The answers to a hand-over in the previous step's effects; field: node.
+    PLACER_ACCEPTED,
+    PLACER_REFUSED,
+    PLACER_ANNOUNCEMENT,    // fields: node, announcement
+    PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected
+    PLACER_COMMAND_FINISHED,
+    PLACER_COMMAND_FAILED,
+    // Events of the group.
+    PLACER_STEADY, // fields: epoch, until_ns
+    PLACER_UNSTEADY,
+    PLACER_OTHER_LEADER, // field: epoch
+    PLACER_JOIN,
+    PLACER_LEAVE, // field: node
+    PLACER_LINK_UP,
+    PLACER_OTHER_EVENT,
+};
+
+struct placer_input {
+    enum placer_input_type type;
+    const char *node;
+    uint32_t members;
+    uint64_t epoch;
+    int64_t until_ns;
+    struct announcement announcement;
+};
+
+struct placer_effects {
+    uint32_t unresponsive; // a bit for each entry of the runner table that is newly unresponsive
+    bool announces;        // broadcast `announcement`
+    struct announcement announcement;
+    bool changes_preemption; // suspend or resume preemption, according to `is_suspended`
+    bool is_suspended;
+    // Request a hand-over to `successor` ("": any candidate), and answer with the next input.
+    bool hands_over;
+    char successor[65];
+    const char *cause; // static text for the log
+};
+
+void placer_init(struct placer *placer);
+
+// Handles one input and overwrites `effects`. Only PLACER_REVIEW, PLACER_DEPART and PLACER_REFUSED
+// have effects, so the other inputs may be given from within a callback of the library.
+void placer_step(struct placer *placer, struct runner_table *table, const struct group_view *group,
+                 const struct placer_input *input, struct placer_effects *effects);
+
+// Whether a stopping agent should keep its service running, because a successor may yet confirm.
+// That ends 4.5 gap after the first PLACER_DEPART at the latest.
+bool placer_awaits_successor(const struct placer *placer, const struct group_view *group);
+
+#endif

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: MIT
+#include "runner_table.h"
+#include "util/time_units.h"
+
+#include <stddef.h>
+#include <string.h>
+#include <sys/param.h>
+
+// The minimum time for a runner to report its command's start.
+#define CONFIRM_MIN_NS (2 * NS_PER_S)
+
+int runner_table_next(const struct runner_table *table, const char *group, int after)
+{
+    for (int i = after + 1; i < RUNNERS_MAX; i++) {
+        if (table->list[i].id[0] != '\0' && strcmp(table->list[i].group, group) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+struct runner_entry *runner_table_find(struct runner_table *table, const char *group,
+                                       const char *id)
+{
+    for (int i = -1; (i = runner_table_next(table, group, i)) >= 0;) {
+        if (strcmp(table->list[i].id, id) == 0) {
+            return &table->list[i];
+        }
+    }
+    return NULL;
+}
+
+static bool has_expired(const struct runner_entry *runner, int64_t now_ns)
+{
+    return runner->connection == NULL && now_ns >= runner->expires_ns;
+}
+
+static struct runner_entry *find_free(struct runner_table *table, int64_t now_ns)
+{
+    for (struct runner_entry *item = table->list; item < table->list + RUNNERS_MAX; item++) {
+        if (item->id[0] == '\0' || has_expired(item, now_ns)) {
+            *item = (struct runner_entry){0};
+            return item;
+        }
+    }
+    return NULL;
+}
+
+int runner_table_add(struct runner_table *table, const struct group_view *group,
+                     const struct runner_entry *runner)
+{
+    struct runner_entry *item = runner_table_find(table, group->name, runner->id);
+    item = item != NULL ? item : find_free(table, group->now_ns);
+    if (item == NULL) {
+        return -1;
+    }
+    memcpy(item->id, runner->id, sizeof item->id);
+    memcpy(item->group, group->name, MIN(strlen(group->name), sizeof item->group - 1));
+    item->grace_ns = runner->grace_ns;
+    item->is_once = runner->is_once;
+    item->connection = runner->connection;
+    item->is_engaged |= group->is_steady;
+    item->is_unresponsive = false;
+    return (int)(item - table->list);
+}
+
+// If the command may still be running, the entry is kept for one gap. The command can outlive the
+// runner, or its connection, by at most half that time.
+void runner_table_disconnect(struct runner_entry *runner, const struct group_view *group)
+{
+    if (runner->is_engaged && group != NULL) {
+        runner->connection = NULL;
+        runner->expires_ns = group->now_ns + group->gap_ns;
+    } else {
+        *runner = (struct runner_entry){0};
+    }
+}
+
+bool runner_table_report(struct runner_entry *runner, const struct group_view *group,
+                         enum runner_report report)
+{
+    bool is_outcome = !runner->is_once && (report == RUNNER_FINISHED || report == RUNNER_FAILED);
+    runner->is_unresponsive = false;
+    runner->confirm_by_ns = 0;
+    runner->has_started = report == RUNNER_STARTED;
+    if (report == RUNNER_STOPPED) {
+        runner->is_engaged = group->is_steady; // a new leadership may have restarted the command
+    } else if (report != RUNNER_STARTED) {
+        *runner = (struct runner_entry){0};
+    }
+    return is_outcome;
+}
+
+// A deadline is never before the end of the last lease, because the command of a frozen runner may
+// run until then.
+void runner_table_follow_role(struct runner_table *table, const struct group_view *group,
+                              int64_t until_ns)
+{
+    for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
+        struct runner_entry *item = &table->list[i];
+        int64_t grace_ns = item->grace_ns >= 0 ? item->grace_ns : group->gap_ns;
+        item->is_engaged |= group->is_steady;
+        item->stop_by_ns =
+            MAX(until_ns, item->is_unresponsive ? 0 : group->now_ns + grace_ns + group->gap_ns);
+    }
+}
+
+static int64_t expire(struct runner_entry *runner, const struct group_view *group)
+{
+    if (has_expired(runner, group->now_ns)) {
+        *runner = (struct runner_entry){0};
+        return PLACEMENT_NEVER;
+    }
+    if (runner->connection == NULL) {
+        return runner->expires_ns;
+    }
+    if (!group->is_steady || runner->has_started || runner->is_unresponsive) {
+        runner->confirm_by_ns = 0;
+        return PLACEMENT_NEVER;
+    }
+    if (runner->confirm_by_ns == 0) {
+        runner->confirm_by_ns = group->now_ns + MAX(2 * group->gap_ns, CONFIRM_MIN_NS);
+    }
+    runner->is_unresponsive = group->now_ns >= runner->confirm_by_ns;
+    return runner->confirm_by_ns;
+}
+
+int64_t runner_table_expire(struct runner_table *table, const struct group_view *group,
+                            uint32_t *unresponsive)
+{
+    int64_t next_ns = PLACEMENT_NEVER;
+    for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
+        bool was_unresponsive = table->list[i].is_unresponsive;
+        int64_t item_ns = expire(&table->list[i], group);
+        next_ns = MIN(next_ns, item_ns);
+        *unresponsive |= (uint32_t)(table->list[i].is_unresponsive && !was_unresponsive) << i;
+    }
+    return next_ns;
+}
+
+int runner_table_count(const struct runner_table *table, const char *group, int before)
+{
+    int count = 0, connected = 0;
+    for (int i = -1; (i = runner_table_next(table, group, i)) >= 0;) {
+        const struct runner_entry *item = &table->list[i];
+        bool is_able = !item->is_once && !item->is_unresponsive;
+        count += is_able;
+        connected += is_able && item->connection != NULL;
+    }
+    return MAX(connected, MIN(count, before));
+}
+
+int64_t runner_table_stop_ns(const struct runner_entry *runner, int64_t until_ns)
+{
+    return runner->is_engaged && runner->connection != NULL ? MIN(until_ns, runner->stop_by_ns) : 0;
+}
+
+int64_t runner_table_busy_until_ns(const struct runner_table *table, const char *group)
+{
+    int64_t until_ns = 0;
+    for (int i = -1; (i = runner_table_next(table, group, i)) >= 0;) {
+        if (table->list[i].is_engaged) {
+            until_ns = MAX(until_ns, table->list[i].stop_by_ns);
+        }
+    }
+    return until_ns;
+}

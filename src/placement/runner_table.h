@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+// The runners (`actorctl run`, `unit` or `vip`) that have registered with one agent, and the
+// deadlines by which they must start and stop their commands (PROTOCOL.md L7, L10). Reads no clock.
+#ifndef PLACEMENT_RUNNER_TABLE_H
+#define PLACEMENT_RUNNER_TABLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define PLACEMENT_NEVER INT64_MAX
+
+enum { RUNNERS_MAX = 32, RUNNER_ID_MAX = 32 };
+
+// The state of a group in this agent, at the time of a decision.
+struct group_view {
+    const char *name;
+    int64_t now_ns, gap_ns, cycle_ns;
+    bool is_steady;     // this node is the steady leader
+    bool is_enabled;    // this node is neither disabled nor unhealthy
+    bool retains_lease; // a runner or hook depends on the role
+    int prefer;
+    const char *leader; // the steady leader's name, or ""
+};
+
+enum runner_report {
+    RUNNER_STARTED, // the runner has learned that this node leads, and starts its command
+    RUNNER_STOPPED, // the runner has learned that the leadership ended, and its command is dead
+    // With the following reports the runner itself exits, and its command is dead.
+    RUNNER_LEFT,     // the runner was asked to stop
+    RUNNER_FINISHED, // the command has ended by itself with status 0
+    RUNNER_FAILED    // the command has ended by itself with an error or a signal
+};
+
+// An entry refers to its group by name, because a reload may leave and rejoin the group.
+struct runner_entry {
+    char id[RUNNER_ID_MAX + 1]; // "": unused entry
+    char group[65];
+    int64_t grace_ns; // time for the command to stop; negative: the gap
+    bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
+    void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
+    int64_t expires_ns;
+    bool is_engaged;       // the runner was told that this node leads; its command may be running
+    bool has_started;      // the runner has reported that it started its command
+    bool is_unresponsive;  // the runner did not report the start of its command in time
+    int64_t confirm_by_ns; // deadline for reporting the command's start; 0: none is expected
+    int64_t stop_by_ns;    // deadline for the command to stop after the leadership ends
+};
+
+// Zero-initialize before use.
+struct runner_table {
+    struct runner_entry list[RUNNERS_MAX];
+};
+
+// Returns the index of the group's first runner after index `after` (-1 to begin), or -1.
+int runner_table_next(const struct runner_table *table, const char *group, int after);
+
+// Registers a runner with the `id`, `grace_ns`, `is_once` and `connection` of `runner`. A known ID
+// is a runner that has reconnected. Returns the index, or -1 if the table is full.
+int runner_table_add(struct runner_table *table, const struct group_view *group,
+                     const struct runner_entry *runner);
+
+// Records that the runner's connection has closed. `group` is NULL if the agent has left the group.
+void runner_table_disconnect(struct runner_entry *runner, const struct group_view *group);
+
+// Returns the group's runner with this ID, or NULL.
+struct runner_entry *runner_table_find(struct runner_table *table, const char *group,
+                                       const char *id);
+
+// Records a report. Returns whether it is a command's outcome, which the placer must be given.
+bool runner_table_report(struct runner_entry *runner, const struct group_view *group,
+                         enum runner_report report);
+
+// Updates the stop deadlines when this node gains, renews or loses the role. `until_ns` is the end
+// of its last lease.
+void runner_table_follow_role(struct runner_table *table, const struct group_view *group,
+                              int64_t until_ns);
+
+// Removes the runners that have stayed disconnected, and marks those that have not started their
+// commands in time, with a bit for each in `*unresponsive`. Returns the time of the next check.
+int64_t runner_table_expire(struct runner_table *table, const struct group_view *group,
+                            uint32_t *unresponsive);
+
+// Returns how many of the group's runners are able to run their command. A disconnected one counts
+// until its entry expires, but only up to `before`, the previous result: a new process replaces it.
+int runner_table_count(const struct runner_table *table, const char *group, int before);
+
+// Returns the deadline to send to a runner while the lease is retained until `until_ns`, or 0 if
+// the runner needs none. The agent does not wait beyond the runner's grace period.
+int64_t runner_table_stop_ns(const struct runner_entry *runner, int64_t until_ns);
+
+// Returns until when a command of the group may be running after the role has ended, or 0.
+int64_t runner_table_busy_until_ns(const struct runner_table *table, const char *group);
+
+#endif
