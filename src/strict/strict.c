@@ -23,7 +23,7 @@ static void on_poll(void *context, int64_t now_ns)
     reads_poll(&s->reads, now_ns);
     calls_poll(&s->calls, now_ns);
     strict_poll_leader(s, now_ns);
-    strict_poll_handover(s);
+    strict_step_role(s, (struct leadership_input){.type = LEADERSHIP_POLL}, "handover");
     admin_poll(s, now_ns);
     strict_poll_create(s, now_ns);
     s->is_in_callback = false;
@@ -181,6 +181,7 @@ static void init_membership(struct actor_strict *s)
 static void init_modules(struct actor_strict *s)
 {
     int64_t response_timeout_ns = 2 * s->config.election_ns;
+    s->role.election_ns = s->config.election_ns;
     init_membership(s);
     calls_init(&s->calls, s->replica, actor_link_name(s->actor->link), response_timeout_ns);
     leader_rpc_init(&s->rpc, s->replica, on_rpc_response, admit, s);

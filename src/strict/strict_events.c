@@ -55,42 +55,45 @@ static const char *reason_of(enum raft_lease_end cause)
     return "lease";
 }
 
-void strict_emit_untag(struct actor_strict *s, const char *reason)
+bool strict_step_role(struct actor_strict *s, struct leadership_input input, const char *reason)
 {
-    if (s->is_tagged) {
-        s->is_tagged = false;
+    struct leadership_effects fx;
+    input.now_ns = replica_now_ns();
+    input.retains_lease = s->actor->retains_lease;
+    leadership_step(&s->role, replica_raft(s->replica), &input, &fx);
+    if (fx.changes_retention) {
+        replica_input(s->replica,
+                      (struct raft_input){.type = RAFT_IN_RETAIN, .is_retained = fx.is_retained});
+        return strict_step_role(s, input, reason);
+    }
+    if (fx.is_cancelled) {
+        strict_log(s, ACTOR_LOG_WARNING,
+                   "the successor does not respond, so this member stays the leader (see actorctl "
+                   "strict status)");
+    }
+    if (fx.held_ns != 0) {
+        emit_tag(s, fx.begins, fx.held_ns);
+    }
+    if (fx.ends) {
         strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_UNSTEADY, .reason = reason});
         strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_UNTAG, .reason = reason});
     }
-}
-
-void strict_emit_stopping(struct actor_strict *s, int64_t until_ns)
-{
-    s->is_stopping = until_ns != 0;
-    s->is_released &= s->is_stopping;
-    strict_emit(s, (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = until_ns});
-}
-
-// Tells the application that this member's leadership has started or was extended. Raft may also
-// elect a member that the application has disabled; no events are emitted in that case.
-static void extend_role(struct actor_strict *s, int64_t until_ns)
-{
-    bool is_new = !s->is_tagged;
-    if (s->is_stopping) {
-        strict_emit_stopping(s, until_ns);
-    } else if (!s->is_disabled && raft_lease_until_ns(replica_raft(s->replica)) != 0) {
-        s->is_tagged = true;
-        emit_tag(s, is_new, until_ns);
+    if (fx.reports_stopping) {
+        strict_emit(s,
+                    (struct actor_event){.type = ACTOR_EVENT_STOPPING, .until_ns = fx.stopping_ns});
     }
+    if (!fx.transfers) {
+        return !fx.is_refused;
+    }
+    enum raft_result result = replica_input(
+        s->replica, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = fx.successor});
+    strict_step_role(s, (struct leadership_input){.type = LEADERSHIP_TRANSFERRED}, reason);
+    return result == RAFT_ACCEPTED;
 }
 
 void strict_end_role(struct actor_strict *s, const char *reason)
 {
-    s->is_handing_over = false;
-    strict_emit_untag(s, reason);
-    if (s->is_stopping) {
-        strict_emit_stopping(s, 0);
-    }
+    strict_step_role(s, (struct leadership_input){.type = LEADERSHIP_END}, reason);
 }
 
 // --- The cluster ---------------------------------------------------------------------------------
@@ -199,7 +202,8 @@ void strict_on_effect(void *context, const struct raft_effect *effect)
     switch (effect->type) {
     case RAFT_LEASE_ACQUIRED:
     case RAFT_LEASE_RENEWED:
-        extend_role(s, effect->until_ns);
+        strict_step_role(
+            s, (struct leadership_input){LEADERSHIP_LEASE, .until_ns = effect->until_ns}, NULL);
         return;
     case RAFT_LEASE_ENDED:
         strict_end_role(s, reason_of(effect->why));

@@ -6,6 +6,7 @@
 
 #include "lib/group/group.h"
 #include "os/ratelimit.h"
+#include "raft/leadership.h"
 #include "strict/client/locks.h"
 #include "strict/client/reads.h"
 #include "strict/cluster/membership.h"
@@ -53,19 +54,10 @@ struct actor_strict {
     // Until this time, wait for the leader's name instead of reporting the leader by its id.
     int64_t unnamed_until_ns;
     struct ratelimit foreign_log;
-    bool is_tagged, is_ready, is_lost, is_in_callback;
+    bool is_ready, is_lost, is_in_callback;
     bool wants_solo;  // actor_strict_solo() was called, and waits for the store to become idle
     bool has_created; // the cluster requested by actor_strict_create() has been created
-    bool is_disabled; // the application has disabled this node, so it must give up any leadership
-    bool is_handing_over; // a hand-over to `successor` was requested
-    uint64_t successor;   // id of the member to hand over to; 0: the most up-to-date voter
-    int64_t asked_ns;     // when the hand-over was requested
-    bool is_retained;     // the last value of RAFT_IN_RETAIN
-    // A hand-over of leadership is waiting: the application was told to stop, and this member
-    // remains leader until the application has finished its work (rule L7).
-    bool is_stopping;
-    // The application has finished its work as leader, so the hand-over may proceed.
-    bool is_released;
+    struct leadership role;
 };
 
 // Takes the mutex shared with the event loop until the end of the enclosing scope, because after
@@ -79,10 +71,9 @@ struct raft_members strict_members(const struct actor_strict *s);
 void strict_log(void *context, int level, const char *text);
 // Emits an event with the Raft term added.
 void strict_emit(struct actor_strict *s, struct actor_event event);
-void strict_emit_untag(struct actor_strict *s, const char *reason);
-// Emits the `stopping` event, which tells an outgoing leader that it may finish its work until
-// `until_ns`. 0 means that its time is up.
-void strict_emit_stopping(struct actor_strict *s, int64_t until_ns);
+// Passes an input to `role`, and executes the effects. `reason` is reported if the role ends.
+// Returns false if a hand-over is refused.
+bool strict_step_role(struct actor_strict *s, struct leadership_input input, const char *reason);
 void strict_end_role(struct actor_strict *s, const char *reason);
 void strict_poll_leader(struct actor_strict *s, int64_t now_ns);
 void strict_on_effect(void *context, const struct raft_effect *effect);
@@ -92,7 +83,6 @@ void strict_on_change(void *context, const char *object, const char *key, uint64
 
 // Defined in strict_election.c.
 extern const struct election_ops strict_election_ops;
-void strict_poll_handover(struct actor_strict *s);
 
 // Defined in strict_locks.c.
 lock_fn strict_on_lock;
