@@ -317,6 +317,8 @@ static void handle_command_end(struct runner *runner, const struct report *repor
     bool was_stopped = report->was_terminated || runner->control.is_ending;
     bool has_started = runner->has_started, is_lock = runner->role.kind == ROLE_LOCK;
     role_control_ended(&runner->control);
+    // Without a connection the role may have moved unnoticed, so no new command may start.
+    runner->role.is_held &= runner->has_response;
     runner->has_started = false;
     if (!has_started) {
         return;
