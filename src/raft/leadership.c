@@ -22,13 +22,16 @@ static void end_stopping(struct leadership *role, struct leadership_effects *fx)
     }
 }
 
-// Raft may also elect a member that the application has disabled, which then gets no role.
+// Raft may also elect a member that the application has disabled, which then gets no role. Nor does
+// a role begin while a transfer waits for the successor's log, because its work would overlap with
+// the successor's (rule Q25).
 static void extend(struct leadership *role, const struct raft *raft, int64_t until_ns,
                    struct leadership_effects *fx)
 {
     if (role->is_stopping) {
         report_stopping(role, until_ns, fx);
-    } else if (!role->is_disabled && raft_lease_until_ns(raft) != 0) {
+    } else if (!role->is_disabled && raft_lease_until_ns(raft) != 0 &&
+               (role->is_held || !raft_is_transferring(raft))) {
         fx->begins = !role->is_held;
         fx->held_ns = until_ns;
         role->is_held = true;

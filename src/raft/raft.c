@@ -268,6 +268,11 @@ void raft_step(struct raft *r, const struct raft_input *input, struct raft_effec
     raft_log_time_disk(r);
 }
 
+bool raft_is_transferring(const struct raft *r)
+{
+    return r->transfer.to != 0;
+}
+
 uint64_t raft_successor(const struct raft *r, uint64_t id, int64_t since_ns)
 {
     return r->term.state == STATE_LEADER ? transfer_successor(r, id, since_ns) : 0;

@@ -304,6 +304,9 @@ struct raft_entry raft_entry(const struct raft *raft, uint64_t index);
 // without a lease. The caller must compare the result with the clock before acting as leader.
 int64_t raft_lease_until_ns(const struct raft *raft);
 
+// Returns whether a leadership transfer is in progress. The lease may then end at any moment.
+bool raft_is_transferring(const struct raft *raft);
+
 // Returns the voter `id`, or the most up-to-date voter if `id` is 0, provided that it can campaign
 // and has acknowledged a heartbeat sent at `since_ns` or later (rule Q25). Otherwise returns 0.
 uint64_t raft_successor(const struct raft *raft, uint64_t id, int64_t since_ns);

@@ -81,7 +81,8 @@ void transfer_poll(struct raft *r, struct raft_effects *fx)
 
 void transfer_and_step_down(struct raft *r, enum raft_lease_end reason, struct raft_effects *fx)
 {
-    uint64_t to = best_successor(r);
+    // A second successor would split the vote with the one that is already campaigning.
+    uint64_t to = r->transfer.is_timeout_now_sent ? r->transfer.to : best_successor(r);
     if (to != 0 && (!r->is_retained || reason == RAFT_END_TRANSFER)) {
         output_message(r, fx, RAFT_TIMEOUT_NOW, to);
     }
