@@ -226,10 +226,13 @@ static bool is_improvement(const struct placement *placement, const struct stand
 }
 
 // A member that has not confirmed a hand-over comes after those that were not asked since, so that
-// dead members cannot keep a live one from being asked.
+// dead members cannot keep a live one from being asked. Of two equal members the one that has been
+// known longer comes first, because a member that has just started cannot lead yet.
 static bool is_asked_before(const struct standby *a, const struct standby *b, int64_t now_ns)
 {
-    return a->retry_ns != b->retry_ns ? a->retry_ns < b->retry_ns : precedes(a, b, now_ns);
+    return a->retry_ns != b->retry_ns
+               ? a->retry_ns < b->retry_ns
+               : precedes(a, b, now_ns) || (!precedes(b, a, now_ns) && a->known_ns < b->known_ns);
 }
 
 struct standby *placement_successor(struct placement *placement, int64_t now_ns)

@@ -121,10 +121,12 @@ static void seek_successor(struct placer *placer, const struct group_view *group
 }
 
 // The next attempt waits until the library has given up on this one, which it does if the successor
-// does not answer within 2.125 gap (rule L5).
+// does not answer within 2.125 gap (rule L5), or in a strict group within an election timeout (rule
+// Q25).
 static void await_hand_over(struct placer *placer, const struct group_view *group, const char *node)
 {
-    placer->move_ns = group->now_ns + 9 * group->gap_ns / 4;
+    int64_t timeout_ns = group->election_ns != 0 ? group->election_ns : 2 * group->gap_ns;
+    placer->move_ns = group->now_ns + 9 * timeout_ns / 8;
     placement_defer(&placer->placement, node,
                     placer->placement.is_departing ? placer->move_ns
                                                    : group->now_ns + 4 * group->gap_ns);
@@ -164,7 +166,7 @@ bool placer_awaits_successor(const struct placer *placer, const struct group_vie
 static void review(struct placer *placer, struct runner_table *table,
                    const struct group_view *group, uint32_t members, struct placer_effects *fx)
 {
-    int64_t next_ns = runner_table_expire(table, group, &fx->unresponsive);
+    int64_t next_ns = runner_table_expire(table, group, fx->unresponsive);
     count_runners(placer, table, group);
     announce(placer, group, members, fx);
     placer->may_ask_any = false;

@@ -61,8 +61,8 @@ struct placer_input {
 };
 
 struct placer_effects {
-    uint32_t unresponsive; // a bit for each entry of the runner table that is newly unresponsive
-    bool announces;        // broadcast `announcement`
+    bool unresponsive[RUNNERS_MAX]; // the entries of the runner table that have just become so
+    bool announces;                 // broadcast `announcement`
     struct announcement announcement;
     bool changes_preemption; // suspend or resume preemption, according to `is_suspended`
     bool is_suspended;

@@ -11,7 +11,7 @@
 
 int runner_table_next(const struct runner_table *table, const char *group, int after)
 {
-    for (int i = after + 1; i < RUNNERS_MAX; i++) {
+    for (int i = after + 1; i < table->used; i++) {
         if (table->list[i].id[0] != '\0' && strcmp(table->list[i].group, group) == 0) {
             return i;
         }
@@ -61,7 +61,9 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
     item->is_unresponsive = false;
-    return (int)(item - table->list);
+    int index = (int)(item - table->list);
+    table->used = MAX(table->used, index + 1);
+    return index;
 }
 
 // If the command may still be running, the entry is kept for one gap. The command can outlive the
@@ -126,14 +128,14 @@ static int64_t expire(struct runner_entry *runner, const struct group_view *grou
 }
 
 int64_t runner_table_expire(struct runner_table *table, const struct group_view *group,
-                            uint32_t *unresponsive)
+                            bool unresponsive[RUNNERS_MAX])
 {
     int64_t next_ns = PLACEMENT_NEVER;
     for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
         bool was_unresponsive = table->list[i].is_unresponsive;
         int64_t item_ns = expire(&table->list[i], group);
         next_ns = MIN(next_ns, item_ns);
-        *unresponsive |= (uint32_t)(table->list[i].is_unresponsive && !was_unresponsive) << i;
+        unresponsive[i] = table->list[i].is_unresponsive && !was_unresponsive;
     }
     return next_ns;
 }

@@ -15,9 +15,10 @@ enum { RUNNERS_MAX = 32, RUNNER_ID_MAX = 32 };
 struct group_view {
     const char *name;
     int64_t now_ns, gap_ns, cycle_ns;
-    bool is_steady;     // this node is the steady leader
-    bool is_enabled;    // this node is neither disabled nor unhealthy
-    bool retains_lease; // a runner or hook depends on the role
+    int64_t election_ns; // the election timeout of a strict group; otherwise 0
+    bool is_steady;      // this node is the steady leader
+    bool is_enabled;     // this node is neither disabled nor unhealthy
+    bool retains_lease;  // a runner or hook depends on the role
     int prefer;
     const char *leader; // the steady leader's name, or ""
 };
@@ -49,6 +50,7 @@ struct runner_entry {
 // Zero-initialize before use.
 struct runner_table {
     struct runner_entry list[RUNNERS_MAX];
+    int used; // no entry at or after this index has ever been used
 };
 
 // Returns the index of the group's first runner after index `after` (-1 to begin), or -1.
@@ -76,9 +78,9 @@ void runner_table_follow_role(struct runner_table *table, const struct group_vie
                               int64_t until_ns);
 
 // Removes the runners that have stayed disconnected, and marks those that have not started their
-// commands in time, with a bit for each in `*unresponsive`. Returns the time of the next check.
+// commands in time, also in `unresponsive`. Returns the time of the next check.
 int64_t runner_table_expire(struct runner_table *table, const struct group_view *group,
-                            uint32_t *unresponsive);
+                            bool unresponsive[RUNNERS_MAX]);
 
 // Returns how many of the group's runners are able to run their command. A disconnected one counts
 // until its entry expires, but only up to `before`, the previous result: a new process replaces it.

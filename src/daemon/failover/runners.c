@@ -44,6 +44,8 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
                                .now_ns = clock_boottime_ns(),
                                .gap_ns = params.gap_ns,
                                .cycle_ns = params.cycle_ns,
+                               .election_ns =
+                                   group->settings->is_strict ? group->settings->election_ns : 0,
                                .is_steady = group->is_steady,
                                .is_enabled = agent_group_is_enabled(group),
                                .retains_lease = group->retains_lease,
@@ -83,8 +85,8 @@ static void step(const struct agent_group *group, struct placer_input input)
     const struct group_view view = view_of(group, leader);
     struct placer_effects effects;
     placer_step(placer_of(group), table, &view, &input, &effects);
-    for (int i = 0; i < RUNNERS_MAX; i++) {
-        if ((effects.unresponsive >> i & 1) != 0) {
+    for (int i = 0; i < table->used; i++) {
+        if (effects.unresponsive[i]) {
             log_printf(ACTOR_LOG_WARNING,
                        "group %s: runner %s has not started its command: is it frozen?", view.name,
                        table->list[i].id);
