@@ -348,6 +348,7 @@ static void read_reports(struct runner *runner)
         runner->group = report.pid;
         runner->has_started |= report.kind == REPORT_STARTED;
         if (report.kind == REPORT_ENDED) {
+            supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_RENEW}, -1);
             handle_command_end(runner, &report);
         }
     }

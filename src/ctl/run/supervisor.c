@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 enum { SURVIVAL_NS = 500 * NS_PER_MS }; // warn if a process survives SIGKILL this long
+enum { ACKNOWLEDGE_MS = 1000 }; // a runner that ignores REPORT_ENDED this long counts as frozen
 
 struct watch {
     const struct task *task;
@@ -151,6 +152,23 @@ static void release_connection(struct watch *watch)
     watch->held = -1;
 }
 
+// The agent waits for the runner to report the command's end. If the runner is frozen, the end of
+// the connection tells the agent instead.
+static void report_end(struct watch *watch)
+{
+    bool awaits_runner = watch->start.is_registered && watch->has_runner && !watch->is_overdue;
+    if (!awaits_runner) {
+        release_connection(watch);
+    }
+    send_report(watch, watch->report);
+    if (awaits_runner) {
+        struct pollfd order = {.fd = watch->runner, .events = POLLIN};
+        watch->is_overdue = poll(&order, 1, ACKNOWLEDGE_MS) == 0;
+        release_connection(watch);
+    }
+    watch->is_overdue = false;
+}
+
 // Collects exited children, and reports the command's end once none is left. This process is a
 // subreaper and adopts all orphans, so having no child means that no descendant remains.
 static void reap(struct watch *watch)
@@ -169,9 +187,7 @@ static void reap(struct watch *watch)
     } else if (pid < 0) {
         watch->is_busy = false;
         task_clean_up(watch->task);
-        release_connection(watch);
-        watch->is_overdue = false;
-        send_report(watch, watch->report);
+        report_end(watch);
     }
 }
 

@@ -32,7 +32,8 @@ struct order {
 enum report_type {
     REPORT_STARTED, // the command runs; not sent if the leadership or lock ended before the start
     REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
-    REPORT_ENDED    // all the command's processes have ended; follows every ORDER_START
+    REPORT_ENDED // all the command's processes have ended; follows every ORDER_START, and any order
+                 // acknowledges it
 };
 
 struct report {
