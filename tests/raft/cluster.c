@@ -15,11 +15,6 @@ static void emit(struct cluster *c, struct cluster_event what)
 
 // --- Clocks --------------------------------------------------------------------------------------
 
-static int64_t local_ns(const struct cluster *c, const struct member *m)
-{
-    return m->offset_ns + (int64_t)((double)c->now_ns * m->rate);
-}
-
 // Converts local to true time, rounding up so that the member's clock has reached `at_ns`.
 static int64_t true_ns(const struct member *m, int64_t at_ns)
 {
@@ -661,9 +656,9 @@ enum raft_result cluster_transfer(struct cluster *c, uint32_t node, uint64_t to)
     return submit(c, node, (struct raft_input){.type = RAFT_IN_TRANSFER, .id = to});
 }
 
-void cluster_retain(struct cluster *c, uint32_t node)
+void cluster_retain(struct cluster *c, uint32_t node, bool is_retained)
 {
-    submit(c, node, (struct raft_input){.type = RAFT_IN_RETAIN, .is_retained = true});
+    submit(c, node, (struct raft_input){.type = RAFT_IN_RETAIN, .is_retained = is_retained});
 }
 
 void cluster_hint_gone(struct cluster *c, uint32_t node, uint64_t id)

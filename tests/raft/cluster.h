@@ -101,7 +101,7 @@ void cluster_read(struct cluster *cluster, uint32_t node, uint64_t read);
 enum raft_result cluster_change(struct cluster *cluster, uint32_t node, uint64_t id,
                                 enum raft_role role);
 enum raft_result cluster_transfer(struct cluster *cluster, uint32_t node, uint64_t to);
-void cluster_retain(struct cluster *cluster, uint32_t node);
+void cluster_retain(struct cluster *cluster, uint32_t node, bool is_retained);
 void cluster_hint_gone(struct cluster *cluster, uint32_t node, uint64_t id);
 void cluster_compact(struct cluster *cluster, uint32_t node);
 

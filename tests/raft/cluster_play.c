@@ -227,7 +227,7 @@ static bool ask(struct play *p, const char *name, int first)
         p->result = cluster_change(p->cluster, node_at(p, first), count_at(p, first + 1),
                                    role_at(p, first + 2));
     } else if (strcmp(name, "retain") == 0) {
-        cluster_retain(p->cluster, node_at(p, first));
+        cluster_retain(p->cluster, node_at(p, first), true);
     } else if (strcmp(name, "transfer") == 0) {
         p->result = cluster_transfer(p->cluster, node_at(p, first), count_at(p, first + 1));
     } else {

@@ -77,4 +77,9 @@ struct cluster {
     uint32_t drawing; // the node that draw() serves
 };
 
+static inline int64_t local_ns(const struct cluster *c, const struct member *m)
+{
+    return m->offset_ns + (int64_t)((double)c->now_ns * m->rate);
+}
+
 #endif

@@ -173,6 +173,9 @@ void network_update_presence(struct world *w, int index)
 
 void network_schedule_check(struct world *w, int index)
 {
+    if (w->nodes[index].cut != w->nodes[index].frozen) {
+        w->nodes[index].silent_ns = w->now_ns;
+    }
     if (has_presence(w)) {
         event_heap_push(&w->queue,
                         (struct heap_entry){.at_ns = w->now_ns + w->config.hints.silence_ns,
@@ -184,7 +187,9 @@ void network_schedule_check(struct world *w, int index)
 void network_check_silence(struct world *w, int index)
 {
     struct member *member = &w->nodes[index];
-    if (member->cut || member->frozen) {
+    const struct presence_model *hints = &w->config.hints;
+    bool has_resumed = hints->restarts_timeout && w->now_ns - member->silent_ns < hints->silence_ns;
+    if ((member->cut || member->frozen) && !has_resumed) {
         member->dropped = true;
     }
     network_update_presence(w, index);

@@ -18,7 +18,7 @@ struct sim_packet {
     uint8_t value[VALUE_MAX_BYTES];
     struct name *members;                   // the names, if the message is a member list
     uint32_t *preferences, *waits, *away_s; // per-member numbers, if the message is a member list
-    char names[];                           // storage for all node names in the message
+    char names[];                           // storage for the node names and the payload
 };
 
 static struct name copy_name(char **at, struct name name)
@@ -68,7 +68,7 @@ static void copy_members(struct sim_packet *packet, char **at)
 
 struct sim_packet *sim_packet_new(const struct message *m)
 {
-    struct sim_packet *packet = xcalloc(1, sizeof *packet + names_len(m));
+    struct sim_packet *packet = xcalloc(1, sizeof *packet + names_len(m) + m->data_len);
     char *at = packet->names;
     packet->references = 1;
     packet->type = INPUT_MESSAGE;
@@ -82,6 +82,9 @@ struct sim_packet *sim_packet_new(const struct message *m)
         packet->message.history.names[i] = copy_name(&at, m->history.names[i]);
     }
     copy_members(packet, &at);
+    if (m->data_len > 0) {
+        packet->message.data = memcpy(at, m->data, m->data_len);
+    }
     if (m->value.len > 0) {
         memcpy(packet->value, m->value.cbor, m->value.len);
     }

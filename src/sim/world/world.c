@@ -127,6 +127,10 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
                          bool *is_requested)
 {
     const struct member *member = &w->nodes[index];
+    if (effect->type == EFFECT_SEND && w->config.withholds != NULL &&
+        w->config.withholds(w->config.watch_context, index, &effect->send)) {
+        return;
+    }
     emit(w, WORLD_EFFECT, index, effect);
     switch (effect->type) {
     case EFFECT_SEND:
@@ -209,6 +213,11 @@ static int find_node(const struct world *w, struct name name)
 static void read_packet(struct world *w, int index, const struct sim_packet *packet)
 {
     const struct input input = sim_packet_input(packet);
+    if (input.type == INPUT_MESSAGE && input.message->type == MESSAGE_TELL &&
+        w->config.receive_tell != NULL) {
+        w->config.receive_tell(w->config.watch_context, index, input.message);
+        return;
+    }
     if (input.type == INPUT_PEER_GONE && w->config.watch != NULL) {
         const struct world_event world_event = {WORLD_NOTIFIED_GONE, w->now_ns, index, NULL,
                                                 find_node(w, input.peer.name)};
@@ -502,12 +511,26 @@ void world_hand_over_turn(struct world *w, int index, int successor)
     step(w, index, (struct input){.type = INPUT_HAND_OVER_TURN, .name = name});
 }
 
-void world_hand_over_steady(struct world *w, int index, int successor)
+bool world_hand_over_steady(struct world *w, int index, int successor)
 {
-    const struct name name = name_of(w->nodes[successor].name);
-    if (engine_may_hand_over_steady(w->nodes[index].engine, name)) {
-        emit(w, WORLD_HANDS_OVER, index, NULL);
-        step(w, index, (struct input){.type = INPUT_HAND_OVER_STEADY, .name = name});
+    const struct name name = name_of(successor >= 0 ? w->nodes[successor].name : "");
+    if (!engine_may_hand_over_steady(w->nodes[index].engine, name)) {
+        return false;
+    }
+    emit(w, WORLD_HANDS_OVER, index, NULL);
+    step(w, index, (struct input){.type = INPUT_HAND_OVER_STEADY, .name = name});
+    return true;
+}
+
+void world_input(struct world *w, int index, struct input input)
+{
+    step(w, index, input);
+}
+
+void world_tell(struct world *w, int index, const struct message *message)
+{
+    if (w->nodes[index].up && !w->nodes[index].cut) {
+        network_broadcast(w, index, w->nodes[index].partition, message);
     }
 }
 
@@ -649,6 +672,11 @@ void world_run(struct world *w, int64_t until_ns)
 int64_t world_now_ns(const struct world *w)
 {
     return w->now_ns;
+}
+
+int64_t world_next_ns(const struct world *w)
+{
+    return w->queue.count > 0 ? w->queue.entries[0].at_ns : NEVER;
 }
 
 int world_count(const struct world *w)

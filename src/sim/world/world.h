@@ -19,8 +19,9 @@ struct latency {
 struct presence_model {
     bool given; // enables presence notifications
     struct latency latency;
-    double loss;        // probability that a notification is lost
-    int64_t silence_ns; // time to detect that a node is frozen, cut off or partitioned
+    double loss;           // probability that a notification is lost
+    int64_t silence_ns;    // time to detect that a node is frozen, cut off or partitioned
+    bool restarts_timeout; // only an unbroken silence of that length drops a connection
 };
 
 // Models how an application reacts to losing its shard index (rule S4): it takes `span` to stop its
@@ -106,6 +107,10 @@ struct world_config {
     world_latency_fn *choose_presence_latency;
     void *choose_context;
     world_watch_fn *watch;
+    // The library's part of a node, if one is modelled: it reads application messages, and may keep
+    // a message of the engine from being sent. Both take `watch_context`.
+    void (*receive_tell)(void *context, int node, const struct message *message);
+    bool (*withholds)(void *context, int node, const struct message *message);
     void *watch_context;
 };
 
@@ -153,8 +158,13 @@ void world_drained(struct world *world, int node);
 void world_retain(struct world *world, int node, bool retains);
 // Makes the node hand its turn as turn holder over to `successor` (rule H2).
 void world_hand_over_turn(struct world *world, int node, int successor);
-// Makes the node hand the steady role over to `successor` (rule L5).
-void world_hand_over_steady(struct world *world, int node, int successor);
+// Makes the node hand the steady role over to `successor`, or to any candidate if that is negative
+// (rule L5). Returns false if the node refuses.
+bool world_hand_over_steady(struct world *world, int node, int successor);
+// Passes any input to a running node. The world sets its time.
+void world_input(struct world *world, int node, struct input input);
+// Broadcasts an application message from the node (rule S6).
+void world_tell(struct world *world, int node, const struct message *message);
 // Tells node `to` that node `about` is present (`here`) or gone, whether or not that is true.
 void world_notify_presence(struct world *world, int about, int to, bool here);
 void world_set_params(struct world *world, int node, const struct params *params);
@@ -165,6 +175,7 @@ void world_inject(struct world *world, const struct message *message);
 void world_run(struct world *world, int64_t until_ns);
 
 int64_t world_now_ns(const struct world *world);
+int64_t world_next_ns(const struct world *world); // the time of the next event, or NEVER
 int world_count(const struct world *world);
 const char *world_name(const struct world *world, int node);
 int world_partition(const struct world *world, int node);

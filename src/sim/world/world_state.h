@@ -29,6 +29,7 @@ struct member {
     // The broker has dropped the connection of this silent node. The node notices that when it
     // resumes (rule H1).
     bool dropped;
+    int64_t silent_ns;     // since when the node has been frozen or cut off
     void *memory;          // the memory that holds the engine
     struct engine *engine; // NULL while not running
     uint8_t value[2];

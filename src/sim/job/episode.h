@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// A random episode in the life of a job: a fleet boots, suffers one to three faults close together,
+// sometimes while a host stays away, and recovers. The same plan and seed give the same episode.
+#ifndef SIM_JOB_EPISODE_H
+#define SIM_JOB_EPISODE_H
+
+#include "job_referee.h"
+#include "sim/world/world.h"
+
+struct episode_plan {
+    int hosts; // 2 to JOB_HOSTS_MAX
+    struct params params;
+    struct latency latency;
+    bool has_acks;     // a broker acknowledges packets
+    bool has_presence; // the transport sends presence notifications
+    enum takeover takeover;
+    bool has_preemption; // the first host has the highest priority, and `preempt`
+    // A strict group's election model, which the episode frees; NULL: the engine's lease.
+    struct job_election *strict;
+    int64_t election_ns;
+    FILE *trace; // may be NULL
+};
+
+struct job_verdict episode_run(const struct episode_plan *plan, uint64_t seed);
+
+// Returns what the referee may expect of such a fleet. `grace_ns` is as in struct fleet_config.
+struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns);
+
+// Returns the world of such a fleet, which must not be strict.
+struct world_config episode_world(const struct episode_plan *plan, struct prng *prng);
+
+#endif

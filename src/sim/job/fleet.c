@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: MIT
+// The fleet's event loop, its faults, and each host's service manager.
+#include "job_host.h"
+
+#include "sim/world/xalloc.h"
+#include "util/time_units.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+struct fleet *fleet_new(const struct fleet_config *config, struct job_election *election)
+{
+    struct fleet *fleet = xcalloc(1, sizeof *fleet + (size_t)config->hosts * sizeof(struct host));
+    fleet->config = *config;
+    fleet->election = election;
+    fleet->now_ns = NS_PER_S;
+    election->fleet = fleet;
+    election->run(election, fleet->now_ns);
+    for (int i = 0; i < config->hosts; i++) {
+        fleet->hosts[i].fleet = fleet;
+        fleet->hosts[i].number = i;
+        fleet->hosts[i].wake_ns = fleet->now_ns;
+    }
+    return fleet;
+}
+
+void fleet_free(struct fleet *fleet)
+{
+    fleet->election->free(fleet->election);
+    for (int i = 0; i < fleet->config.hosts; i++) {
+        xfree(fleet->hosts[i].agent_mail.items);
+        xfree(fleet->hosts[i].runner_mail.items);
+    }
+    xfree(fleet);
+}
+
+// --- Ability -------------------------------------------------------------------------------------
+
+static bool is_connected(const struct host *host)
+{
+    return host->agent.is_running && !host->agent.is_leaving && !host->agent.is_frozen &&
+           !host_has(host, FAULT_CUT) && !host_has(host, FAULT_LINK_DOWN);
+}
+
+// Tells the referee which hosts could run the job. In a strict group that takes a majority.
+static void update_abilities(struct fleet *fleet)
+{
+    int connected = 0;
+    for (int i = 0; i < fleet->config.hosts; i++) {
+        connected += is_connected(&fleet->hosts[i]);
+    }
+    bool has_quorum = !fleet->election->is_strict || 2 * connected > fleet->config.hosts;
+    for (int i = 0; i < fleet->config.hosts; i++) {
+        struct host *host = &fleet->hosts[i];
+        bool is_able = has_quorum && is_connected(host) && host->runner.is_running &&
+                       !host->runner.control.is_leaving && !host_has(host, FAULT_SUSPEND) &&
+                       !host_has(host, FAULT_DISABLE) && !host_has(host, FAULT_UNHEALTHY);
+        if (is_able != host->is_able) {
+            host->is_able = is_able;
+            host_emit(host, (struct job_event){.type = is_able ? JOB_HOST_ABLE : JOB_HOST_UNABLE});
+        }
+    }
+}
+
+// --- One host ------------------------------------------------------------------------------------
+
+static void follow_cut_and_freeze(struct host *host)
+{
+    bool is_frozen = host_has(host, FAULT_PAUSE) || host_has(host, FAULT_STALL);
+    if (host->is_cut != host_has(host, FAULT_CUT)) {
+        host->is_cut = !host->is_cut;
+        host_request(host, host->is_cut ? ELECTION_CUT : ELECTION_UNCUT);
+    }
+    if (host->agent.is_running && host->agent.is_frozen != is_frozen) {
+        host->agent.is_frozen = is_frozen;
+        host_request(host, is_frozen ? ELECTION_FREEZE : ELECTION_THAW);
+    }
+}
+
+// An agent that cannot connect does nothing, so it is started only when it can. Like systemd, the
+// manager restarts a runner only when all processes of the previous one have ended.
+static void restart_processes(struct host *host)
+{
+    bool may_connect = !host_has(host, FAULT_LINK_DOWN) &&
+                       !(host->is_cut && host->fleet->election->needs_connection);
+    if (!host->agent.is_running && may_connect && !host_has(host, FAULT_KILL_AGENT) &&
+        !host_has(host, FAULT_STOP_AGENT) && host_is_due(host, host->agent_due_ns)) {
+        if (host->is_off) {
+            host->is_off = false;
+            host_request(host, ELECTION_KILL);
+        }
+        host->fault_until_ns[FAULT_STALL] = 0;
+        sim_agent_start(host);
+    }
+    if (!host->runner.is_running && !host->supervisor.is_busy &&
+        !host_has(host, FAULT_KILL_RUNNER) && !host_has(host, FAULT_STOP_RUNNER) &&
+        host_is_due(host, host->runner_due_ns)) {
+        sim_runner_start(host);
+    }
+}
+
+static void run_processes(struct host *host)
+{
+    restart_processes(host);
+    sim_supervisor_run(host);
+    if (host->is_paused) {
+        host->is_paused = false; // an overdue command has been killed instead
+        host_emit(host, (struct job_event){.type = JOB_RESUMED});
+    }
+    if (host->agent.is_running && !host->agent.is_frozen) {
+        sim_agent_run(host);
+    }
+    if (host->runner.is_running && !host_has(host, FAULT_SUSPEND)) {
+        sim_runner_run(host);
+        sim_supervisor_run(host);
+    }
+}
+
+static void run_host(struct host *host)
+{
+    host->wake_ns = JOB_NEVER;
+    follow_cut_and_freeze(host);
+    if (!host_has(host, FAULT_POWER) && !host_has(host, FAULT_PAUSE)) {
+        run_processes(host);
+    }
+    for (int fault = 0; fault < FAULTS; fault++) {
+        host_is_due(host, host->fault_until_ns[fault]);
+    }
+}
+
+// Runs the hosts that are due, until none is. Returns when the next one is.
+static int64_t run_hosts(struct fleet *fleet)
+{
+    for (int round = 0;; round++) {
+        int64_t next_ns = JOB_NEVER;
+        assert(round < 1000); // guards against a livelock
+        for (int i = 0; i < fleet->config.hosts; i++) {
+            next_ns = MIN(next_ns, fleet->hosts[i].wake_ns);
+        }
+        if (next_ns > fleet->now_ns) {
+            return next_ns;
+        }
+        for (int i = 0; i < fleet->config.hosts; i++) {
+            if (fleet->hosts[i].wake_ns <= fleet->now_ns) {
+                run_host(&fleet->hosts[i]);
+            }
+        }
+        update_abilities(fleet);
+    }
+}
+
+void fleet_run(struct fleet *fleet, int64_t until_ns)
+{
+    struct job_election *election = fleet->election;
+    for (;;) {
+        int64_t hosts_ns = run_hosts(fleet), election_ns = election->next_ns(election);
+        if (fleet->now_ns >= until_ns && election_ns > fleet->now_ns) {
+            return;
+        }
+        fleet->now_ns = MIN(MIN(hosts_ns, election_ns), until_ns);
+        election->run(election, fleet->now_ns);
+    }
+}
+
+// --- Faults --------------------------------------------------------------------------------------
+
+static bool has_target(const struct host *host, enum fault fault)
+{
+    bool is_awake = !host_has(host, FAULT_PAUSE);
+    switch (fault) {
+    case FAULT_KILL_AGENT:
+    case FAULT_STOP_AGENT:
+    case FAULT_STALL:
+        return is_awake && host->agent.is_running;
+    case FAULT_HAND_OVER:
+        return host->agent.is_running && !host->agent.is_frozen;
+    case FAULT_KILL_RUNNER:
+    case FAULT_STOP_RUNNER:
+    case FAULT_SUSPEND:
+        return is_awake && host->runner.is_running;
+    case FAULT_CRASH:
+        return is_awake && host->supervisor.is_busy;
+    case FAULT_POWER:
+    case FAULT_PAUSE:
+    case FAULT_DISABLE:
+    case FAULT_UNHEALTHY:
+    case FAULT_CUT:
+    case FAULT_LINK_DOWN:
+    case FAULTS:
+        break;
+    }
+    return true;
+}
+
+static void cut_power(struct host *host)
+{
+    if (host->agent.is_running) {
+        host->is_off = true;
+        sim_agent_end(host, ELECTION_POWER_OFF);
+    }
+    if (host->supervisor.is_busy) {
+        sim_command_exit(host);
+    }
+    sim_runner_kill(host);
+    host->fault_until_ns[FAULT_PAUSE] = host->runner_due_ns = 0;
+}
+
+static void begin_fault(struct host *host, enum fault fault)
+{
+    if (fault == FAULT_POWER) {
+        cut_power(host);
+    } else if (fault == FAULT_PAUSE && host->supervisor.is_busy && !host->is_paused) {
+        host->is_paused = true;
+        host_emit(host, (struct job_event){.type = JOB_PAUSED});
+    } else if (fault == FAULT_KILL_AGENT) {
+        sim_agent_end(host, ELECTION_KILL);
+    } else if (fault == FAULT_STOP_AGENT) {
+        host->agent.is_leaving = true;
+    } else if (fault == FAULT_KILL_RUNNER) {
+        sim_runner_kill(host);
+    } else if (fault == FAULT_STOP_RUNNER) {
+        host->runner.control.is_leaving = true;
+    } else if (fault == FAULT_CRASH) {
+        sim_command_exit(host);
+    }
+}
+
+void fleet_inject(struct fleet *fleet, enum fault fault, int number, int64_t span_ns)
+{
+    struct host *host = &fleet->hosts[number];
+    if (!has_target(host, fault)) {
+        return;
+    }
+    int64_t until_ns = fleet->now_ns + (fault == FAULT_CRASH ? 0 : span_ns);
+    host->fault_until_ns[fault] = MAX(host->fault_until_ns[fault], until_ns);
+    host_emit(host, (struct job_event){JOB_FAULT, .fault = fault, .until_ns = until_ns});
+    begin_fault(host, fault);
+    host_wake_at(host, fleet->now_ns);
+    run_hosts(fleet);
+}
+
+void fleet_hand_over(struct fleet *fleet, int number, int successor)
+{
+    struct host *host = &fleet->hosts[number];
+    if (has_target(host, FAULT_HAND_OVER) && successor != number) {
+        host_emit(host, (struct job_event){JOB_FAULT, .fault = FAULT_HAND_OVER,
+                                           .until_ns = fleet->now_ns, .successor = successor});
+        host_trace(host, "the operator names the successor ", job_host_name(successor));
+        sim_agent_hand_over(host, successor);
+        run_hosts(fleet);
+    }
+}
+
+// --- Queries -------------------------------------------------------------------------------------
+
+int64_t fleet_now_ns(const struct fleet *fleet)
+{
+    return fleet->now_ns;
+}
+
+bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host)
+{
+    return host_has(&fleet->hosts[host], fault);
+}
+
+bool fleet_runs_job(const struct fleet *fleet, int host)
+{
+    return fleet->hosts[host].supervisor.is_busy && !fleet->hosts[host].is_paused;
+}
+
+int fleet_job_host(const struct fleet *fleet)
+{
+    for (int i = 0; i < fleet->config.hosts; i++) {
+        if (fleet_runs_job(fleet, i)) {
+            return i;
+        }
+    }
+    return NO_HOST;
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: MIT
+// A simulated fleet: hosts that each have an agent, a runner (`actorctl run`), its command (the
+// job) and a service manager that restarts them. The agents run the real placer, and the runners
+// the real decisions of ctl/run/. An election model connects the agents.
+#ifndef SIM_JOB_FLEET_H
+#define SIM_JOB_FLEET_H
+
+#include "job_election.h"
+
+#include <stdio.h>
+
+enum { NO_HOST = -1 };
+
+enum fault {
+    FAULT_POWER,       // the host loses power, and no peer is notified
+    FAULT_PAUSE,       // the whole host is frozen, like a paused virtual machine
+    FAULT_KILL_AGENT,  // SIGKILL
+    FAULT_STOP_AGENT,  // SIGTERM
+    FAULT_STALL,       // only the agent is frozen
+    FAULT_KILL_RUNNER, // SIGKILL; its supervisor survives
+    FAULT_STOP_RUNNER, // SIGTERM
+    FAULT_SUSPEND,     // only the runner's main process is frozen
+    FAULT_CRASH,       // the command exits with an error
+    FAULT_DISABLE,
+    FAULT_UNHEALTHY,
+    FAULT_HAND_OVER, // `actorctl handover --steady`
+    FAULT_CUT,       // the host's packets are dropped, and it is not notified
+    FAULT_LINK_DOWN, // the host loses its connection, and is notified
+    FAULTS
+};
+
+const char *fault_name(enum fault fault);
+
+enum job_event_type {
+    JOB_FAULT,   // fields: fault, until_ns, successor
+    JOB_STARTED, // the command has started
+    JOB_ENDING,  // the command was sent its first signal
+    JOB_ENDED,
+    JOB_PAUSED, // the command cannot act, because its host is paused
+    JOB_RESUMED,
+    JOB_HOST_ABLE, // the host could run the job from now on
+    JOB_HOST_UNABLE,
+    JOB_FAILURE_KNOWN, // the host's agent has learned that the command crashed
+    JOB_AGENT_STARTED,
+};
+
+struct job_event {
+    enum job_event_type type;
+    int64_t now_ns;
+    int host;
+    enum fault fault;
+    int64_t until_ns;
+    int successor;
+};
+
+struct fleet_config {
+    int hosts; // 1 to JOB_HOSTS_MAX
+    int64_t gap_ns, cycle_ns;
+    int64_t election_ns; // of a strict group; otherwise 0
+    int prefer[JOB_HOSTS_MAX];
+    int64_t grace_ns;   // `actorctl run --grace`; negative: the gap
+    int64_t stop_ns;    // from SIGTERM to the command's exit
+    int64_t restart_ns; // the service manager's delay before it restarts a runner
+    void (*watch)(void *context, const struct job_event *event);
+    void *watch_context;
+    FILE *trace; // may be NULL
+};
+
+// Takes over `election`. The hosts boot when the fleet first runs, unless a fault holds them.
+struct fleet *fleet_new(const struct fleet_config *config, struct job_election *election);
+void fleet_free(struct fleet *fleet);
+
+// Injects a fault that lasts for `span_ns`; a process that it ends is restarted only after that.
+// Does nothing if the fault has no target, such as a crash on a host without a command.
+void fleet_inject(struct fleet *fleet, enum fault fault, int host, int64_t span_ns);
+// Asks `host` to hand the role to `successor`, or to any candidate if that is NO_HOST.
+void fleet_hand_over(struct fleet *fleet, int host, int successor);
+
+// Processes all events up to `until_ns`.
+void fleet_run(struct fleet *fleet, int64_t until_ns);
+
+int64_t fleet_now_ns(const struct fleet *fleet);
+bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host);
+bool fleet_runs_job(const struct fleet *fleet, int host);
+int fleet_job_host(const struct fleet *fleet); // the first host that runs the job, or NO_HOST
+
+#endif

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: MIT
+// The state of a simulated host, shared by fleet.c, sim_agent.c and sim_runner.c.
+#ifndef SIM_JOB_JOB_HOST_H
+#define SIM_JOB_JOB_HOST_H
+
+#include "ctl/run/role.h"
+#include "fleet.h"
+
+#include <stddef.h>
+
+#define JOB_GROUP "g"
+#define JOB_NEVER PLACEMENT_NEVER
+
+// Input that waits for an agent or a runner to read it.
+struct mail {
+    enum {
+        MAIL_EVENT,   // to the agent; field: event
+        MAIL_CONNECT, // to the agent; fields: connection, runner
+        MAIL_REPORT,  // to the agent; fields: runner, report
+        MAIL_CLOSED,  // to either; field: connection
+        MAIL_STREAM,  // to the runner; fields: connection, name, until_ns, epoch
+    } type;
+    struct agent_event event;
+    uint32_t connection, runner;
+    enum runner_report report;
+    const char *name;
+    int64_t until_ns;
+    uint64_t epoch;
+};
+
+struct mailbox {
+    struct mail *items;
+    size_t first, count, capacity;
+};
+
+void mailbox_put(struct mailbox *box, struct mail mail);
+bool mailbox_take(struct mailbox *box, struct mail *mail); // false if the box is empty
+void mailbox_clear(struct mailbox *box);
+
+struct sim_agent {
+    bool is_running, is_frozen, is_link_down;
+    bool is_disabled, is_unhealthy; // as last passed to the library
+    bool is_leaving;                // the agent has received SIGTERM
+    bool is_departing;              // it waits for a successor
+    bool has_departed;              // it is disabled until it exits
+    bool is_steady, is_stopping, retains_lease;
+    int64_t until_ns;
+    uint64_t epoch;
+    int leader;
+    uint32_t members;
+    uint32_t connection; // the runner's event stream; 0: none
+    struct placer placer;
+    struct runner_table table;
+};
+
+// The runner's main process; see ctl/run/runner.c.
+struct sim_runner {
+    bool is_running;
+    struct role role;
+    struct role_control control;
+    uint32_t connection; // 0: none
+    bool has_response;
+    int64_t connect_ns, backoff_ns;
+    bool has_started, owes_stop; // as in struct runner_registration
+};
+
+// The supervisor and the command; see ctl/run/supervisor.c.
+struct sim_supervisor {
+    bool is_busy; // the command is alive
+    struct deadline deadline;
+    int64_t limit_ns;
+    int64_t exit_ns; // when the command has exited, or will after its SIGTERM
+    uint32_t held;   // its copy of the runner's connection; 0: none
+    bool is_overdue, was_terminated;
+    bool has_report; // the runner has not read REPORT_ENDED yet
+};
+
+struct host {
+    struct fleet *fleet;
+    int number;
+    int64_t fault_until_ns[FAULTS];
+    bool is_off; // the power has failed, and the election model awaits ELECTION_KILL
+    bool is_cut, is_able;
+    bool is_paused; // the referee was told that the command is paused
+    int64_t wake_ns;
+    int64_t agent_due_ns, runner_due_ns; // the earliest restarts
+    uint32_t runners, connections;       // counters that yield IDs
+    uint32_t open_connection;            // the connection that neither side has closed, or 0
+    struct sim_agent agent;
+    struct sim_runner runner;
+    struct sim_supervisor supervisor;
+    struct mailbox agent_mail, runner_mail;
+};
+
+struct fleet {
+    struct fleet_config config;
+    struct job_election *election;
+    int64_t now_ns;
+    struct host hosts[];
+};
+
+// Defined in job_host.c.
+bool host_has(const struct host *host, enum fault fault);
+void host_wake_at(struct host *host, int64_t at_ns);
+// Returns whether `due_ns` has come. If not, the host wakes then.
+bool host_is_due(struct host *host, int64_t due_ns);
+void host_emit(const struct host *host, struct job_event event);
+void host_trace(const struct host *host, const char *text, const char *detail);
+void host_request(const struct host *host, enum election_request request);
+void host_mail_agent(struct host *host, struct mail mail);
+void host_mail_runner(struct host *host, struct mail mail);
+// Closes the connection between runner and agent, if it is open, and lets both sides notice.
+void host_close(struct host *host, uint32_t connection);
+
+// Defined in sim_agent.c.
+void sim_agent_start(struct host *host);
+void sim_agent_end(struct host *host, enum election_request how);
+void sim_agent_run(struct host *host);
+void sim_agent_hand_over(struct host *host, int successor);
+
+// Defined in sim_runner.c.
+void sim_runner_start(struct host *host);
+void sim_runner_kill(struct host *host);
+void sim_runner_run(struct host *host);
+void sim_supervisor_run(struct host *host);
+void sim_command_exit(struct host *host);
+
+#endif

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// Judges a fleet by its job alone. doc/simulator.md defines the three violations.
+#ifndef SIM_JOB_JOB_REFEREE_H
+#define SIM_JOB_JOB_REFEREE_H
+
+#include "fleet.h"
+
+enum job_violation { JOB_OVERLAP, JOB_LATE, JOB_UNPROVOKED, JOB_VIOLATIONS };
+
+const char *job_violation_name(enum job_violation violation);
+
+struct job_rules {
+    int hosts;
+    int64_t gap_ns, grace_ns, lease_ns;
+    // The failover bounds that `actord --check` prints.
+    int64_t killed_ns, silent_ns, orderly_ns;
+    int64_t tolerated_ns; // the longest stall that must not stop the job; 0: none is promised
+    bool is_strict;
+    bool may_split;      // a host that is cut off can lead beside the others
+    bool has_preemption; // host 0 takes the role from the others
+};
+
+struct job_verdict {
+    int counts[JOB_VIOLATIONS];
+    char first[JOB_VIOLATIONS][160]; // describes the first violation of each kind
+    // Since the job first started:
+    int stops;
+    int restarts;       // stops after which the job started again at once on the same host
+    int64_t overlap_ns; // also in partitions
+    int64_t vacant_ns;
+};
+
+struct job_referee;
+
+struct job_referee *job_referee_new(const struct job_rules *rules);
+void job_referee_free(struct job_referee *referee);
+
+// Takes a `struct job_referee`; suits fleet_config.watch.
+void job_referee_observe(void *referee, const struct job_event *event);
+
+// Returns the verdict on the time up to `now_ns`.
+const struct job_verdict *job_referee_verdict(struct job_referee *referee, int64_t now_ns);
+
+#endif

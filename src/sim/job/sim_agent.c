@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: MIT
+// A simulated actord. It drives the placer as daemon/failover/runners.c does, and retains the lease
+// and shuts down as daemon/groups.c and daemon/daemon.c do.
+#include "job_host.h"
+
+#include "util/time_units.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define DEPART_POLL_NS (5 * NS_PER_MS)
+
+static struct group_view view_of(const struct host *host)
+{
+    const struct sim_agent *agent = &host->agent;
+    const struct fleet *fleet = host->fleet;
+    return (struct group_view){.name = JOB_GROUP,
+                               .now_ns = fleet->now_ns,
+                               .gap_ns = fleet->config.gap_ns,
+                               .cycle_ns = fleet->config.cycle_ns,
+                               .election_ns = fleet->config.election_ns,
+                               .is_steady = agent->is_steady,
+                               .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
+                               .retains_lease = agent->retains_lease,
+                               .prefer = fleet->config.prefer[host->number],
+                               .leader = job_host_name(agent->leader)};
+}
+
+static int host_named(const struct fleet *fleet, const char *name)
+{
+    int host = fleet->config.hosts - 1;
+    while (host >= 0 && strcmp(job_host_name(host), name) != 0) {
+        host--;
+    }
+    return host;
+}
+
+static void step(struct host *host, struct placer_input input)
+{
+    struct job_election *election = host->fleet->election;
+    const struct group_view view = view_of(host);
+    struct placer_effects fx;
+    placer_step(&host->agent.placer, &host->agent.table, &view, &input, &fx);
+    for (int i = 0; i < host->agent.table.used; i++) {
+        if (fx.unresponsive[i]) {
+            host_trace(host, "the runner is unresponsive", "");
+        }
+    }
+    if (fx.announces) {
+        host_trace(host, "announces ", fx.announcement.count > 0 ? "a runner" : "no runner");
+        election->announce(election, host->number, &fx.announcement);
+    }
+    if (fx.changes_preemption) {
+        host_request(host, fx.is_suspended ? ELECTION_SUSPEND_PREEMPT : ELECTION_RESUME_PREEMPT);
+    }
+    if (fx.hands_over) {
+        bool is_accepted =
+            election->hand_over(election, host->number, host_named(host->fleet, fx.successor));
+        host_trace(host, is_accepted ? "hands over to " : "may not hand over to ", fx.successor);
+        step(host, (struct placer_input){is_accepted ? PLACER_ACCEPTED : PLACER_REFUSED,
+                                         .node = fx.successor});
+    }
+}
+
+// --- The runner's requests -----------------------------------------------------------------------
+
+static void stream(struct host *host, const char *name, int64_t until_ns)
+{
+    host_mail_runner(host,
+                     (struct mail){MAIL_STREAM, .connection = host->agent.connection, .name = name,
+                                   .until_ns = until_ns, .epoch = host->agent.epoch});
+}
+
+static struct runner_entry entry_of(const struct mail *mail)
+{
+    struct runner_entry runner = {0};
+    snprintf(runner.id, sizeof runner.id, "%" PRIu32, mail->runner);
+    return runner;
+}
+
+static void add_runner(struct host *host, const struct mail *mail)
+{
+    struct sim_agent *agent = &host->agent;
+    const struct group_view view = view_of(host);
+    struct runner_entry runner = entry_of(mail);
+    runner.grace_ns = host->fleet->config.grace_ns;
+    runner.connection = host;
+    agent->connection = mail->connection;
+    runner_table_add(&agent->table, &view, &runner);
+    if (!agent->retains_lease) {
+        agent->retains_lease = true;
+        host_request(host, ELECTION_RETAIN);
+    }
+    stream(host, "state", agent->is_steady && view.now_ns < agent->until_ns ? agent->until_ns : 0);
+    step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+}
+
+// A host has one connection at a time.
+static void disconnect_runner(struct host *host)
+{
+    struct runner_table *table = &host->agent.table;
+    const struct group_view view = view_of(host);
+    host->agent.connection = 0;
+    for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
+        if (table->list[i].connection != NULL) {
+            runner_table_disconnect(&table->list[i], &view);
+            step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+        }
+    }
+}
+
+static void take_report(struct host *host, const struct mail *mail)
+{
+    const struct group_view view = view_of(host);
+    const struct runner_entry wanted = entry_of(mail);
+    struct runner_entry *runner = runner_table_find(&host->agent.table, JOB_GROUP, wanted.id);
+    if (runner == NULL) {
+        return;
+    }
+    bool has_failed = runner_table_report(runner, &view, mail->report);
+    if (has_failed) {
+        host_emit(host, (struct job_event){.type = JOB_FAILURE_KNOWN});
+    }
+    step(host, (struct placer_input){.type = has_failed ? PLACER_COMMAND_FAILED
+                                                        : PLACER_RUNNERS_CHANGED});
+}
+
+void sim_agent_hand_over(struct host *host, int successor)
+{
+    struct job_election *election = host->fleet->election;
+    if (successor == NO_HOST ||
+        !placement_would_strand(&host->agent.placer.placement, job_host_name(successor),
+                                host->fleet->now_ns)) {
+        election->hand_over(election, host->number, successor);
+    }
+}
+
+// --- The library's events ------------------------------------------------------------------------
+
+static void follow_group(struct host *host, struct placer_input input, int peer)
+{
+    struct sim_agent *agent = &host->agent;
+    if (input.type == PLACER_STEADY) {
+        agent->is_steady = true;
+        agent->leader = host->number;
+        agent->until_ns = input.until_ns;
+        agent->epoch = input.epoch;
+        stream(host, "steady", input.until_ns);
+    } else if (input.type == PLACER_UNSTEADY) {
+        agent->is_steady = false;
+        agent->leader = NO_HOST;
+        agent->has_departed |= agent->is_departing;
+        stream(host, "unsteady", 0);
+    } else if (input.type == PLACER_OTHER_LEADER) {
+        agent->leader = peer;
+    } else if (input.type == PLACER_JOIN) {
+        agent->members++;
+    } else if (input.type == PLACER_LEAVE) {
+        agent->members -= agent->members > 1;
+        agent->leader = agent->leader == peer ? NO_HOST : agent->leader;
+    }
+    input.node = job_host_name(peer);
+    step(host, input);
+}
+
+static void follow_stopping(struct host *host, int64_t until_ns)
+{
+    struct runner_table *table = &host->agent.table;
+    host->agent.is_stopping = until_ns != 0;
+    for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
+        int64_t stop_ns = runner_table_stop_ns(&table->list[i], until_ns);
+        if (stop_ns != 0) {
+            stream(host, "stopping", stop_ns);
+        }
+    }
+}
+
+static void follow_event(struct host *host, const struct agent_event *event)
+{
+    switch (event->type) {
+    case AGENT_GROUP_EVENT:
+        follow_group(host, event->input, event->peer);
+        return;
+    case AGENT_STOPPING:
+        follow_stopping(host, event->input.until_ns);
+        return;
+    case AGENT_LINK_DOWN:
+        host->agent.leader = NO_HOST;
+        stream(host, "link-down", 0);
+        step(host, (struct placer_input){.type = PLACER_OTHER_EVENT});
+        return;
+    }
+}
+
+static void read_mail(struct host *host)
+{
+    for (struct mail mail; mailbox_take(&host->agent_mail, &mail);) {
+        switch (mail.type) {
+        case MAIL_EVENT:
+            follow_event(host, &mail.event);
+            break;
+        case MAIL_CONNECT:
+            add_runner(host, &mail);
+            break;
+        case MAIL_REPORT:
+            take_report(host, &mail);
+            break;
+        case MAIL_CLOSED:
+            disconnect_runner(host);
+            break;
+        case MAIL_STREAM:
+            break;
+        }
+    }
+}
+
+// --- The process ---------------------------------------------------------------------------------
+
+// Passes changes of the link, the operator's setting and the health check to the library.
+static void follow_conditions(struct host *host)
+{
+    struct sim_agent *agent = &host->agent;
+    if (agent->is_link_down != host_has(host, FAULT_LINK_DOWN)) {
+        agent->is_link_down = !agent->is_link_down;
+        host_request(host, agent->is_link_down ? ELECTION_LINK_DOWN : ELECTION_LINK_UP);
+    }
+    if (agent->is_disabled != (agent->has_departed || host_has(host, FAULT_DISABLE))) {
+        agent->is_disabled = !agent->is_disabled;
+        agent->placer.review_ns = 0;
+        host_request(host, agent->is_disabled ? ELECTION_DISABLE : ELECTION_ENABLE);
+    }
+    if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY)) {
+        agent->is_unhealthy = !agent->is_unhealthy;
+        agent->placer.review_ns = 0;
+        host_request(host, agent->is_unhealthy ? ELECTION_UNHEALTHY : ELECTION_HEALTHY);
+    }
+    read_mail(host);
+}
+
+static void release_if_stopped(struct host *host)
+{
+    if (!host->agent.is_stopping) {
+        return;
+    }
+    int64_t busy_ns = runner_table_busy_until_ns(&host->agent.table, JOB_GROUP);
+    if (host->fleet->now_ns < busy_ns) {
+        host_wake_at(host, busy_ns);
+    } else {
+        host_request(host, ELECTION_RELEASE);
+    }
+}
+
+static void leave_when_stopped(struct host *host)
+{
+    struct sim_agent *agent = &host->agent;
+    if (!agent->is_stopping && !(agent->retains_lease && agent->is_steady)) {
+        sim_agent_end(host, ELECTION_STOP);
+        return;
+    }
+    step(host, (struct placer_input){.type = PLACER_DEPART});
+    const struct group_view view = view_of(host);
+    agent->is_departing = placer_awaits_successor(&agent->placer, &view);
+    if (agent->is_departing) {
+        host_wake_at(host, view.now_ns + DEPART_POLL_NS);
+    } else if (!agent->has_departed) {
+        agent->has_departed = true;
+        host_wake_at(host, view.now_ns);
+    }
+}
+
+void sim_agent_run(struct host *host)
+{
+    struct sim_agent *agent = &host->agent;
+    read_mail(host);
+    follow_conditions(host);
+    if (host->fleet->now_ns >= agent->placer.review_ns) {
+        step(host, (struct placer_input){PLACER_REVIEW, .members = agent->members});
+    }
+    host_wake_at(host, agent->placer.review_ns);
+    release_if_stopped(host);
+    if (agent->is_leaving) {
+        read_mail(host);
+        leave_when_stopped(host);
+    }
+}
+
+void sim_agent_start(struct host *host)
+{
+    host->agent = (struct sim_agent){.is_running = true,
+                                     .is_disabled = host_has(host, FAULT_DISABLE),
+                                     .leader = NO_HOST,
+                                     .members = 1};
+    placer_init(&host->agent.placer);
+    host_emit(host, (struct job_event){.type = JOB_AGENT_STARTED});
+    host_request(host, host->agent.is_disabled ? ELECTION_START_DISABLED : ELECTION_START);
+}
+
+void sim_agent_end(struct host *host, enum election_request how)
+{
+    host_trace(host, "the agent has ended", "");
+    host->agent.is_running = false;
+    host->agent_due_ns = host->fleet->now_ns + 50 * NS_PER_MS;
+    mailbox_clear(&host->agent_mail);
+    host_close(host, host->open_connection);
+    host_request(host, how);
+    host_wake_at(host, host->fleet->now_ns);
+}
