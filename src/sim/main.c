@@ -2,6 +2,7 @@
 // actor-sim: simulates a group of nodes in virtual time, so that users can check the failover
 // behaviour of their settings before deployment.
 #include "replay.h"
+#include "sim/job/episode.h"
 #include "sim/observe/html.h"
 #include "sim/observe/plot.h"
 #include "sim/script/play.h"
@@ -105,6 +106,40 @@ static int simulate(const struct sim_options *options)
     return !is_written ? STATUS_USAGE : result.violations == 0 ? STATUS_OK : STATUS_BROKEN;
 }
 
+// --- A job ---------------------------------------------------------------------------------------
+
+static int simulate_job(const struct sim_options *options)
+{
+    bool has_broker = strcmp(options->job, "mqtt") == 0;
+    const struct episode_plan plan = {.hosts = options->plan.nodes,
+                                      .params = options->plan.params,
+                                      .latency = options->plan.latency,
+                                      .has_acks = has_broker,
+                                      .has_presence = has_broker,
+                                      .takeover = options->plan.takeover,
+                                      .trace = options->trace ? stdout : NULL};
+    uint64_t stops = 0, violations = 0;
+    double vacant_s = 0, overlap_s = 0;
+    for (uint64_t seed = options->seed; seed < options->seed + options->runs; seed++) {
+        show_progress(options, seed - options->seed);
+        const struct job_verdict verdict = episode_run(&plan, seed);
+        stops += (uint64_t)verdict.stops;
+        vacant_s += (double)verdict.vacant_ns / 1e9;
+        overlap_s += (double)verdict.overlap_ns / 1e9;
+        for (int i = 0; i < JOB_VIOLATIONS; i++) {
+            violations += (uint64_t)verdict.counts[i];
+            if (verdict.counts[i] > 0) {
+                fprintf(stderr, "seed %" PRIu64 ": %s\n", seed, verdict.first[i]);
+            }
+        }
+    }
+    end_progress();
+    printf("seed %" PRIu64 ", runs %" PRIu64 ": the job stopped %" PRIu64
+           " times, ran nowhere for %.3f s and twice for %.3f s; violations %" PRIu64 "\n",
+           options->seed, options->runs, stops, vacant_s, overlap_s, violations);
+    return violations == 0 ? STATUS_OK : STATUS_BROKEN;
+}
+
 // --- Scenarios -----------------------------------------------------------------------------------
 
 static void report_play(const struct sim_options *options, const struct scenario *scenario,
@@ -204,6 +239,9 @@ int main(int argc, char **argv)
     }
     if (options.replay != NULL) {
         return replay_record(options.replay);
+    }
+    if (options.job != NULL) {
+        return simulate_job(&options);
     }
     return options.scenario != NULL ? play_scenario(&options) : simulate(&options);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "sim_options.h"
 
+#include "sim/job/job_election.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <math.h>
@@ -212,6 +214,12 @@ static const char *set_replay(struct sim_options *options, const char *text)
     return NULL;
 }
 
+static const char *set_job(struct sim_options *options, const char *text)
+{
+    options->job = text;
+    return strcmp(text, "udp") == 0 || strcmp(text, "mqtt") == 0 ? NULL : "must be udp or mqtt";
+}
+
 static const char *set_json(struct sim_options *options, const char *text)
 {
     (void)text;
@@ -289,6 +297,8 @@ static const struct spec specs[] = {
      "like --kill, for the steady leader; requires --settle", true},
     {"split", "AT:FOR", set_split, "partition off every second node from cycle AT for FOR cycles",
      true},
+    {"job", "TRANSPORT", set_job,
+     "run a job under random faults, on udp or mqtt, and judge the job", true},
     {"seed", "N", set_seed, "random seed; the same seed repeats a run (random)", false},
     {"runs", "N", set_runs, "number of runs, with consecutive seeds (1)", true},
     {"scenario", "FILE", set_scenario, "run a scenario file; see actor-sim(1)", false},
@@ -310,6 +320,17 @@ static int fail(struct sim_options *options, const char *word, const char *error
     return -1;
 }
 
+static bool suits_job(const char *name)
+{
+    static const char *const names[] = {"job",      "nodes", "cycle", "gap",   "ring",    "latency",
+                                        "takeover", "seed",  "runs",  "trace", "version", "help"};
+    bool is_found = false;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        is_found |= strcmp(names[i], name) == 0;
+    }
+    return is_found;
+}
+
 static int set_option(struct sim_options *options, int option, const char *word)
 {
     if (option == ':') {
@@ -322,6 +343,7 @@ static int set_option(struct sim_options *options, int option, const char *word)
     const char *error = spec->set(options, optarg);
     if (error == NULL) {
         options->planned = spec->plans ? spec->name : options->planned;
+        options->jobless = suits_job(spec->name) ? options->jobless : spec->name;
         return 0;
     }
     char name[64];
@@ -364,6 +386,14 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
         snprintf(options->error, sizeof options->error, "--%s: cannot be combined with --scenario",
                  options->planned);
         return -1;
+    }
+    if (options->job != NULL && options->jobless != NULL) {
+        snprintf(options->error, sizeof options->error, "--%s: cannot be combined with --job",
+                 options->jobless);
+        return -1;
+    }
+    if (options->job != NULL && (plan->nodes < 2 || plan->nodes > JOB_HOSTS_MAX)) {
+        return fail(options, "--job", "supports 2 to 9 nodes");
     }
     if (plan->latency.max_ns < 0) {
         plan->latency.max_ns = plan->params.gap_ns / 20;

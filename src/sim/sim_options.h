@@ -15,6 +15,8 @@ struct sim_options {
     const char *html;     // output file for the HTML page, or NULL
     const char *replay;   // the recording to replay, or NULL
     const char *planned;  // last option given that conflicts with --scenario, or NULL
+    const char *job;      // the transport on which a job is simulated, or NULL
+    const char *jobless;  // last option given that conflicts with --job, or NULL
     char error[256];
 };
 
