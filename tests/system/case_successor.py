@@ -25,6 +25,19 @@ def successor_follows_suspended_runner(world: World) -> None:
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
 
 
+@case(seconds=12)
+def successor_follows_crash_under_suspended_runner(world: World) -> None:
+    """The agent learns that the command has ended, although the runner cannot report it."""
+    world.timing = TIMING
+    nodes = [start_agent(world, name) for name in "ab"]
+    leader = world.await_event("steady", 20).node
+    old, new = sorted(nodes, key=lambda node: node is not leader)
+    service = serve(world, [old, new])
+    service.runners[old.name].process.send_signal(signal.SIGSTOP)
+    service.crash()
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+
+
 @case(seconds=14)
 def successor_is_awaited_at_shutdown(world: World) -> None:
     """A stopping leader keeps its service until a standby that has just started may lead."""
