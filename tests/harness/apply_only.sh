@@ -15,11 +15,11 @@ applies() {
     fi
 }
 
-# all_apply [RULE WHERE FAULT FILE EXPRESSION]...
+# all_apply [RULE WHERE FAULT FILES EXPRESSION]...
 all_apply() {
-    local status=0
+    local file status=0
     while [ $# -gt 0 ]; do
-        applies "${@:3:3}" || status=1
+        for file in $4; do applies "$3" "$file" "$5" || status=1; done
         shift 5
     done
     return "$status"
