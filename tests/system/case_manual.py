@@ -80,9 +80,9 @@ def manual_commands_exist(world: World) -> None:
 
 @case(seconds=1)
 def manual_simulator(world: World) -> None:
-    """The example of doc/simulator.md reports the failovers and draws the run."""
+    """The examples of doc/simulator.md report the failovers, draw the run and judge a job."""
     environment = {**os.environ, "PATH": f"{ACTORD.parent}:{os.environ['PATH']}"}
-    command = ["sh", "-e", "-c", manual.block("simulator")]
+    command = ["sh", "-e", "-c", "".join(manual.blocks("simulator"))]
     done = subprocess.run(command, cwd=world.dir, env=environment, text=True, capture_output=True, check=False)
     check(done.returncode == 0 and "failover" in done.stdout, done.stdout + done.stderr)
     check("<svg" in (world.dir / "run.html").read_text(), "run.html has no picture")
