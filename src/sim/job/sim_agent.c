@@ -226,12 +226,10 @@ static void follow_conditions(struct host *host)
     }
     if (agent->is_disabled != (agent->has_departed || host_has(host, FAULT_DISABLE))) {
         agent->is_disabled = !agent->is_disabled;
-        agent->placer.review_ns = 0;
         host_request(host, agent->is_disabled ? ELECTION_DISABLE : ELECTION_ENABLE);
     }
     if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY)) {
         agent->is_unhealthy = !agent->is_unhealthy;
-        agent->placer.review_ns = 0;
         host_request(host, agent->is_unhealthy ? ELECTION_UNHEALTHY : ELECTION_HEALTHY);
     }
     read_mail(host);
