@@ -73,6 +73,8 @@ void placement_update_standby(struct placement *placement, const struct standby 
     struct standby *worst = placement->standbys;
     const struct standby *before = find(placement, standby->node, now_ns);
     int64_t known_ns = before != NULL ? before->known_ns : now_ns;
+    // A member that has not confirmed may be asked again at once, but still after the others.
+    int64_t retry_ns = before != NULL ? MIN(before->retry_ns, now_ns) : 0;
     placement_forget(placement, standby->node);
     for (int i = 1; i < STANDBYS_MAX && is_valid(worst, now_ns); i++) {
         struct standby *other = &placement->standbys[i];
@@ -84,6 +86,7 @@ void placement_update_standby(struct placement *placement, const struct standby 
         (!is_valid(worst, now_ns) || precedes(standby, worst, now_ns))) {
         *worst = *standby;
         worst->known_ns = known_ns;
+        worst->retry_ns = retry_ns;
     }
 }
 

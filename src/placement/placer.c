@@ -177,6 +177,10 @@ static void review(struct placer *placer, struct runner_table *table,
     if (placement_is_unsettled(&placer->placement, group->now_ns)) {
         next_ns = MIN(next_ns, group->now_ns + POLL_NS);
     }
+    if (!group->is_enabled && placer->placement.runners > 0) {
+        // No event need follow when this node is enabled, but the leader must learn of its runners.
+        next_ns = MIN(next_ns, group->now_ns + group->gap_ns / 2);
+    }
     placer->review_ns = MIN(next_ns, placer->announce_ns);
 }
 

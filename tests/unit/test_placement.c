@@ -103,6 +103,24 @@ START_TEST(dead_standbys_do_not_hide_a_live_one)
 }
 END_TEST
 
+START_TEST(newcomer_and_unconfirmed_standby_are_asked_last)
+{
+    hear("b", 1, 0, 0);
+    hear("c", 1, 0, 0);
+    placement_forget(&placement, "b");
+    now_ns += S;
+    hear("b", 1, 0, 0);
+    lead_with(1);
+    placement_depart(&placement);
+    ck_assert_str_eq(successor(), "c");
+    placement_defer(&placement, "c", now_ns + 6 * S);
+    hear("c", 1, 0, 0);
+    ck_assert_str_eq(successor(), "b");
+    placement_forget(&placement, "b");
+    ck_assert_str_eq(successor(), "c");
+}
+END_TEST
+
 START_TEST(only_a_lost_runner_counts_as_missing)
 {
     hear("b", 2, 0, 0);
@@ -227,6 +245,7 @@ int main(void)
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
     tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);
+    tcase_add_test(tests, newcomer_and_unconfirmed_standby_are_asked_last);
     tcase_add_test(tests, status_0_moves_nothing);
     tcase_add_test(tests, quick_restarts_do_not_postpone_the_last_resort);
     tcase_add_test(tests, the_backoff_doubles_until_the_command_succeeds);
