@@ -32,20 +32,21 @@ enum { KINDS = sizeof kinds / sizeof *kinds };
 
 static struct job_election *draw_strict(const struct episode_plan *plan, struct prng *prng)
 {
-    const struct cluster_config config = {.seed = prng_bits(prng),
-                                          .nodes = (uint32_t)plan->hosts,
-                                          .founders = (uint32_t)plan->hosts,
-                                          .election_ns = plan->election_ns,
-                                          .latency = {NS_PER_MS / 10, 5 * NS_PER_MS},
-                                          .skew = 1e-4,
-                                          .flush = {NS_PER_MS / 10, 10 * NS_PER_MS},
-                                          .flushed = 0.5,
-                                          .headers = 512,
-                                          .bytes = 8192,
-                                          .append = 1024,
-                                          .compact = 128};
-    return cluster_election_new(&config, prng_below(prng, 2) == 0 ? 0 : 370 * NS_PER_MS,
-                                plan->trace);
+    bool is_busy = prng_below(prng, 3) == 0; // a transfer must often wait for the successor's disk
+    const struct cluster_config config = {
+        .seed = prng_bits(prng),
+        .nodes = (uint32_t)plan->hosts,
+        .founders = (uint32_t)plan->hosts,
+        .election_ns = plan->election_ns,
+        .latency = {NS_PER_MS / 10, 5 * NS_PER_MS},
+        .skew = 1e-4,
+        .flush = {NS_PER_MS / 10, (is_busy ? 50 : 10) * NS_PER_MS},
+        .flushed = 0.5,
+        .headers = 512,
+        .bytes = 8192,
+        .append = 1024,
+        .compact = 128};
+    return cluster_election_new(&config, is_busy ? 130 * NS_PER_MS : 0, plan->trace);
 }
 
 static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *trace)

@@ -170,6 +170,12 @@ static void inject_faults(struct episode *e)
         inject(e, fault, draw_below(e, e->plan->hosts), 40 * e->plan->params.gap_ns);
         pass(e, draw_ns(e, 20, 200));
         count--;
+        if (draw_below(e, 3) == 0) { // a short stall shows whether the leader relies on that host
+            int host = draw_host(e);
+            inject(e, FAULT_STALL, host, draw_ns(e, 5, 13));
+            pass(e, draw_ns(e, 20, 40));
+            count--;
+        }
     }
     for (; count > 0; count--) {
         int lot = draw_below(e, 20);

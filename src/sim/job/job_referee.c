@@ -344,8 +344,11 @@ void job_referee_observe(void *referee, const struct job_event *event)
         host->able_ns = UNABLE;
         return;
     case JOB_FAILURE_KNOWN:
+        // An agent that learns of the crash late may already have asked for the role.
+        host->has_failed = host->ended_ns == r->now_ns;
+        return;
     case JOB_AGENT_STARTED:
-        host->has_failed = event->type == JOB_FAILURE_KNOWN;
+        host->has_failed = false;
         return;
     }
 }
