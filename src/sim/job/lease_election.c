@@ -15,6 +15,7 @@ struct lease_election {
         bool is_cut, is_link_down;
         bool has_lost_packets; // the connection must be reset when the node can use it again
         bool withholds_offers;
+        bool owes_link_down;
     } hosts[JOB_HOSTS_MAX];
 };
 
@@ -62,6 +63,15 @@ static void post_event(struct lease_election *self, int host, const struct event
                    .peer = host_named(self->world, event->who)});
 }
 
+// The library reports a lost link after the engine's reaction to it, and the world before.
+static void report_link_down(struct lease_election *self, int host)
+{
+    if (self->hosts[host].owes_link_down) {
+        self->hosts[host].owes_link_down = false;
+        fleet_post(self->base.fleet, host, (struct agent_event){.type = AGENT_LINK_DOWN});
+    }
+}
+
 static void watch(void *context, const struct world_event *news)
 {
     struct lease_election *self = context;
@@ -74,8 +84,9 @@ static void watch(void *context, const struct world_event *news)
     if (news->type == WORLD_EFFECT && news->effect->type == EFFECT_EVENT) {
         post_event(self, news->node, &news->effect->event);
     } else if (news->type == WORLD_LINK_DOWN) {
-        fleet_post(self->base.fleet, news->node, (struct agent_event){.type = AGENT_LINK_DOWN});
+        self->hosts[news->node].owes_link_down = true;
     } else if (news->type == WORLD_LINK_UP || news->type == WORLD_STARTED) {
+        report_link_down(self, news->node);
         self->hosts[news->node].has_lost_packets = false;
         fleet_post(self->base.fleet, news->node,
                    (struct agent_event){.input.type = PLACER_LINK_UP, .peer = -1});
@@ -113,6 +124,7 @@ static void update_link(struct lease_election *self, int host)
     bool is_broken = state->has_lost_packets && !state->is_cut;
     if (world_is_up(world, host) && (state->is_link_down || is_broken)) {
         world_link(world, host, false);
+        report_link_down(self, host);
     }
     if (!state->is_cut && world_is_cut(world, host)) {
         world_cut(world, host, false);
