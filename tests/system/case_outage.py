@@ -43,7 +43,8 @@ def dead_member_leaves_on_udp(world: World) -> None:
     died = dead.kill()
     for node in (leader, living):
         left = world.await_event("leave", 6 * LONG_TURNS.gap, died, node)
-        check_unless_stalled((left["member"], left["reason"]) == (dead.name, "expired"), left.data, LONG_TURNS.gap, died)
+        check_unless_stalled((left["member"], left["reason"]) == (dead.name, "expired"), left.data,
+                             LONG_TURNS.gap, died)
         check_duration(left.mono - died, 5.25 * LONG_TURNS.gap, f"{node.name} noticed it only later: {left.data}")
 
 
