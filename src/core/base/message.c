@@ -17,6 +17,8 @@ void message_clear(struct message *m)
     m->value = VALUE_NULL;
     m->history.count = 0;
     m->members = (struct members){0};
+    m->data = NULL;
+    m->data_len = 0;
 }
 
 // Do not change these texts: the HTTP API uses them as keys, and flight recorder files contain
