@@ -48,6 +48,8 @@ struct job_referee *job_referee_new(const struct job_rules *rules)
 {
     struct job_referee *r = xcalloc(1, sizeof *r);
     r->rules = *rules;
+    r->hit_capacity = 8;
+    r->hits = xcalloc(r->hit_capacity, sizeof *r->hits);
     for (int i = 0; i < rules->hosts; i++) {
         r->hosts[i].able_ns = UNABLE;
     }
@@ -179,9 +181,9 @@ static void judge_vacancy(struct job_referee *r)
     if (able_ns == UNABLE) {
         return;
     }
-    for (const struct hit *hit = r->hits; hit < r->hits + r->hit_count; hit++) {
-        recent += hit->at_ns >= recent_ns;
-        last_ns = MAX(last_ns, hit->at_ns);
+    for (size_t i = 0; i < r->hit_count; i++) {
+        recent += r->hits[i].at_ns >= recent_ns;
+        last_ns = MAX(last_ns, r->hits[i].at_ns);
     }
     const char *kind = "several faults";
     int64_t from_ns = last_ns, bound_ns = rules->silent_ns;
@@ -297,7 +299,7 @@ static void set_active(struct job_referee *r, int host, bool is_active)
 static void add_hit(struct job_referee *r, const struct job_event *event)
 {
     if (r->hit_count == r->hit_capacity) {
-        r->hit_capacity = r->hit_capacity * 2 + 8;
+        r->hit_capacity *= 2;
         r->hits = xreallocarray(r->hits, r->hit_capacity, sizeof *r->hits);
     }
     r->hits[r->hit_count++] =
