@@ -15,9 +15,9 @@ static struct sockaddr_un address_of_command_line(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     uint64_t hash = FNV1A_BASIS;
-    char bytes[4096];
     int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {
+        char bytes[4096];
         for (ssize_t len = 0; (len = read(fd, bytes, sizeof bytes)) > 0;) {
             hash = fnv1a(hash, bytes, (size_t)len);
         }
