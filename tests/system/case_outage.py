@@ -4,6 +4,7 @@
 from case_input import TOPIC, vers
 from case_links import key_options
 from case_service import await_leader, serve
+from case_strict import KEY, LONG_ELECTION, members
 from case_udp import host_of, start_lan
 from cases import case
 from clock import check, check_duration, check_unless_stalled, now
@@ -46,6 +47,23 @@ def dead_member_leaves_on_udp(world: World) -> None:
         check_unless_stalled((left["member"], left["reason"]) == (dead.name, "expired"), left.data,
                              LONG_TURNS.gap, died)
         check_duration(left.mono - died, 5.25 * LONG_TURNS.gap, f"{node.name} noticed it only later: {left.data}")
+
+
+@case(seconds=10, timing=LONG_TURNS)
+def dead_strict_member_leaves_on_udp(world: World) -> None:
+    """Members of a strict group take no turns, so only their heartbeats show that they are alive."""
+    start_lan(world, "abc")
+    key = world.dir / "key"
+    key.write_text(KEY)
+    nodes = members(world, "abc", "--strict-key", str(key), election=LONG_ELECTION)
+    leader = world.await_event("steady", 10).node
+    dead, living = (node for node in nodes if node is not leader)
+    world.wait("all members", 10, lambda: all(len(world.events("join", node=node)) == 2 for node in nodes))
+    died = dead.kill()
+    for node in (leader, living):
+        left = world.await_event("leave", 5.25 * LONG_TURNS.gap, died, node)
+        check_unless_stalled((left["member"], left["reason"]) == (dead.name, "expired"), left.data,
+                             LONG_TURNS.gap, died)
 
 
 @case(seconds=14, timing=STEADY)
