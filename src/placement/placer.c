@@ -156,7 +156,7 @@ static void depart(struct placer *placer, const struct group_view *group, struct
 bool placer_awaits_successor(const struct placer *placer, const struct group_view *group)
 {
     bool expects_runner =
-        placer->placement.runners > 0 && group->now_ns < placer->joined_ns + ANNOUNCE_NS;
+        placer->placement.runners > 0 && group->now_ns < placer->changed_ns + ANNOUNCE_NS;
     return has_service(group) && group->now_ns < placer->depart_ns &&
            (group->now_ns < placer->move_ns || expects_runner);
 }
@@ -210,9 +210,13 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         follow_role(placer, table, group, event->until_ns);
     } else if (event->type == PLACER_LEAVE) {
         placement_forget(&placer->placement, event->node);
-        placer->move_ns = placer->placement.is_departing ? 0 : placer->move_ns;
+        if (placer->placement.is_departing) {
+            placer->move_ns = 0;
+        } else {
+            placer->changed_ns = group->now_ns; // the member may be restarting
+        }
     } else if (event->type == PLACER_JOIN) {
-        placer->joined_ns = group->now_ns;
+        placer->changed_ns = group->now_ns;
     }
     if (is_new_leader) {
         placer->epoch = event->epoch;

@@ -21,7 +21,7 @@ struct placer {
     int64_t until_ns;    // end of this node's last lease as the steady leader
     uint64_t epoch;      // fencing token of the last leader seen; a change means a new leader
     int64_t move_ns;     // a hand-over is in progress until then
-    int64_t joined_ns;   // when a member last joined
+    int64_t changed_ns;  // when a member last joined or left
     int64_t depart_ns;   // a stopping agent waits for a successor until then
     int announced;       // number of local runners, as last announced
     int64_t announce_ns; // when the next announcement is due

@@ -197,6 +197,17 @@ START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
 }
 END_TEST
 
+START_TEST(stopping_leader_waits_for_a_standby_that_has_just_left)
+{
+    serve(_i, 2, _i % 2);
+    fleet_inject(fleet, FAULT_STOP_AGENT, 1, 200 * MS + draw_ns(S));
+    pass(100 * MS);
+    fleet_inject(fleet, FAULT_STOP_AGENT, 0, 0);
+    expect(1, 300 * MS);
+    ck_assert_int_eq(fleet_job_host(fleet), 1);
+}
+END_TEST
+
 // The old leader dies again and again, at any moment of its turns.
 START_TEST(crash_loop_of_the_old_leader_does_not_disturb_its_successor)
 {
@@ -269,6 +280,7 @@ int main(void)
         hand_over_to_a_dead_host_stops_nothing,
         hand_over_to_a_restarted_host_leaves_no_pause,
         rolling_restart_of_a_pair_leaves_no_pause,
+        stopping_leader_waits_for_a_standby_that_has_just_left,
         crash_loop_of_the_old_leader_does_not_disturb_its_successor,
         isolated_standby_yields_to_the_incumbent,
         isolated_leader_yields_to_the_successor_of_the_majority,
