@@ -192,17 +192,28 @@ set_cpus() {
     done
 }
 
-# Keeps the computing processes of CI off the first CPU. A host throttles a virtual machine whose CPUs are all busy,
-# in stalls of 0.1 s, and no priority prevents those.
-spare_a_cpu() { ! has_tier ci || set_cpus "${cpus#*,}" "${computing[@]}"; }
+# Keeps the computing processes of CI off the first CPU while a timed stage runs. A host throttles a virtual machine
+# whose CPUs are all busy, in stalls of 0.1 s, and no priority prevents those.
+share_cpus() {
+    has_tier ci || return 0
+    {
+        flock 9
+        if compgen -G "$state/*.timed" >/dev/null; then
+            set_cpus "${cpus#*,}" "${computing[@]}"
+        else
+            set_cpus "$cpus" "${computing[@]}"
+        fi
+    } 9>"$state/cpus.lock"
+}
 
 # run_stage NAME: runs it, stores its counts, and prints its report in one piece.
 run_stage() (
     local log=$logs/$1.log start=$SECONDS p f s status verdict TIMEFORMAT="%U %S"
     [ "${lane_of[$1]}" != cpu ] || lower_priority 15
-    [ "${lane_of[$1]}" != timed ] || spare_a_cpu
+    [ "${lane_of[$1]}" != timed ] || { touch "$state/$1.timed" && share_cpus; }
     { time { has_builds "$1" && "stage_$1"; } >"$log" 2>&1; } 2>"$state/$1.cpu"
     status=$?
+    [ "${lane_of[$1]}" != timed ] || { rm "$state/$1.timed" && share_cpus; }
     verdict=$(judge_stage "$1" "$status" "$log")
     [ -z "$verdict" ] || echo "$verdict" >>"$log"
     read -r p f s < <(count "$log")
