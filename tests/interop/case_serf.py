@@ -15,7 +15,7 @@ class MixedOverSerf(Mixed):
 
     def __init__(self, world: World, names: str) -> None:
         super().__init__(world, broker=False)
-        world.timing = Timing(2.0, 0.5)
+        world.timing = Timing(3.2, 0.8)  # as OVER_SERF in the system tests
         self.topic = f"actor.{self.group}"
         self.cluster = Cluster(world.dir, names)
         world.stack.callback(self.cluster.remove)
@@ -28,7 +28,7 @@ class MixedOverSerf(Mixed):
         return ["--serf", str(port or self.cluster.agents[name].rpc), "--serf-key", KEY]
 
 
-@case(seconds=70)
+@case(seconds=105)
 def one_python_over_serf(world: World) -> None:
     """One Python node and two of ours that come to it: 15 cycles without two tagged, all had turns,
     nobody ended."""

@@ -16,6 +16,7 @@ from typing import Any, Callable, Optional
 
 import cbor
 from api import ask
+from case_serf import OVER_SERF
 from cases import case
 from clock import ALLOWANCE, Failure, Skip, check, check_duration, deadline, now, wait_until
 from lan import Host, Lan
@@ -210,10 +211,10 @@ def directory_udp(world: World) -> None:
     follow_changes(world, lan, "abcde", TOLD, move_way_to_group)
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=50, long_lease=True)
 def directory_serf(world: World) -> None:
     """The same with an agent on each host, within three seconds."""
-    world.timing = Timing(2.0, 0.5)
+    world.timing = OVER_SERF
     lan = start_hosts(world, "abcde")
     cluster = Cluster(world.dir, "abcde", lan.hosts)
     world.stack.callback(cluster.remove)

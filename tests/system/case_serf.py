@@ -14,8 +14,8 @@ from processes import Node
 from serf import Cluster, SerfTap
 from world import TURN, Timing, World
 
-# The gap holds the time that gossip takes: up to 0.3 s.
-OVER_SERF = Timing(2.0, 0.5)
+# Gossip moves in rounds of 0.2 s. An event often needs two rounds, and sometimes three.
+OVER_SERF = Timing(3.2, 0.8)
 BEACONS_A_SLOT = 1.1
 DOWN, BACK = 2.0, 2.0  # link-down after the agent's end, link-up after its return
 MISSED = 12.0  # an agent that is killed is failed after 5 to 9 s, and said to be a second later
@@ -41,9 +41,9 @@ def start_tap(world: World, cluster: Cluster, name: str, types: str = "user:acto
 # --- Left in peace -----------------------------------------------------------------------------
 
 
-@case(seconds=130, long_lease=True)
+@case(seconds=205, long_lease=True)
 def turns_serf(world: World) -> None:
-    """Three agents, 60 cycles of 2 s, gap 0.5: never two tagged at once, every node had a turn
+    """Three agents, 60 cycles: never two tagged at once, every node had a turn
     within 12 slots, at most 1.1 beacons a slot, and nothing is told about tags."""
     cluster = start_agents(world, "abc")
     tap = start_tap(world, cluster, "a")
@@ -58,7 +58,7 @@ def turns_serf(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=30, long_lease=True)
+@case(seconds=45, long_lease=True)
 def one_agent_serf(world: World) -> None:
     """Three actords at two agents, in two groups: each group elects, and all lead."""
     start_agents(world, "ab")
@@ -72,7 +72,7 @@ def one_agent_serf(world: World) -> None:
 # --- Nodes -------------------------------------------------------------------------------------
 
 
-@case(seconds=45)
+@case(seconds=65)
 def kill_holder_serf(world: World) -> None:
     """Holder killed with -9: the next tag within cycle + 2.6 gap, three times of three."""
     start_agents(world, "abc")
@@ -110,7 +110,7 @@ def bring_back(world: World, name: str, after: float) -> Node:
     return back
 
 
-@case(seconds=35, long_lease=True)
+@case(seconds=50, long_lease=True)
 def members_serf(world: World) -> None:
     """Tags tell what each node is, at each agent. Of one that is killed while its agent lives the tag
     stays until somebody removes it: then it is lost. One that ends has left, and its tag goes. Both
@@ -186,7 +186,7 @@ def check_returns(world: World, node: Node, at: float) -> None:
     world.note(f"link-up {max(0.0, up.mono - at):.2f} s after the agent")
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=60, long_lease=True)
 def kill_agent_serf(world: World) -> None:
     """The holder's agent is killed with -9: it says link-down within 2 s and gives up, the others
     go on; when the agent is back it is up within 2 s, and has turns."""
@@ -211,7 +211,7 @@ def freeze_agent_serf(world: World) -> None:
     """The holder's agent is frozen: the holder gives up by the lease (J3) or as its link is down,
     the others go on; it comes back with the agent."""
     cluster = start_agents(world, "abc")
-    world.timing = Timing(6.0, 0.5)
+    world.timing = Timing(6.0, OVER_SERF.gap)
     world.group("abc", "--keepalive", "1")
     holder = world.next_tag().node
     agent = cluster.agents[holder.name]
@@ -230,7 +230,7 @@ def freeze_agent_serf(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
-@case(seconds=60, long_lease=True, partitioned=True)
+@case(seconds=90, long_lease=True, partitioned=True)
 def split_serf(world: World) -> None:
     """Four hosts with an agent each, two and two of which are apart for five cycles: each side has
     its turns; when the agents have met again both report it, and share one rotation."""
