@@ -331,11 +331,12 @@ static void yield(struct engine *e, enum untag_reason reason, struct effects *fx
     await_work(e, LEASE_LAPSING, reason, fx);
 }
 
-// Whether another node may lead before this one's lease has ended, because the transport reports
-// this one as gone (rule L6).
+// Whether another node may lead before a disconnected one's lease has ended (rule L9). The
+// transport may report the node as gone (rule L6). Without acknowledgements, the last heartbeats
+// may have been lost, as between the loss of a carrier and its detection.
 static bool may_be_forced_out(const struct engine *e)
 {
-    return e->config.takeover == TAKEOVER_AT_ONCE && !e->config.lacks_presence;
+    return e->config.takeover == TAKEOVER_AT_ONCE || e->config.reports_sends;
 }
 
 // The lease is cut to two maximum latencies, because a node that starts now waits only for three
