@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
-"""An HTTP listener at its connection limit."""
+"""The HTTP listeners: the default socket, and the connection limit."""
 import contextlib
+import signal
+import socket
 
 import api
 from cases import case
 from clock import check
-from ctl import start_agent
+from ctl import await_socket, require_ctl, start_agent
 from processes import free_port
 from world import World
 
@@ -40,3 +42,25 @@ def listener_evicts_idle(world: World) -> None:
             clients.callback(client.close)
             client.request("GET", "/live")
             check(client.getresponse().read() == b"{}", "the listener does not answer")
+
+
+@case(seconds=3)
+def listener_port_keeps_default_socket(world: World) -> None:
+    """A TCP port adds to the default socket, at the start and at a reload, unless `none` is listed too."""
+    require_ctl()
+    file, default, port = world.dir / "a.conf", world.dir / "actord" / "a.sock", free_port()
+    file.write_text(f'listen = "127.0.0.1:{port}"')
+    node = world.node("a", "-c", str(file), prefix=("env", f"XDG_RUNTIME_DIR={world.dir}"))
+    await_socket(world, default)
+    for second in (free_port(), None, free_port()):
+        more = f'"127.0.0.1:{second}"' if second else "none"
+        file.write_text(f'listen = {{ "127.0.0.1:{port}", {more} }}')
+        node.process.send_signal(signal.SIGHUP)
+        world.wait(f"reload with {more}", 5, lambda new=second: is_open(new) if new else not default.exists())
+        if second:
+            await_socket(world, default)
+
+
+def is_open(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0

@@ -14,6 +14,7 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/directory/render.h"
 #include "daemon/failover/runners.h"
+#include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
@@ -27,7 +28,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LISTENERS_MAX = 2 * LISTEN_MAX }; // a reload holds both the old and the new listeners
+// A reload holds the old listeners, the new ones and the default socket.
+enum { LISTENERS_MAX = 2 * LISTEN_MAX + 1 };
 enum { CONNECTIONS_MAX = 64, BACKLOG_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
 
 struct listener {
@@ -552,6 +554,17 @@ static int listen_at(struct api *api, const char *endpoint, char *cause, size_t 
                        &listener->site, cause, cause_size);
 }
 
+// Runners depend on the default socket, so only a path or "none" replaces it, and a port does not.
+static bool wants_default(const struct settings *settings)
+{
+    bool wants = true;
+    for (int i = 0; i < settings->listen_count; i++) {
+        const char *endpoint = settings->listen[i];
+        wants &= !http_endpoint_is_path(endpoint) && strcmp(endpoint, "none") != 0;
+    }
+    return wants;
+}
+
 // Opens the default socket for actorctl. If another agent with the same node name, such as another
 // instance of actord@.service, already has that socket, the name of the first group is appended. A
 // failure is not fatal.
@@ -588,7 +601,7 @@ static enum status open_listeners(struct api *api)
             return error == -EINVAL ? STATUS_USAGE : STATUS_ERROR;
         }
     }
-    if (settings->listen_count == 0) {
+    if (wants_default(settings)) {
         listen_at_default(api);
     }
     return STATUS_OK;
@@ -612,7 +625,7 @@ static void prepare(void *self, const struct settings *next, struct diagnostics 
                             "%s: %s", printable_text(endpoint).text, cause);
         }
     }
-    if (next->listen_count == 0 && api->agent->settings->listen_count > 0) {
+    if (wants_default(next) && !wants_default(api->agent->settings)) {
         listen_at_default(api);
     }
 }
@@ -620,7 +633,7 @@ static void prepare(void *self, const struct settings *next, struct diagnostics 
 static bool is_wanted(const struct api *api, const struct listener *listener)
 {
     const struct settings *settings = api->agent->settings;
-    bool is_named = settings->listen_count == 0 && listener == api->default_listener;
+    bool is_named = wants_default(settings) && listener == api->default_listener;
     for (int i = 0; i < settings->listen_count; i++) {
         is_named |= strcmp(settings->listen[i], listener->endpoint) == 0;
     }

@@ -452,7 +452,7 @@ const struct option_def options_table[] = {
      .may_repeat = true,
      .argument = "ADDRESS",
      .help = "listening address for actorctl and the HTTP API: a socket path, HOST:PORT, or none; "
-             "may be repeated",
+             "may be repeated; only a path or none replaces the default socket",
      .default_value = "NODE.sock in $XDG_RUNTIME_DIR/actord or /run/actord",
      .words = none,
      .set_value = option_set_listen},

@@ -72,7 +72,7 @@ struct settings {
     const char *added_links[ADDED_LINKS_MAX]; // the URLs of --link
     struct group_settings groups[GROUPS_MAX];
     int group_count;
-    int listen_count; // 0: use the default socket
+    int listen_count;
     const char *listen[LISTEN_MAX];
     int allowed_host_count;
     const char *allowed_hosts[ALLOWED_HOSTS_MAX];
