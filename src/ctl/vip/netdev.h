@@ -4,7 +4,7 @@
 #ifndef CTL_NETDEV_H
 #define CTL_NETDEV_H
 
-#include "ip_prefix.h"
+#include "os/ip_prefix.h"
 
 #include <net/ethernet.h>
 

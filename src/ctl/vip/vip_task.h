@@ -5,7 +5,7 @@
 #define CTL_VIP_TASK_H
 
 #include "ctl/run/task.h"
-#include "ip_prefix.h"
+#include "os/ip_prefix.h"
 
 struct vip {
     struct ip_prefix address;

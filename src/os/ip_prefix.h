@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // An IPv4 or IPv6 address with a prefix length.
-#ifndef CTL_IP_PREFIX_H
-#define CTL_IP_PREFIX_H
+#ifndef OS_IP_PREFIX_H
+#define OS_IP_PREFIX_H
 
 #include <stdbool.h>
 #include <stdint.h>
