@@ -53,3 +53,8 @@ bool ip_prefix_contains(const struct ip_prefix *prefix, const uint8_t *address)
     return memcmp(prefix->bytes, address, whole) == 0 &&
            (bits == 0 || (prefix->bytes[whole] ^ address[whole]) >> (8 - bits) == 0);
 }
+
+bool ip_prefix_has_same_address(const struct ip_prefix *a, const struct ip_prefix *b)
+{
+    return a->family == b->family && memcmp(a->bytes, b->bytes, a->size) == 0;
+}

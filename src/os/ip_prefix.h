@@ -23,4 +23,16 @@ bool ip_prefix_is_host(const struct ip_prefix *prefix);
 // Returns whether `address`, which must have the prefix's family, is in the prefix's subnet.
 bool ip_prefix_contains(const struct ip_prefix *prefix, const uint8_t *address);
 
+bool ip_prefix_has_same_address(const struct ip_prefix *a, const struct ip_prefix *b);
+
+enum { IP_FLOATING_LIFETIME_MAX_S = 60 };
+
+// Returns whether an address with these remaining lifetimes is a floating one, and not the host's
+// own. actorctl adds deprecated addresses with a short lifetime. examples/vip and release 0.3.0 add
+// addresses for one second.
+static inline bool ip_lifetimes_are_floating(uint32_t valid_s, uint32_t preferred_s)
+{
+    return valid_s <= 1 || (preferred_s == 0 && valid_s <= IP_FLOATING_LIFETIME_MAX_S);
+}
+
 #endif

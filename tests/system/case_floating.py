@@ -4,6 +4,7 @@
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
@@ -12,7 +13,7 @@ from cases import case
 from clock import Skip, check, deadline, now, wait_until
 from ctl import ACTORCTL, require_ctl, start_agent
 from lan import Host
-from world import STEADY, World
+from world import STEADY, Timing, World
 
 V4, V6 = "10.77.0.99/24", "fd77::99/64"
 NO_CAPABILITIES = ("setpriv", "--bounding-set=-all", "--inh-caps=-all")
@@ -21,7 +22,7 @@ NO_CAPABILITIES = ("setpriv", "--bounding-set=-all", "--inh-caps=-all")
 class Site:
     """Hosts a and b, each with an agent and `actorctl vip`, and a client. The agents talk over eth0."""
 
-    def __init__(self, world: World, prefix: str, device: str = "eth0") -> None:
+    def __init__(self, world: World, prefix: str, device: str = "eth0", before: tuple[str, ...] = ()) -> None:
         require_vip()
         self.world, self.address, self.device = world, prefix.split("/")[0], device
         self.lan = start_lan(world, "abc")
@@ -30,7 +31,7 @@ class Site:
         for host in self.lan.hosts:
             host.ip(f"address add fd77::{host.number}/64 dev eth0")
             if device != "eth0":
-                host.ip(f"link add {device} up type veth peer name cable", "link set cable up")
+                host.ip(f"link add {device} up type veth peer name cable", "link set cable up", *before)
         self.agents = {name: start_agent(world, name) for name in self.hosts}
         self.runners = {name: self.start_runner(name, prefix) for name in self.hosts}
         world.wait("a group", 10, lambda: len({e.node.name for e in world.events("settled") if e["total"] == 2}) == 2)
@@ -91,7 +92,7 @@ def family_of(pid: int) -> list[int]:
 def check_failover(world: World, prefix: str) -> Site:
     """The address comes back when deleted, leaves a host whose agent is frozen, and the client is told."""
     site = Site(world, prefix)
-    site.hosts[site.first].ip(f"address delete {prefix} dev eth0")
+    site.hosts[site.first].ip(f"address delete {prefix.replace('/24', '/32')} dev eth0")
     site.await_holders(site.first)
     site.point_client_at(site.first)
     site.agents[site.first].freeze()
@@ -177,6 +178,53 @@ def vip_is_not_own_address(world: World) -> None:
     world.wait("new own address", 10, lambda: any(e["ip"] == "10.77.0.50" for e in world.events("peer", start)))
     wrong = [event.data for event in world.events("peer") if site.address in str(event.data)]
     check(not wrong, f"the floating address is announced: {wrong}")
+
+
+@case(seconds=8, timing=STEADY)
+def vip_is_never_the_source(world: World) -> None:
+    """The holder's own address is removed and added again. Its subnet is reachable meanwhile, and afterwards the
+    host's routes and source addresses are as before, also for a route that names no source."""
+    site = Site(world, "10.78.0.99/24", device="eth1", before=("address add 10.78.0.1/24 dev eth1",))
+    host = site.hosts[site.first]
+    host.ip("route add 10.79.0.0/24 dev eth1")
+    routes = host.run("ip", "route")
+    host.ip("address delete 10.78.0.1/24 dev eth1")
+    world.wait("route to the subnet", 2, lambda: "dev eth1" in host.run("ip", "route", "get", "10.78.0.7"))
+    host.ip("address add 10.78.0.1/24 dev eth1")
+    check("src 10.78.0.1 " in host.run("ip", "route", "get", "10.78.0.7"), "the floating address is the source")
+    world.wait("own source address", 2, lambda: "src 10.78.0.1 " in host.run("ip", "route", "get", "10.79.0.7"))
+    world.wait("the former routes", 2, lambda: host.run("ip", "route") == routes)
+    site.await_holders(site.first)
+
+
+@case(seconds=8, timing=STEADY)
+def vip_keeps_route_of_host(world: World) -> None:
+    """A host has an expiring route to the subnet but no address there, as after a router advertisement. The floating
+    address neither shortens nor removes that route, and leaves none of its own."""
+    route = "route add fd78::/64 dev eth1 proto kernel metric 256 expires 900"
+    site = Site(world, "fd78::99/64", device="eth1", before=(route,))
+    site.runners[site.first].terminate()
+    site.await_holders(site.second)
+    for name, count in ((site.first, 1), (site.second, 2)):
+        routes = site.hosts[name].run("ip", "-6", "route", "show", "fd78::/64").splitlines()
+        check(len(routes) == count and re.search(r"metric 256 expires [89]\d\dsec", routes[0]), f"{name}: {routes}")
+
+
+@case(seconds=10, timing=Timing(20.0, 3.0))
+def vip_outlasts_stall_within_lease(world: World) -> None:
+    """With a lease of 6 s, the address stays while all processes of actorctl stall for 2.5 s."""
+    require_vip()
+    host = start_lan(world, "a").host(1)
+    command = [*host.prefix, ACTORCTL, "--socket", start_agent(world, "a").socket, "vip", V4, "eth0"]
+    runner = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+    world.stack.callback(runner.wait)
+    world.stack.callback(runner.kill)
+    world.wait("address", 15, lambda: " 10.77.0.99/" in host.run("ip", "-o", "address"))
+    for pid in family_of(runner.pid):
+        os.kill(pid, signal.SIGSTOP)
+        world.stack.callback(thaw, pid)
+    wait_until(now() + 2.5)
+    check(" 10.77.0.99/" in host.run("ip", "-o", "address"), "the address has expired within the lease")
 
 
 @case(seconds=2)

@@ -93,6 +93,9 @@ static void stop_and_exit(struct runner *runner, int status, const char *error_t
 static void send_orders(struct runner *runner)
 {
     struct order order;
+    if (runner->settings->task.view != NULL) {
+        runner->settings->task.view->until_ns = runner->role.until_ns;
+    }
     while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {
         // Give the supervisor process a copy of the current agent connection, which it watches and

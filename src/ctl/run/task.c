@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 static int execute(const void *context)
@@ -26,4 +27,14 @@ void task_clean_up(const struct task *task)
     if (task->clean_up != NULL) {
         task->clean_up(task->context);
     }
+}
+
+void *task_share_memory(size_t size)
+{
+    void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (memory == MAP_FAILED) {
+        dprintf(STDERR_FILENO, "actorctl: cannot allocate shared memory: %s\n", strerror(errno));
+        return NULL;
+    }
+    return memory;
 }

@@ -4,6 +4,15 @@
 #ifndef CTL_TASK_H
 #define CTL_TASK_H
 
+#include <stdatomic.h>
+#include <stddef.h>
+#include <stdint.h>
+
+// What a running task can see of the role, in memory that it shares with the runner.
+struct role_view {
+    _Atomic int64_t until_ns; // the task must be dead by this time, on CLOCK_BOOTTIME
+};
+
 struct task {
     // Runs in a child process, which gets SIGTERM when the leadership or lock ends. Returns the
     // exit status.
@@ -12,12 +21,17 @@ struct task {
     // if no cleanup is needed.
     void (*clean_up)(const void *context);
     const void *context;
+    struct role_view *view; // kept up to date by the runner; NULL: none
 };
 
 // Returns a task that executes `command`, a NULL-terminated argument vector.
 struct task task_from_command(char *const *command);
 
 void task_clean_up(const struct task *task);
+
+// Returns zeroed memory that is shared with the children that are forked later, or NULL after
+// logging the error.
+void *task_share_memory(size_t size);
 
 enum { TASK_NOT_STARTED = 126, TASK_NOT_FOUND = 127 }; // exit statuses, as in shells
 

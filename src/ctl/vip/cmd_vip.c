@@ -1,86 +1,76 @@
 // SPDX-License-Identifier: MIT
 // `actorctl vip`: checks the address and the network device, and holds the floating IP address
 // while this node is the leader.
+#include "address_set.h"
 #include "ctl/client/find_socket.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
-#include "neighbors.h"
-#include "vip_task.h"
+#include "os/clock.h"
 
 #include <errno.h>
-#include <net/if.h>
 #include <signal.h>
-#include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <time.h>
 
 static const struct timespec device_poll = {.tv_nsec = 300000000}, retry_delay = {.tv_sec = 1};
 
-static bool parse_arguments(struct vip *vip, char *const *arguments)
+// The task's exit status when the device is down or refuses the address (EX_UNAVAILABLE).
+enum { VIP_UNAVAILABLE = 69 };
+
+// Shared by the runner, the supervisor and the task, because each may have to remove the address.
+struct vip {
+    struct role_view view;
+    struct address_set addresses;
+};
+
+static void remove_address(const void *context)
 {
-    *vip = (struct vip){.text = arguments[0], .device = arguments[1]};
-    const char *problem = ip_prefix_parse(&vip->address, vip->text);
-    if (problem == NULL && (vip->device[0] == '\0' || strlen(vip->device) >= IF_NAMESIZE)) {
-        problem = "a device name must have 1 to 15 bytes";
-    }
-    if (problem != NULL) {
-        vip_log(vip, problem, 0);
-    }
-    return problem == NULL;
+    address_set_remove(&((struct vip *)context)->addresses);
 }
 
-static bool report_error(const struct vip *vip, const char *what, int error)
+static int hold_address(const void *context)
 {
-    vip_log(vip, what, error);
-    if (error == -EPERM) {
-        fail(STATUS_REFUSED, "run this command as root, or with CAP_NET_ADMIN and CAP_NET_RAW");
+    struct vip *vip = (struct vip *)context;
+    struct timespec pause = {0};
+    int64_t next_ns = 1;
+    sigset_t stop;
+    sigemptyset(&stop);
+    sigaddset(&stop, SIGTERM);
+    sigprocmask(SIG_BLOCK, &stop, NULL);
+    while (next_ns != 0 && sigtimedwait(&stop, NULL, &pause) != SIGTERM) {
+        next_ns = address_set_hold(&vip->addresses, vip->view.until_ns);
+        int64_t left_ns = next_ns - clock_boottime_ns();
+        pause = clock_timespec(MAX(left_ns, 0));
     }
-    return false;
+    remove_address(vip);
+    return next_ns != 0 ? 0 : VIP_UNAVAILABLE;
 }
 
-// Checks at start-up for errors that would otherwise appear only at a failover. Removing the
-// address both tests for the needed privileges and clears an address left behind by a killed
-// actorctl.
+// Checks at start-up for errors that would otherwise appear only at a failover.
 static bool prepare(struct vip *vip)
 {
-    struct netdev device;
-    int error = netdev_find(&device, vip->device);
-    if (error != 0) {
-        return report_error(vip, "cannot find the device (see `ip link`)", error);
-    }
-    error = netdev_check_unused(&vip->address);
-    if (error == -EEXIST) {
-        return report_error(
-            vip,
-            "this host is configured with that address; choose an unused address, or "
-            "remove it with `ip address delete`",
-            0);
-    }
-    if (error == 0) {
-        error = netdev_remove_address(&device, &vip->address);
-    }
-    if (error == 0 && vip->address.family == AF_INET && !ip_prefix_is_host(&vip->address)) {
-        error = netdev_keep_secondaries(&device);
+    char problem[ADDRESS_PROBLEM_BYTES];
+    int error = address_set_check(&vip->addresses, problem);
+    if (error == 0 || error == -ENETDOWN) {
+        error = address_set_prepare(&vip->addresses, problem);
     }
     if (error != 0) {
-        return report_error(vip, "cannot change the addresses of the device", error);
+        fail(STATUS_REFUSED, "%s", problem);
     }
-    vip->announcer = neighbors_open(&vip->address);
-    return vip->announcer >= 0 ||
-           report_error(vip, "cannot open a socket for ARP or IPv6 neighbor announcements",
-                        vip->announcer);
+    return error == 0;
 }
 
 // Waits until the network device exists and is up. Returns false if a termination signal arrives
 // first.
-static bool await_device(const struct vip *vip, const sigset_t *exits)
+static bool await_device(struct vip *vip, const sigset_t *exits)
 {
-    struct netdev device;
-    for (bool has_logged = false; netdev_find(&device, vip->device) != 0 || !device.is_up;
+    char problem[ADDRESS_PROBLEM_BYTES];
+    for (bool has_logged = false; address_set_check(&vip->addresses, problem) != 0;
          has_logged = true) {
         if (!has_logged) {
-            vip_log(vip, "waiting for the device to come up", 0);
+            fail(STATUS_REFUSED, "%s", problem);
         }
         if (sigtimedwait(exits, NULL, &device_poll) > 0) {
             return false;
@@ -92,7 +82,7 @@ static bool await_device(const struct vip *vip, const sigset_t *exits)
 // Runs the task that holds the address, but only while the device is up. While the device is down,
 // this process is not registered with the agent, so the group prefers other nodes as leader.
 static int follow_while_up(const struct agent *agent, const struct run_settings *settings,
-                           const struct vip *vip)
+                           struct vip *vip)
 {
     sigset_t exits;
     sigemptyset(&exits);
@@ -117,17 +107,23 @@ static int follow_while_up(const struct agent *agent, const struct run_settings 
 
 int cmd_vip(const struct agent *agent, const struct args *args)
 {
-    struct vip vip;
-    if (!parse_arguments(&vip, args->arguments)) {
-        return STATUS_USAGE;
+    struct vip *vip = task_share_memory(sizeof *vip);
+    if (vip == NULL) {
+        return RUN_ERROR;
+    }
+    const char *problem = address_set_add(&vip->addresses, args->arguments[0], args->arguments[1]);
+    if (problem != NULL) {
+        return fail(STATUS_USAGE, "%s on %s: %s", args->arguments[0], args->arguments[1], problem);
     }
     if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
         return fail(STATUS_USAGE, "this command needs an agent on this host");
     }
-    const struct run_settings settings = {.kind = ROLE_STEADY,
-                                          .group = args->group,
-                                          .grace_ns = -1,
-                                          .timeout_ns = (int64_t)(args->timeout_s * 1e9),
-                                          .task = vip_task(&vip)};
-    return prepare(&vip) ? follow_while_up(agent, &settings, &vip) : RUN_ERROR;
+    const struct run_settings settings = {
+        .kind = ROLE_STEADY,
+        .group = args->group,
+        .grace_ns = -1,
+        .timeout_ns = (int64_t)(args->timeout_s * 1e9),
+        .task = {
+            .run = hold_address, .clean_up = remove_address, .context = vip, .view = &vip->view}};
+    return prepare(vip) ? follow_while_up(agent, &settings, vip) : RUN_ERROR;
 }

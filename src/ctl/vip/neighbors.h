@@ -5,7 +5,8 @@
 
 #include "netdev.h"
 
-// Returns a socket for announcements of this address, or a negative errno. Needs CAP_NET_RAW.
+// Returns a socket for announcements of this address's family, or a negative errno. Needs
+// CAP_NET_RAW.
 int neighbors_open(const struct ip_prefix *address);
 
 // Sends one gratuitous ARP request (RFC 5227, 2.3) or one unsolicited neighbour advertisement

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: MIT
-// The rtnetlink requests for devices and addresses.
+// The rtnetlink requests for devices, addresses and routes.
 #include "netdev.h"
 
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <net/if.h>
 #include <net/if_arp.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include <linux/ip.h>
 #include <linux/rtnetlink.h>
 
-enum { REQUEST_BYTES = 256, REPLY_BYTES = 32768 };
+enum { REQUEST_BYTES = 256, REPLY_BYTES = 32768, ROUTE_METRIC = 2000000000 };
 
 union request {
     struct nlmsghdr header;
@@ -80,29 +80,7 @@ int netdev_find(struct netdev *device, const char *name)
     return transact(&request, on_link, device);
 }
 
-int netdev_keep_secondaries(const struct netdev *device)
-{
-    union request request;
-    struct ifinfomsg *link = begin_request(&request, RTM_SETLINK, NLM_F_ACK, sizeof *link);
-    link->ifi_index = (int)device->index;
-    struct nlattr *families = mnl_attr_nest_start(&request.header, IFLA_AF_SPEC);
-    struct nlattr *ipv4 = mnl_attr_nest_start(&request.header, AF_INET);
-    struct nlattr *settings = mnl_attr_nest_start(&request.header, IFLA_INET_CONF);
-    mnl_attr_put_u32(&request.header, IPV4_DEVCONF_PROMOTE_SECONDARIES, 1);
-    mnl_attr_nest_end(&request.header, settings);
-    mnl_attr_nest_end(&request.header, ipv4);
-    mnl_attr_nest_end(&request.header, families);
-    return transact(&request, NULL, NULL);
-}
-
-// --- The host's own addresses --------------------------------------------------------------------
-
-struct address_scan {
-    const struct ip_prefix *address;
-    unsigned index;   // index of the device that is checked for `has_subnet`
-    bool has_address; // some device has the address
-    bool has_subnet;  // the device has an address with the same prefix
-};
+// --- The host's addresses ------------------------------------------------------------------------
 
 struct entry {
     uint8_t bytes[16];
@@ -128,78 +106,74 @@ static int on_address_attribute(const struct nlattr *attribute, void *context)
 
 static int on_address(const struct nlmsghdr *message, void *context)
 {
+    enum { STEP = 64 };
     const struct ifaddrmsg *found = mnl_nlmsg_get_payload(message);
-    struct address_scan *scan = context;
-    const struct ip_prefix *address = scan->address;
+    struct host_addresses *addresses = context;
     struct entry entry = {.lifetimes.ifa_valid = UINT32_MAX};
-    mnl_attr_parse(message, sizeof *found, on_address_attribute, &entry);
-    if (found->ifa_family == address->family && entry.lifetimes.ifa_valid > NETDEV_LIFETIME_S) {
-        scan->has_address |= memcmp(entry.bytes, address->bytes, address->size) == 0;
-        scan->has_subnet |= found->ifa_index == scan->index &&
-                            found->ifa_prefixlen == address->length &&
-                            ip_prefix_contains(address, entry.bytes);
+    if (found->ifa_family != AF_INET && found->ifa_family != AF_INET6) {
+        return MNL_CB_OK;
     }
+    if (addresses->count % STEP == 0) {
+        void *list = realloc(addresses->list, (addresses->count + STEP) * sizeof *addresses->list);
+        if (list == NULL) {
+            return MNL_CB_ERROR;
+        }
+        addresses->list = list;
+    }
+    mnl_attr_parse(message, sizeof *found, on_address_attribute, &entry);
+    struct host_address *address = &addresses->list[addresses->count++];
+    *address = (struct host_address){.prefix = {.family = found->ifa_family,
+                                                .size = found->ifa_family == AF_INET ? 4 : 16,
+                                                .length = found->ifa_prefixlen},
+                                     .index = found->ifa_index,
+                                     .is_floating = ip_lifetimes_are_floating(
+                                         entry.lifetimes.ifa_valid, entry.lifetimes.ifa_prefered),
+                                     .is_primary = found->ifa_scope == RT_SCOPE_UNIVERSE &&
+                                                   (found->ifa_flags & IFA_F_SECONDARY) == 0};
+    memcpy(address->prefix.bytes, entry.bytes, sizeof entry.bytes);
     return MNL_CB_OK;
 }
 
-// Lists the host's addresses and fills in `scan`. Retries on EINTR, which means that an address
-// changed during the listing.
-static int scan_addresses(struct address_scan *scan)
+// Retries on EINTR, which means that an address changed during the listing.
+int netdev_list_addresses(struct host_addresses *addresses)
 {
-    enum { ATTEMPTS = 10 };
+    enum { ATTEMPTS = 100 };
     union request request;
-    struct ifaddrmsg *wanted = begin_request(&request, RTM_GETADDR, NLM_F_DUMP, sizeof *wanted);
-    wanted->ifa_family = scan->address->family;
+    begin_request(&request, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
     int error = -EINTR;
+    addresses->list = NULL;
     for (int i = 0; i < ATTEMPTS && error == -EINTR; i++) {
-        error = transact(&request, on_address, scan);
+        addresses->count = 0;
+        error = transact(&request, on_address, addresses);
     }
     return error;
 }
 
-int netdev_check_unused(const struct ip_prefix *address)
-{
-    struct address_scan scan = {.address = address};
-    int error = scan_addresses(&scan);
-    return scan.has_address ? -EEXIST : error;
-}
+// --- Floating addresses --------------------------------------------------------------------------
 
-// --- The floating address ------------------------------------------------------------------------
-
-static void begin_change(union request *request, uint16_t type, uint16_t flags,
-                         const struct netdev *device, const struct ip_prefix *address)
+static void begin_address(union request *request, uint16_t type, uint16_t flags,
+                          const struct netdev *device, const struct ip_prefix *address)
 {
     struct ifaddrmsg *change = begin_request(request, type, NLM_F_ACK | flags, sizeof *change);
     change->ifa_family = address->family;
-    change->ifa_prefixlen = address->length;
+    change->ifa_prefixlen = address->family == AF_INET ? 32 : address->length;
     change->ifa_index = device->index;
     mnl_attr_put(&request->header, IFA_LOCAL, address->size, address->bytes);
     mnl_attr_put(&request->header, IFA_ADDRESS, address->size, address->bytes);
 }
 
-// Returns the flags for adding an IPv6 address. Duplicate address detection is disabled, because it
-// would delay a failover by a second. No prefix route is requested if the device is already in that
-// subnet, because Linux would give the existing route this address's short lifetime.
-static uint32_t ipv6_flags(const struct netdev *device, const struct ip_prefix *address)
+// A preferred lifetime of 0 marks the address as deprecated, so that IPv6 avoids it as a source
+// address. Duplicate address detection would delay a failover by a second. With a prefix route,
+// Linux would give the host's own route to the subnet this address's lifetime.
+int netdev_add_address(const struct netdev *device, const struct ip_prefix *address,
+                       uint32_t lifetime_s)
 {
-    struct address_scan scan = {.address = address, .index = device->index};
-    bool needs_route =
-        !ip_prefix_is_host(address) && scan_addresses(&scan) == 0 && !scan.has_subnet;
-    return IFA_F_NODAD | (needs_route ? 0 : IFA_F_NOPREFIXROUTE);
-}
-
-int netdev_add_address(const struct netdev *device, const struct ip_prefix *address)
-{
-    // A preferred lifetime of 0 marks an IPv6 address as deprecated, so that the host avoids it as
-    // the source address of its own connections.
-    const struct ifa_cacheinfo lifetimes = {
-        .ifa_valid = NETDEV_LIFETIME_S,
-        .ifa_prefered = address->family == AF_INET6 ? 0 : NETDEV_LIFETIME_S};
+    const struct ifa_cacheinfo lifetimes = {.ifa_valid = lifetime_s, .ifa_prefered = 0};
     union request request;
-    begin_change(&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, device, address);
+    begin_address(&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, device, address);
     mnl_attr_put(&request.header, IFA_CACHEINFO, sizeof lifetimes, &lifetimes);
     if (address->family == AF_INET6) {
-        mnl_attr_put_u32(&request.header, IFA_FLAGS, ipv6_flags(device, address));
+        mnl_attr_put_u32(&request.header, IFA_FLAGS, IFA_F_NODAD | IFA_F_NOPREFIXROUTE);
     }
     return transact(&request, NULL, NULL);
 }
@@ -207,7 +181,52 @@ int netdev_add_address(const struct netdev *device, const struct ip_prefix *addr
 int netdev_remove_address(const struct netdev *device, const struct ip_prefix *address)
 {
     union request request;
-    begin_change(&request, RTM_DELADDR, 0, device, address);
+    begin_address(&request, RTM_DELADDR, 0, device, address);
     int error = transact(&request, NULL, NULL);
     return error == -EADDRNOTAVAIL ? 0 : error;
+}
+
+// --- Their routes --------------------------------------------------------------------------------
+
+static void begin_route(union request *request, uint16_t type, uint16_t flags,
+                        const struct netdev *device, const struct ip_prefix *address)
+{
+    struct rtmsg *route = begin_request(request, type, NLM_F_ACK | flags, sizeof *route);
+    uint8_t subnet[sizeof address->bytes] = {0};
+    for (unsigned bit = 0; bit < address->length; bit++) {
+        subnet[bit / 8] |= address->bytes[bit / 8] & (uint8_t)(0x80U >> bit % 8);
+    }
+    *route = (struct rtmsg){.rtm_family = address->family,
+                            .rtm_dst_len = address->length,
+                            .rtm_table = RT_TABLE_MAIN,
+                            .rtm_protocol = RTPROT_STATIC,
+                            .rtm_scope = RT_SCOPE_LINK,
+                            .rtm_type = RTN_UNICAST};
+    mnl_attr_put(&request->header, RTA_DST, address->size, subnet);
+    mnl_attr_put_u32(&request->header, RTA_OIF, device->index);
+    mnl_attr_put_u32(&request->header, RTA_PRIORITY, ROUTE_METRIC);
+    if (address->family == AF_INET) {
+        mnl_attr_put(&request->header, RTA_PREFSRC, address->size, address->bytes);
+    }
+}
+
+// For an existing IPv6 route, Linux takes the new lifetime and returns EEXIST.
+int netdev_add_route(const struct netdev *device, const struct ip_prefix *address,
+                     uint32_t lifetime_s)
+{
+    union request request;
+    begin_route(&request, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_APPEND, device, address);
+    if (address->family == AF_INET6) {
+        mnl_attr_put_u32(&request.header, RTA_EXPIRES, lifetime_s);
+    }
+    int error = transact(&request, NULL, NULL);
+    return error == -EEXIST ? 0 : error;
+}
+
+int netdev_remove_route(const struct netdev *device, const struct ip_prefix *address)
+{
+    union request request;
+    begin_route(&request, RTM_DELROUTE, 0, device, address);
+    int error = transact(&request, NULL, NULL);
+    return error == -ESRCH ? 0 : error;
 }

@@ -7,11 +7,7 @@
 #include "os/ip_prefix.h"
 
 #include <net/ethernet.h>
-
-// The kernel removes an added address after this many seconds unless it is renewed. The agent uses
-// this short lifetime to tell a floating address from the host's own addresses
-// (src/lib/link/floating_address.c).
-enum { NETDEV_LIFETIME_S = 1 };
+#include <stddef.h>
 
 struct netdev {
     unsigned index;
@@ -24,19 +20,36 @@ struct netdev {
 // such device.
 int netdev_find(struct netdev *device, const char *name);
 
-// Returns -EEXIST if a device of this host already has the address, other than as a short-lived
-// floating address.
-int netdev_check_unused(const struct ip_prefix *address);
+// The addresses of all devices, in the order in which the kernel chooses source addresses.
+struct host_addresses {
+    size_t count;
+    struct host_address {
+        struct ip_prefix prefix;
+        unsigned index;   // of the device
+        bool is_floating; // see ip_lifetimes_are_floating()
+        bool is_primary;  // has global scope, and is the first of its subnet on the device
+    } * list;
+};
 
-// Adds the address to the device for NETDEV_LIFETIME_S seconds. If the address exists, restarts its
-// lifetime.
-int netdev_add_address(const struct netdev *device, const struct ip_prefix *address);
+// The caller frees `addresses->list`, also after a failure.
+int netdev_list_addresses(struct host_addresses *addresses);
 
-// Removes the address from the device. Succeeds if the address is already absent.
+// Adds a floating address without any route, or restarts its lifetime. An IPv4 address is added as
+// /32, because Linux would otherwise make it the subnet's source address when the host's own
+// address is renewed.
+int netdev_add_address(const struct netdev *device, const struct ip_prefix *address,
+                       uint32_t lifetime_s);
+
+// Succeeds if the address is already absent.
 int netdev_remove_address(const struct netdev *device, const struct ip_prefix *address);
 
-// Sets promote_secondaries. Without that option, removing the first IPv4 address of a subnet makes
-// Linux remove all the others.
-int netdev_keep_secondaries(const struct netdev *device);
+// Adds a route to the subnet of a floating address, or restarts its lifetime. Its metric is so high
+// that it neither replaces nor overrides a route of the host to the same subnet. An IPv4 route ends
+// with its address, and an IPv6 route with its lifetime.
+int netdev_add_route(const struct netdev *device, const struct ip_prefix *address,
+                     uint32_t lifetime_s);
+
+// Succeeds if the route is already absent.
+int netdev_remove_route(const struct netdev *device, const struct ip_prefix *address);
 
 #endif

@@ -2,6 +2,8 @@
 // Recognizes floating (virtual) IP addresses by their short lifetime.
 #include "floating_address.h"
 
+#include "os/ip_prefix.h"
+
 #include <linux/rtnetlink.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,9 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-// An address counts as a floating (virtual) IP if its lifetime is at most one second, as set by
-// `actorctl vip` and examples/vip. Lifetimes come from rtnetlink, because getifaddrs() omits them.
-enum { LIFETIME_MAX_S = 1, REPLY_BYTES = 8192 };
+// Lifetimes come from rtnetlink, because getifaddrs() omits them.
+enum { REPLY_BYTES = 8192 };
 
 static void note_address(struct floating_addresses *floating, const char *payload, size_t size)
 {
@@ -33,7 +34,8 @@ static void note_address(struct floating_addresses *floating, const char *payloa
             memcpy(&lifetimes, payload + at + sizeof attribute, len);
         }
     }
-    if (lifetimes.ifa_valid <= LIFETIME_MAX_S && floating->count < FLOATING_ADDRESSES_MAX) {
+    if (ip_lifetimes_are_floating(lifetimes.ifa_valid, lifetimes.ifa_prefered) &&
+        floating->count < FLOATING_ADDRESSES_MAX) {
         floating->addresses[floating->count++] = found;
     }
 }
