@@ -9,7 +9,7 @@
 
 #define PLACEMENT_NEVER INT64_MAX
 
-enum { RUNNERS_MAX = 32, RUNNER_ID_MAX = 32 };
+enum { RUNNERS_MAX = 128, RUNNER_ID_MAX = 32 };
 
 // The state of a group in this agent, at the time of a decision.
 struct group_view {
