@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 
+import api
 from case_strict import LONG_ELECTION, leader, members
 from cases import case
 from clock import Skip, check, check_unless_stalled, deadline, now, wait_until
@@ -269,3 +270,26 @@ def cron_guards(world: World) -> None:
     second.kill()
     expect(second, ("is-leader",), 3)
     expect(second, ("run", "--no-wait", *echo), 3)
+
+
+@case(seconds=6, timing=STEADY)
+def runner_is_not_displaced_by_readers(world: World) -> None:
+    """With all places for event readers taken, 128 runners register. One more exits with 125, and says why."""
+    node = start_agent(world, "a")
+    world.await_event("steady", 10)
+
+    def open_stream(query: str) -> int:
+        connection = api.connect(node.socket)
+        world.stack.callback(connection.close)
+        connection.request("GET", f"/v1/events{query}")
+        response = connection.getresponse()
+        world.stack.callback(response.close)
+        return response.status
+
+    check([open_stream("") for _ in range(17)] == [200] * 16 + [503], "the limit of readers has changed")
+    runner = Runner(world, node, "--", "sleep", "60")
+    world.wait("the command", 5, runner.command)
+    check(all(open_stream(f"?runner=r{number}&once=1") == 200 for number in range(127)), "a runner has no place")
+    done = ctl(node, "run", "--", "touch", str(world.dir / "ran"))
+    check(done.returncode == 125 and "too many runners" in done.stderr, done)
+    check(not (world.dir / "ran").exists(), "the refused runner has run its command")

@@ -208,6 +208,22 @@ static void handle_unlock(struct runner *runner, const json_t *event)
     stop_and_exit(runner, RUN_NO_LOCK, text);
 }
 
+// An unregistered runner's command follows the role, but a hand-over does not wait for it. That is
+// accepted only over TCP without a token, where no runner can register.
+static void handle_refusal(struct runner *runner, const char *cause)
+{
+    char text[ERROR_MAX_BYTES];
+    bool may_register =
+        strchr(runner->agent.endpoint, '/') != NULL || runner->agent.token_file != NULL;
+    snprintf(text, sizeof text, "the agent has refused to register this runner: %s%s", cause,
+             may_register ? "" : "; a hand-over will not wait for the command to stop");
+    if (may_register) {
+        stop_and_exit(runner, RUN_ERROR, text);
+    } else {
+        log_error(text);
+    }
+}
+
 // Handles an event from the agent. A command is stopped immediately, but is started only after all
 // pending events are read, because a later event may revoke the leadership or lock.
 static void on_event(void *context, const json_t *event)
@@ -218,6 +234,9 @@ static void on_event(void *context, const json_t *event)
     runner->has_response = true;
     if (is_event(event, "state") && !role_shares_clock(event, runner->requested_ns, now_ns)) {
         stop_and_exit(runner, RUN_ERROR, run_clock_error);
+    }
+    if (is_event(event, "state") && json_is_string(json_object_get(event, "refused"))) {
+        handle_refusal(runner, json_string_value(json_object_get(event, "refused")));
     }
     if (runner->failure == RUN_ERROR) {
         return;

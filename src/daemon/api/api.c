@@ -196,20 +196,26 @@ static void get_events(void *context, const struct request *request, struct resp
     if (name != NULL && group == NULL) {
         return;
     }
-    struct stream *stream =
-        event_stream_subscribe(api->events, name, request_header(request, "Last-Event-ID"),
-                               request_query(request, "past") != NULL, &has_missed);
+    const struct reader_options options = {.group = name,
+                                           .last_id = request_header(request, "Last-Event-ID"),
+                                           .wants_past = request_query(request, "past") != NULL,
+                                           .is_runner = request_query(request, "runner") != NULL &&
+                                                        auth_may_change(api->agent, request)};
+    struct stream *stream = event_stream_subscribe(api->events, &options, &has_missed);
     if (stream == NULL) {
         response_error(response, 503, "too many event stream readers (limit: %d)",
-                       EVENT_STREAM_READERS_MAX);
+                       options.is_runner ? EVENT_STREAM_RUNNERS_MAX : EVENT_STREAM_READERS_MAX);
         return;
     }
     struct agent_group *followed =
         group != NULL ? group : agent_next_group_or_drained(api->agent, NULL);
-    bool is_runner = registration_open(followed, request, stream);
+    bool is_runner = followed != NULL && request_query(request, "runner") != NULL;
+    const char *refusal = is_runner ? registration_open(followed, request, stream) : NULL;
     if (has_missed) {
         json_t *state = agent_json(api, group);
-        if (is_runner) {
+        if (refusal != NULL) {
+            json_object_set_new(state, "refused", json_string(refusal));
+        } else if (is_runner) {
             json_object_set_new(state, "registered", json_string(followed->settings->name));
         }
         json_object_set_new(state, "event", json_string("state"));

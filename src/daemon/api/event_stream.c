@@ -14,6 +14,7 @@
 
 // A dead client is detected only by writing to it, so a keepalive is sent every KEEPALIVE_MS.
 enum { KEEPALIVE_MS = 15000, EVENT_MAX_BYTES = 24 * 1024 };
+enum { PLACES = EVENT_STREAM_READERS_MAX + EVENT_STREAM_RUNNERS_MAX };
 
 struct entry {
     char *json;
@@ -29,7 +30,7 @@ struct event_stream {
     uint64_t start_id; // start time in ms; makes event IDs unique across restarts
     uint64_t count;    // events since the start
     struct entry entries[EVENT_STREAM_EVENTS_MAX];
-    struct reader readers[EVENT_STREAM_READERS_MAX];
+    struct reader readers[PLACES];
     uv_timer_t timer;
     event_stream_left_fn *on_left;
     void *context;
@@ -39,7 +40,7 @@ static void on_keepalive(uv_timer_t *timer)
 {
     const struct event_stream *events = timer->data;
     bool has_readers = false;
-    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
+    for (int i = 0; i < PLACES; i++) {
         if (events->readers[i].stream != NULL) {
             stream_write(events->readers[i].stream, ":\n\n", 3);
             has_readers = true;
@@ -74,7 +75,7 @@ static void on_closed(uv_handle_t *handle)
 
 void event_stream_close(struct event_stream *events)
 {
-    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
+    for (int i = 0; i < PLACES; i++) {
         if (events->readers[i].stream != NULL) {
             stream_end(events->readers[i].stream);
         }
@@ -107,7 +108,7 @@ void event_stream_publish(struct event_stream *events, const char *group, const 
     free(entry->json);
     entry->json = strdup(json);
     snprintf(entry->group, sizeof entry->group, "%s", group);
-    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
+    for (int i = 0; i < PLACES; i++) {
         if (wants(&events->readers[i], group)) {
             write_event(events, events->readers[i].stream, events->count, json);
         }
@@ -125,7 +126,7 @@ void event_stream_send_to(struct stream *stream, const char *json)
 void event_stream_publish_transient(struct event_stream *events, const char *group,
                                     const char *json)
 {
-    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
+    for (int i = 0; i < PLACES; i++) {
         if (wants(&events->readers[i], group)) {
             event_stream_send_to(events->readers[i].stream, json);
         }
@@ -137,7 +138,7 @@ void event_stream_publish_transient(struct event_stream *events, const char *gro
 static void on_ended(void *context, const struct stream *stream)
 {
     struct event_stream *events = context;
-    for (int i = 0; i < EVENT_STREAM_READERS_MAX; i++) {
+    for (int i = 0; i < PLACES; i++) {
         if (events->readers[i].stream == stream) {
             events->readers[i].stream = NULL;
         }
@@ -173,28 +174,30 @@ static void replay(const struct event_stream *events, const struct reader *reade
     }
 }
 
-struct stream *event_stream_subscribe(struct event_stream *events, const char *group,
-                                      const char *last_id, bool past, bool *has_missed)
+struct stream *event_stream_subscribe(struct event_stream *events,
+                                      const struct reader_options *options, bool *has_missed)
 {
-    int i = 0;
+    int i = options->is_runner ? EVENT_STREAM_READERS_MAX : 0;
+    int end = options->is_runner ? PLACES : EVENT_STREAM_READERS_MAX;
     uint64_t next = 0;
-    while (i < EVENT_STREAM_READERS_MAX && events->readers[i].stream != NULL) {
+    while (i < end && events->readers[i].stream != NULL) {
         i++;
     }
-    struct stream *stream = i < EVENT_STREAM_READERS_MAX ? stream_new(on_ended, events) : NULL;
+    struct stream *stream = i < end ? stream_new(on_ended, events) : NULL;
     if (stream == NULL) {
         return NULL;
     }
     struct reader *reader = &events->readers[i];
     reader->stream = stream;
-    snprintf(reader->group, sizeof reader->group, "%s", group != NULL ? group : "");
-    *has_missed = !find_next(events, last_id, &next);
+    snprintf(reader->group, sizeof reader->group, "%s",
+             options->group != NULL ? options->group : "");
+    *has_missed = !find_next(events, options->last_id, &next);
     if (*has_missed) {
-        next = past && events->count > EVENT_STREAM_EVENTS_MAX
+        next = options->wants_past && events->count > EVENT_STREAM_EVENTS_MAX
                    ? events->count - EVENT_STREAM_EVENTS_MAX
                    : 0;
     }
-    if (!*has_missed || past) {
+    if (!*has_missed || options->wants_past) {
         replay(events, reader, next);
     }
     uv_timer_start(&events->timer, on_keepalive, KEEPALIVE_MS, KEEPALIVE_MS);

@@ -10,7 +10,20 @@ struct event_stream;
 struct stream;
 struct uv_loop_s;
 
-enum { EVENT_STREAM_EVENTS_MAX = 1000, EVENT_STREAM_READERS_MAX = 16 };
+// Runners have places of their own, so that other readers cannot displace them. There are more
+// places than runners can register, so that a surplus runner learns why it is refused.
+enum {
+    EVENT_STREAM_EVENTS_MAX = 1000,
+    EVENT_STREAM_READERS_MAX = 16,
+    EVENT_STREAM_RUNNERS_MAX = 160
+};
+
+struct reader_options {
+    const char *group;   // NULL: all groups
+    const char *last_id; // the events after this one are replayed; NULL: none
+    bool wants_past;     // replay the whole history if `last_id` is unusable
+    bool is_runner;
+};
 
 // Called when the connection of a client that reads the feed has ended.
 typedef void event_stream_left_fn(void *context, const struct stream *stream);
@@ -28,12 +41,11 @@ void event_stream_publish(struct event_stream *events, const char *group, const 
 void event_stream_publish_transient(struct event_stream *events, const char *group,
                                     const char *json);
 
-// Adds a reader of one group, or of all groups if `group` is NULL, and replays the events after
-// `last_id`. If `last_id` is NULL, unknown or too old, `*has_missed` becomes true and the caller
-// must send the current state; the whole history is then replayed if `past` is set. Returns NULL if
-// there are too many readers, or if out of memory.
-struct stream *event_stream_subscribe(struct event_stream *events, const char *group,
-                                      const char *last_id, bool past, bool *has_missed);
+// Adds a reader. If its `last_id` is NULL, unknown or too old, `*has_missed` becomes true and the
+// caller must send the current state. Returns NULL if there are too many readers, or if out of
+// memory.
+struct stream *event_stream_subscribe(struct event_stream *events,
+                                      const struct reader_options *options, bool *has_missed);
 
 // Sends a message to a single reader, without an ID and without storing it.
 void event_stream_send_to(struct stream *stream, const char *json);

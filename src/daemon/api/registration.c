@@ -47,17 +47,13 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (!auth_may_change(group->agent, request)) {
         return "registration over TCP needs --token-file";
     }
-    return runners_add(group, &options) ? NULL : "too many runners";
+    return runners_add(group, &options) ? NULL
+                                        : "too many runners; stop some, or use another agent";
 }
 
-// A failure is only logged, and the event stream stays open: the `actorctl run` client can still
-// tell from the events when it must stop its command.
-bool registration_open(struct agent_group *group, const struct request *request,
-                       struct stream *stream)
+const char *registration_open(struct agent_group *group, const struct request *request,
+                              struct stream *stream)
 {
-    if (group == NULL || request_query(request, "runner") == NULL) {
-        return false;
-    }
     const char *cause = add(group, request, stream);
     if (cause != NULL) {
         log_printf(ACTOR_LOG_WARNING,
@@ -65,7 +61,7 @@ bool registration_open(struct agent_group *group, const struct request *request,
                    "runner's command to stop",
                    group->settings->name, cause);
     }
-    return cause == NULL;
+    return cause;
 }
 
 void registration_report(struct agent_group *group, const json_t *body, struct response *response)

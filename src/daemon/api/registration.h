@@ -10,10 +10,10 @@
 struct json_t;
 struct stream;
 
-// Registers the client of an event stream as a runner (`actorctl run`), if the request asks for
-// that and is authorized. Returns true if the runner was registered. `group` may be NULL.
-bool registration_open(struct agent_group *group, const struct request *request,
-                       struct stream *stream);
+// Registers the client of an event stream as a runner (`actorctl run`), if the request is
+// authorized. Returns NULL, or the cause of the refusal. The stream stays open in either case.
+const char *registration_open(struct agent_group *group, const struct request *request,
+                              struct stream *stream);
 
 // Handles the request in which `actorctl run` reports the state of its command. The body is {"id":
 // ID, "state": WORD}. Has the type control_fn.
