@@ -5,7 +5,7 @@
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
-#include "unit_task.h"
+#include "ctl/unit/unit_task.h"
 #include "util/time_units.h"
 
 #include <errno.h>
