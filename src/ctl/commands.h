@@ -11,7 +11,7 @@
 enum agent_need {
     AGENT_REQUIRED,
     AGENT_AWAITED, // the command can wait for the agent's socket to appear
-    AGENT_UNUSED
+    AGENT_UNUSED   // the command needs no agent, or finds it itself
 };
 
 struct command {

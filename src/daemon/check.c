@@ -6,6 +6,7 @@
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "preflight.h"
+#include "services.h"
 #include "util/time_units.h"
 
 #include <stdio.h>
@@ -176,6 +177,7 @@ static void print_settings(const struct settings *settings)
         printf("settings of group %s:\n", settings->groups[i].name);
         print_values(settings->raw_values, settings->groups[i].name);
         print_actions(&settings->groups[i]);
+        services_describe(settings, settings->groups[i].name);
     }
 }
 
@@ -203,6 +205,7 @@ bool check_run(const struct settings *settings)
 {
     struct diagnostics errors = {0}, warnings = {0};
     preflight(settings, &errors, &warnings);
+    services_check(settings, NULL, &errors);
     bool is_valid = errors.count == 0;
     log_and_clear(&errors, ACTOR_LOG_ERROR);
     log_and_clear(&warnings, ACTOR_LOG_WARNING);

@@ -11,6 +11,7 @@
 #include "groups.h"
 #include "modules.h"
 #include "preflight.h"
+#include "services.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -116,6 +117,7 @@ static void validate(struct reload *reload)
     struct diagnostics *errors = &report->errors;
     report->restart_cause = find_restart_cause(reload->current, reload->next);
     check_new_files(reload->current, reload->next, errors);
+    services_check(reload->next, reload->current, errors);
     check_joins(reload->current, reload->next, report->restart_cause != NULL, errors);
     preflight_duplicate_listeners(reload->next, errors);
     if (errors->count == 0) {

@@ -92,6 +92,15 @@ def guest_system(keep: pathlib.Path, package: pathlib.Path) -> pathlib.Path:
     return root
 
 
+def service_system(keep: pathlib.Path, package: pathlib.Path, downloads: pathlib.Path) -> pathlib.Path:
+    """The same system with Podman and the OCF agents. `downloads` gets the packages of nginx."""
+    root = guest_system(keep, package)
+    satisfy(root, "podman, runc, busybox-static, resource-agents")
+    downloads.mkdir()
+    shell("apt-get download nginx nginx-common", cwd=downloads)
+    return root
+
+
 def source_system(keep: pathlib.Path) -> pathlib.Path:
     """The same system, with the packages that ./demo and ./check install downloaded into apt's cache."""
     root = minimal_system(keep)

@@ -13,6 +13,7 @@ import textwrap
 import image
 import manual
 import readme
+import services
 from clock import Failure, Skip, check, now
 from guest import Guest, wait
 from lan import Lan
@@ -405,7 +406,7 @@ PACKAGE_STEPS = (
     remove_and_purge,
     upgrade,
 )
-PARTS = {"package": PACKAGE_STEPS, "readme": (quick_start, first_service, from_source)}
+PARTS = {"package": PACKAGE_STEPS, "services": services.STEPS, "readme": (quick_start, first_service, from_source)}
 
 
 def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Site:
@@ -414,6 +415,9 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
     if part == "package":
         packages = {"new": image.current_package(keep), "old": image.released_package(keep)}
         system = image.guest_system(keep, packages["new"])
+    elif part == "services":
+        packages = {"new": image.current_package(keep)}
+        system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     else:
         packages, system = {}, image.source_system(keep)
         image.clone(directory / "shared" / "actord")
@@ -435,9 +439,10 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
+            subject = services.Pair(site.guests, site.packages["new"]) if part == "services" else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
-                step(site)
+                step(subject)
                 print(f"ok {name} ({now() - start:.0f} s)", flush=True)
         except Failure as failure:
             print(f"not ok {name}\n{textwrap.indent(str(failure), '   ')}")

@@ -68,6 +68,10 @@ END_TEST
 
 static const char *const good[] = {
     "",
+    "group g { service { vip = { 192.0.2.9/24, 2001:db8::9 } device = eth0 grace = 1m } }\n",
+    "group g { service { unit = a ocf x { agent = ocf:p:T params = { a=1, b= } } unit += b } }\n",
+    "group g { service { exec = a user = b check { exec = c } check { exec = d } } check { exec = "
+    "e } }\n",
     "# nothing { but a comment\n",
     "// {\n/* { \n */\n",
     "cycle = 5 # seconds\n",
@@ -94,6 +98,26 @@ END_TEST
 static const struct {
     const char *text, *why;
 } bad[] = {
+    {"service { unit = a }\n", "x.conf:1: service belongs in a group"},
+    {"group g { service {  } }\n", "x.conf:1: service: nothing to run"},
+    {"group g { service { unit = a } service { unit = b } }\n", "x.conf:1: service is set twice"},
+    {"group g { service { unit = a check { exec = b } unit = c } }\n",
+     "x.conf:1: unit is set twice"},
+    {"group g { service { units = a } }\n",
+     "x.conf:1: service: unknown key units; valid keys are vip"},
+    {"group g { service { unit = a* } }\n", "x.conf:1: service: unit a*: must be the name"},
+    {"group g { service { container = -a } }\n", "x.conf:1: service: container -a: must be"},
+    {"group g { service { vip = 192.0.2/24 } }\n", "x.conf:1: service: vip 192.0.2/24: not an IP"},
+    {"group g { service { ocf a { agent = p:../b } } }\n",
+     "x.conf:1: service: ocf a: agent must be PROVIDER:TYPE"},
+    {"group g { service { ocf a { agent = p:b params = c } } }\n",
+     "x.conf:1: service: ocf a: params: c must be"},
+    {"group g { service { unit = a grace = soon } }\n",
+     "x.conf:1: service: grace soon: must be a time"},
+    {"group g { service { unit = a user = b } }\n", "x.conf:1: service: user applies only"},
+    {"group g { service { unit = a check { } } }\n", "x.conf:1: service: check: exactly one of"},
+    {"group g { service { unit = a check { exec = b fall = 0 } } }\n",
+     "x.conf:1: service: check: fall must be"},
     {"cycle = 5 moons\n", "x.conf:1: unexpected text after the value of cycle; put a value"},
     {"# a\n// b\n/* c\n*/ gap = 1 # d\ncycle = ten\n", "x.conf:5: cycle ten: must be"},
     {"# a\r\n\r\ncycle = ten\r\n", "x.conf:3: cycle ten: must be"},

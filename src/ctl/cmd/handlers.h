@@ -20,8 +20,9 @@ command_fn cmd_why, cmd_record, cmd_decode;
 command_fn cmd_run, cmd_lock, cmd_is_leader;
 // Defined in cmd_strict.c.
 command_fn cmd_call, cmd_read, cmd_strict;
-// Defined in cmd_handover.c, cmd_reload.c, cmd_keygen.c, ../service/cmd_unit.c and
-// ../vip/cmd_vip.c.
-command_fn cmd_handover_steady, cmd_reload, cmd_keygen, cmd_unit, cmd_vip;
+// Defined in cmd_handover.c, cmd_reload.c and cmd_keygen.c.
+command_fn cmd_handover_steady, cmd_reload, cmd_keygen;
+// Defined in ../service/cmd_serve.c, ../service/cmd_unit.c and ../vip/cmd_vip.c.
+command_fn cmd_serve, cmd_unit, cmd_vip;
 
 #endif

@@ -87,14 +87,29 @@ static void stop_and_exit(struct runner *runner, int status, const char *error_t
 
 // --- Orders --------------------------------------------------------------------------------------
 
+static void show_role(struct role_view *view, const struct role *role)
+{
+    view->until_ns = role->until_ns;
+    if (role->is_held) {
+        view->slot = role->slot;
+        view->view = role->view;
+        view->fence = role->fence;
+        view->epoch = role->epoch;
+    }
+}
+
 // Tells the supervisor process to start the command, stop it or move its deadline, as needed. If a
 // start or stop cannot be sent, the supervisor has stopped reading, so it is killed, and the
 // command with it.
 static void send_orders(struct runner *runner)
 {
     struct order order;
-    if (runner->settings->task.view != NULL) {
-        runner->settings->task.view->until_ns = runner->role.until_ns;
+    const struct task *task = &runner->settings->task;
+    if (task->view != NULL) {
+        show_role(task->view, &runner->role);
+    }
+    if (task->follows_epoch) {
+        runner->control.epoch = runner->role.epoch;
     }
     while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
            ORDER_NONE) {

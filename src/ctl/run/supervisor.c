@@ -120,7 +120,11 @@ static void terminate(struct watch *watch)
     }
     watch->deadline.term_sent_ns = clock_boottime_ns();
     watch->report.was_terminated |= watch->pid != 0;
-    process_tree_signal(getpid(), watch->pid, SIGTERM);
+    if (watch->task->stops_descendants && watch->pid != 0) {
+        kill(watch->pid, SIGTERM);
+    } else {
+        process_tree_signal(getpid(), watch->pid, SIGTERM);
+    }
     process_tree_signal(getpid(), watch->pid,
                         SIGCONT); // wake stopped processes, so that they act on SIGTERM
 }
@@ -180,6 +184,11 @@ static void reap(struct watch *watch)
             watch->pid = 0;
             watch->report.status = status;
             send_report(watch, (struct report){.kind = REPORT_REAPED});
+            if (watch->task->stops_descendants) {
+                // Its leftovers have had no SIGTERM yet, and do not get the task's long grace.
+                watch->deadline.term_sent_ns = 0;
+                watch->deadline.grace_ns = MIN(watch->deadline.grace_ns, watch->deadline.gap_ns);
+            }
         }
     }
     if (pid == 0 && watch->pid == 0) {

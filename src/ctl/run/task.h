@@ -5,12 +5,14 @@
 #define CTL_TASK_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 // What a running task can see of the role, in memory that it shares with the runner.
 struct role_view {
     _Atomic int64_t until_ns; // the task must be dead by this time, on CLOCK_BOOTTIME
+    _Atomic int64_t slot, view, fence, epoch; // as in struct role
 };
 
 struct task {
@@ -22,6 +24,9 @@ struct task {
     void (*clean_up)(const void *context);
     const void *context;
     struct role_view *view; // kept up to date by the runner; NULL: none
+    // Only the task's own process gets SIGTERM, and stops its descendants in an order of its own.
+    bool stops_descendants;
+    bool follows_epoch; // the task takes a new epoch from `view`, and is not restarted for it
 };
 
 // Returns a task that executes `command`, a NULL-terminated argument vector.

@@ -5,14 +5,34 @@
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "ctl/run/runner.h"
-#include "ctl/unit/unit_task.h"
+#include "keeper.h"
+#include "standby_watch.h"
 #include "util/time_units.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 
 static const int64_t default_grace_ns = 90 * NS_PER_S; // systemd's default TimeoutStopSec=
+
+// Returns a service whose only resource is the unit, or NULL after logging an error.
+static struct service *service_of(const char *name, int64_t grace_ns)
+{
+    int lock_fd = memfd_create("locks", MFD_CLOEXEC);
+    json_t *definition = json_pack("{s:f, s:[{s:s, s:s, s:b}]}", "grace", (double)grace_ns / 1e9,
+                                   "resources", "kind", "unit", "name", name, "tied", true);
+    struct service *service = NULL;
+    if (lock_fd < 0 || definition == NULL) {
+        fail(RUN_ERROR, "cannot watch %s: %s", name,
+             lock_fd < 0 ? strerror(errno) : "the name is not UTF-8");
+    } else if ((service = service_new(NULL, lock_fd)) != NULL) {
+        service_define(service, definition);
+    }
+    json_decref(definition);
+    return service;
+}
 
 int cmd_unit(const struct agent *agent, const struct args *args)
 {
@@ -29,11 +49,21 @@ int cmd_unit(const struct agent *agent, const struct args *args)
     if (agent->endpoint[0] != '\0' && !agent_is_local(agent)) {
         return fail(STATUS_USAGE, "this command needs an agent on this host");
     }
-    if (!unit_task_create(&settings.task, name)) {
-        fprintf(stderr, "actorctl: cannot allocate shared memory: %s\n", strerror(errno));
+    struct service *service = service_of(name, settings.grace_ns);
+    if (service == NULL) {
         return RUN_ERROR;
     }
     // Reset SIGCHLD: with an inherited SIG_IGN, waitpid() could not return systemctl's status.
     signal(SIGCHLD, SIG_DFL);
-    return run_task(agent, &settings);
+    pid_t standby = standby_watch_start(service, NULL, NULL);
+    if (standby < 0) {
+        return fail(RUN_ERROR, "cannot start a process: %s", strerror(errno));
+    }
+    settings.task = keeper_task(service);
+    int status = run_task(agent, &settings);
+    if (waitpid(standby, NULL, WNOHANG) == 0) {
+        kill(standby, SIGKILL);
+        waitpid(standby, NULL, 0);
+    }
+    return status;
 }

@@ -229,6 +229,39 @@ static void get_events(void *context, const struct request *request, struct resp
     response->stream = stream;
 }
 
+// The readers of reloads follow a group of this name, which no real group can have.
+static const char reloads_group[] = "/";
+
+static void announce_reload(struct api *api, struct stream *reader)
+{
+    json_t *event = json_pack("{s:s}", "event", "reloaded");
+    char *text = json_dumps(event, 0);
+    if (text != NULL && reader != NULL) {
+        event_stream_send_to(reader, text);
+    } else if (text != NULL) {
+        event_stream_publish_only(api->events, reloads_group, text);
+    }
+    free(text);
+    json_decref(event);
+}
+
+// The stream begins with an event, because the reader may have missed a reload or a restart.
+static void get_reload(void *context, const struct request *request, struct response *response)
+{
+    struct api *api = context;
+    const struct reader_options options = {.group = reloads_group,
+                                           .is_runner = auth_may_change(api->agent, request)};
+    bool has_missed = false;
+    response->stream = event_stream_subscribe(api->events, &options, &has_missed);
+    if (response->stream == NULL) {
+        response_error(response, 503, "too many event stream readers");
+        return;
+    }
+    announce_reload(api, response->stream);
+    stream_limit(response->stream, BACKLOG_MAX_BYTES);
+    response->type = "text/event-stream";
+}
+
 static void post_decode(void *context, const struct request *request, struct response *response)
 {
     uint8_t packet[PACKET_MAX_BYTES];
@@ -444,6 +477,7 @@ static const struct route routes[] = {
     {"GET", "/v1/groups/*/lock", get_lock},
     {"GET", "/v1/events", get_events},
     {"POST", "/v1/decode", post_decode},
+    {"GET", "/v1/reload", get_reload},
     {"POST", "/v1/reload", post_reload},
     {"GET", "/metrics", get_metrics},
     {"GET", "/live", get_live},
@@ -659,6 +693,9 @@ static void on_reloaded(void *self, const struct reload_report *report)
 {
     struct api *api = self;
     reload_route_respond(&api->reload_waiters, report);
+    if (report->errors.count == 0) {
+        announce_reload(api, NULL);
+    }
     for (int i = 0; i < LISTENERS_MAX; i++) {
         if (!is_wanted(api, &api->listeners[i])) {
             close_listener(api, &api->listeners[i]);

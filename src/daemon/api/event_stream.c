@@ -133,6 +133,15 @@ void event_stream_publish_transient(struct event_stream *events, const char *gro
     }
 }
 
+void event_stream_publish_only(struct event_stream *events, const char *group, const char *json)
+{
+    for (int i = 0; i < PLACES; i++) {
+        if (wants(&events->readers[i], group) && events->readers[i].group[0] != '\0') {
+            event_stream_send_to(events->readers[i].stream, json);
+        }
+    }
+}
+
 // --- Readers -------------------------------------------------------------------------------------
 
 static void on_ended(void *context, const struct stream *stream)

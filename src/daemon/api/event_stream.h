@@ -41,6 +41,9 @@ void event_stream_publish(struct event_stream *events, const char *group, const 
 void event_stream_publish_transient(struct event_stream *events, const char *group,
                                     const char *json);
 
+// Like event_stream_publish_transient(), but leaves out the readers of all groups.
+void event_stream_publish_only(struct event_stream *events, const char *group, const char *json);
+
 // Adds a reader. If its `last_id` is NULL, unknown or too old, `*has_missed` becomes true and the
 // caller must send the current state. Returns NULL if there are too many readers, or if out of
 // memory.

@@ -150,7 +150,7 @@ static const struct {
     const char *title, *names;
 } headings[] = {
     {"Common options",
-     "group transport link name config profile on health listen check help version"},
+     "group transport link name config profile on health listen check print-services help version"},
     {"Connection and security",
      "user password-file ca cert key key-file prefix client-id keepalive token-file allow-host"},
     {"Steady leader", "lease prefer preempt never disabled takeover"},

@@ -2,6 +2,7 @@
 #include "config_file.h"
 
 #include "config_scan.h"
+#include "service_section.h"
 
 #include <confuse.h>
 #include <errno.h>
@@ -62,10 +63,16 @@ __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const cha
     char message[DIAGNOSTIC_MAX_BYTES / 2], name[64];
     int line = cfg != NULL ? cfg->line : 0;
     vsnprintf(message, sizeof message, format, args);
-    const struct option_def *similar =
-        sscanf(message, "no such option '%63[^']'", name) == 1 ? option_most_similar(name) : NULL;
+    bool is_unknown = sscanf(message, "no such option '%63[^']'", name) == 1;
+    const struct option_def *similar = is_unknown ? option_most_similar(name) : NULL;
+    const char *valid = is_unknown && cfg != NULL ? service_section_keys(cfg_name(cfg)) : NULL;
     const char *key = similar != NULL ? option_key(similar) : NULL;
-    if (key != NULL && strcmp(key, name) == 0) {
+    if (valid != NULL) {
+        report_error(line, "%s: unknown key %s; valid keys are %s", cfg_name(cfg),
+                     printable_text(name).text, valid);
+    } else if (is_unknown && strcmp(name, "service") == 0) {
+        report_error(line, "service belongs in a group");
+    } else if (key != NULL && strcmp(key, name) == 0) {
         report_error(line, "%s belongs %s", key,
                      similar->within != NULL ? "in a section tls { }, outside of groups"
                      : similar->is_per_group ? "in a group, or outside of all sections"
@@ -202,6 +209,19 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
     return 0;
 }
 
+static int on_service(cfg_t *cfg, cfg_opt_t *opt)
+{
+    const char *error = NULL;
+    char *text = service_section_json(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1), &error);
+    if (text != NULL) {
+        add_value(cfg, &raw_values_service, text);
+    } else {
+        report_error(cfg->line, "service: %s", error);
+    }
+    free(text);
+    return 0;
+}
+
 // --- File schema ---------------------------------------------------------------------------------
 
 // Builds the libconfuse options for a hook or check section. `exec` (a command with its arguments)
@@ -303,7 +323,9 @@ static int on_group(cfg_t *cfg, cfg_opt_t *opt)
 static void parse(const char *text)
 {
     cfg_opt_t group_opts[KEYS_MAX], tls_opts[KEYS_MAX], opts[KEYS_MAX];
-    group_opts[add_keys(group_opts, NULL, true)] = (cfg_opt_t)CFG_END();
+    int group_count = add_keys(group_opts, NULL, true);
+    group_opts[group_count++] = service_section_option();
+    group_opts[group_count] = (cfg_opt_t)CFG_END();
     tls_opts[add_keys(tls_opts, "tls", false)] = (cfg_opt_t)CFG_END();
     int count = add_keys(opts, NULL, false);
     opts[count++] = (cfg_opt_t)CFG_SEC("tls", tls_opts, CFGF_NONE);
@@ -319,6 +341,7 @@ static void parse(const char *text)
     cfg_set_error_function(cfg, on_error);
     set_key_callbacks(cfg, "", false);
     set_key_callbacks(cfg, "group|", true);
+    cfg_set_validate_func(cfg, "group|service", on_service);
     cfg_set_validate_func(cfg, "group", on_group);
     cfg_parse_buf(cfg, text); // errors have gone to on_error()
     cfg_free(cfg);
@@ -334,7 +357,7 @@ static char *parse_text(struct raw_values *raw_values, const char *name, const c
                              .diagnostics = diagnostics,
                              .first = raw_values->count};
     struct parser *before = parser;
-    char *normalized = config_scan_normalize(name, text, diagnostics);
+    char *normalized = config_scan_normalize(name, text, raw_values->is_for_services, diagnostics);
     if (normalized != NULL) {
         parser = &current;
         parse(normalized);
@@ -449,6 +472,10 @@ static void read_file(struct files *files, const char *path, const char *where)
         diagnostics_add(files->diagnostics, where, "cannot read %s: %s", printable_text(path).text,
                         error);
         return;
+    }
+    if ((status.st_uid != 0 && status.st_uid != geteuid()) ||
+        (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+        memcpy(files->raw_values->unsafe_file, printable_text(path).text, PRINTABLE_MAX_BYTES);
     }
     char *includes = parse_text(files->raw_values, path, text, files->diagnostics);
     files->open[files->depth++] = status;

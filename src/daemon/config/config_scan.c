@@ -31,10 +31,14 @@ struct scan {
     int line;
     int token_line;     // line number of the previous token
     char key[WORD_MAX]; // the most recent key
-    bool is_in_action;  // in a section "on" or "check"
-    char action_keys[128];
-    int opened[DEPTH_MAX]; // line number of each { that is not closed yet
+    struct brace {      // a { that is not closed yet
+        int line;
+        bool is_in_service;
+        bool has_unique_keys; // in a section "on", "check" or "service"
+        char keys[128];
+    } opened[DEPTH_MAX + 1]; // entry 0 stands for the top level
     int depth;
+    bool is_for_services;
     enum call call;
 };
 
@@ -52,6 +56,11 @@ __attribute__((format(printf, 3, 4))) static void report_error(struct scan *scan
         diagnostics_add(scan->diagnostics, where, "%s", message);
     }
     scan->has_failed = true;
+}
+
+static struct brace *innermost(struct scan *scan)
+{
+    return &scan->opened[scan->depth < DEPTH_MAX ? scan->depth : DEPTH_MAX];
 }
 
 static bool starts_with(const char *text, const char *prefix)
@@ -144,7 +153,8 @@ static void copy_variable(struct scan *scan)
     size_t len = strcspn(scan->at + 2, ":}");
     bool has_default = starts_with(scan->at + 2 + len, ":-");
     snprintf(name, sizeof name, "%.*s", (int)(end - scan->at - 2), scan->at + 2);
-    if (!has_default && getenv(name) == NULL) {
+    bool is_needed = !scan->is_for_services || innermost(scan)->is_in_service;
+    if (is_needed && !has_default && getenv(name) == NULL) {
         report_error(
             scan, scan->line,
             "undefined environment variable %s; set it, or give a default with ${NAME:-TEXT}",
@@ -245,17 +255,18 @@ static void copy_unquoted(struct scan *scan)
     fputc('"', scan->out);
 }
 
-// Records a key of a hook or check section, and reports an error if it is a duplicate. libconfuse
-// would silently keep only the last value.
+// Records a key of a hook, check or service section, and reports an error if it is a duplicate.
+// libconfuse would silently keep only the last value.
 static void record_action_key(struct scan *scan)
 {
     char entry[WORD_MAX + 2];
-    size_t used = strlen(scan->action_keys);
+    struct brace *section = innermost(scan);
+    size_t used = strlen(section->keys);
     snprintf(entry, sizeof entry, " %s ", scan->key);
-    if (strstr(scan->action_keys, entry) != NULL) {
+    if (strstr(section->keys, entry) != NULL) {
         report_error(scan, scan->line, "%s is set twice in this section", scan->key);
     }
-    snprintf(scan->action_keys + used, sizeof scan->action_keys - used, "%s", entry);
+    snprintf(section->keys + used, sizeof section->keys - used, "%s", entry);
 }
 
 static void copy_key(struct scan *scan)
@@ -275,7 +286,8 @@ static void copy_key(struct scan *scan)
     bool follows_value = scan->line == scan->token_line && scan->key[0] != '\0';
     if (follows_value && strcmp(key, "group") != 0 && !starts_with(next, "/*") &&
         (*next == '\0' || strchr("=+{(", *next) == NULL) && strcmp(key, "on") != 0 &&
-        strcmp(key, "check") != 0 && strcmp(key, "tls") != 0) {
+        strcmp(key, "check") != 0 && strcmp(key, "tls") != 0 && strcmp(key, "ocf") != 0 &&
+        strcmp(key, "service") != 0) {
         report_error(scan, scan->line, "unexpected text after the value of %s; " QUOTE_ADVICE,
                      scan->key);
     }
@@ -306,16 +318,20 @@ static void copy_word(struct scan *scan)
 
 static void open_brace(struct scan *scan)
 {
-    if (scan->depth < DEPTH_MAX) {
-        scan->opened[scan->depth] = scan->line;
-    }
+    bool is_list = scan->position == VALUE || scan->position == ELEMENT;
+    bool is_in_service =
+        innermost(scan)->is_in_service || (!is_list && strcmp(scan->key, "service") == 0);
     scan->depth++;
-    if (scan->position == VALUE || scan->position == ELEMENT) {
+    *innermost(scan) =
+        (struct brace){.line = scan->line,
+                       .is_in_service = is_in_service,
+                       .has_unique_keys = is_in_service || strcmp(scan->key, "on") == 0 ||
+                                          strcmp(scan->key, "check") == 0};
+    if (is_list) {
         scan->position = ELEMENT;
         return;
     }
-    scan->is_in_action = strcmp(scan->key, "on") == 0 || strcmp(scan->key, "check") == 0;
-    scan->action_keys[0] = scan->key[0] = '\0';
+    scan->key[0] = '\0';
     scan->position = KEY;
 }
 
@@ -329,7 +345,6 @@ static void copy_punctuation(struct scan *scan)
         open_brace(scan);
     } else if (c == '}') {
         scan->depth -= scan->depth > 0;
-        scan->is_in_action &= scan->position == ELEMENT;
         scan->position = KEY;
     } else if (c == '(' || c == ')') {
         scan->position = c == '(' ? ELEMENT : KEY;
@@ -337,7 +352,7 @@ static void copy_punctuation(struct scan *scan)
         advance(scan, true);
         scan->position = VALUE;
     } else if (c == '=') {
-        if (scan->is_in_action && scan->key[0] != '\0') {
+        if (innermost(scan)->has_unique_keys && scan->key[0] != '\0') {
             record_action_key(scan);
         }
         scan->position = VALUE;
@@ -398,15 +413,20 @@ static void scan_all(struct scan *scan)
         report_error(scan, scan->token_line, "%s: the value is missing", scan->key);
     }
     if (scan->depth > 0 && scan->depth <= DEPTH_MAX) {
-        report_error(scan, scan->opened[scan->depth - 1], "this { is not closed: a } is missing");
+        report_error(scan, innermost(scan)->line, "this { is not closed: a } is missing");
     }
 }
 
-char *config_scan_normalize(const char *name, const char *text, struct diagnostics *diagnostics)
+char *config_scan_normalize(const char *name, const char *text, bool is_for_services,
+                            struct diagnostics *diagnostics)
 {
     char *input = with_unix_line_ends(text), *output = NULL;
     size_t len;
-    struct scan scan = {.name = name, .at = input, .line = 1, .diagnostics = diagnostics};
+    struct scan scan = {.name = name,
+                        .at = input,
+                        .line = 1,
+                        .is_for_services = is_for_services,
+                        .diagnostics = diagnostics};
     scan.out = input != NULL ? open_memstream(&output, &len) : NULL;
     if (scan.out != NULL) {
         scan_all(&scan);

@@ -7,8 +7,12 @@
 
 #include "diagnostics.h"
 
+#include <stdbool.h>
+
 // Returns the text without comments, with lower-case keys and quoted values, each on its original
 // line. The caller frees it. NULL: there is a syntax error, which has been added to `diagnostics`.
-char *config_scan_normalize(const char *name, const char *text, struct diagnostics *diagnostics);
+// With `is_for_services`, only the variables in `service` sections must be set.
+char *config_scan_normalize(const char *name, const char *text, bool is_for_services,
+                            struct diagnostics *diagnostics);
 
 #endif

@@ -7,6 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+const struct option_def raw_values_service = {.name = "service",
+                                              .type = TEXT,
+                                              .argument = "SECTION",
+                                              .is_secret = true,
+                                              .is_per_group = true};
+
 // --- The list ------------------------------------------------------------------------------------
 
 bool raw_values_add_group(struct raw_values *raw_values, const char *group)
@@ -107,7 +113,9 @@ void raw_values_save(const struct raw_values *raw_values, FILE *file)
 
 static bool load_record(struct raw_values *raw_values, char *const *fields)
 {
-    const struct option_def *setting = option_by_name(fields[FIELD_NAME]);
+    const struct option_def *setting = strcmp(fields[FIELD_NAME], raw_values_service.name) == 0
+                                           ? &raw_values_service
+                                           : option_by_name(fields[FIELD_NAME]);
     enum precedence rank = (enum precedence)strtol(fields[FIELD_RANK], NULL, 10);
     if (setting == NULL) {
         return raw_values_add_group(raw_values, fields[FIELD_GROUP]);

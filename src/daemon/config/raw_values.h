@@ -24,7 +24,15 @@ struct raw_values {
     int count;
     int groups;                  // number of groups that have a section in a file
     char *group[GROUPS_MAX + 1]; // the groups' names; one spare entry detects too many
+    // Set before reading files: only the `service` sections will be used, so an environment
+    // variable outside of them need not be set.
+    bool is_for_services;
+    char unsafe_file[PRINTABLE_MAX_BYTES]; // a file that other users can write; "": none
 };
+
+// The setting of a group's `service` section, whose value is JSON (service_section.h). It is not in
+// the table of options, because it exists only in files and the agent does not apply it.
+extern const struct option_def raw_values_service;
 
 // Copies the strings, and stores the value in its canonical spelling. Returns false if out of
 // memory.

@@ -118,8 +118,14 @@ bool settings_read(struct settings *settings, int argc, char **argv,
     command_line_parse(settings->raw_values, argc, argv, diagnostics);
     find_credentials(settings->raw_values);
     const char *path = find_file(settings->raw_values);
+    const char *prints = raw_values_text(settings->raw_values, "print-services");
+    settings->prints_services = prints != NULL && strcmp(prints, "true") == 0;
+    settings->raw_values->is_for_services = settings->prints_services;
     if (path != NULL) {
         config_file_read(settings->raw_values, path, diagnostics);
+    }
+    if (settings->prints_services) {
+        return diagnostics->count == 0;
     }
     if (!expand_profile(settings->raw_values)) {
         diagnostics_add(diagnostics, "settings", "out of memory");

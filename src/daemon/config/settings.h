@@ -93,6 +93,7 @@ struct settings {
     enum actor_log_level log_level;
     bool is_unconfigured; // neither a group nor a transport was given
     bool check, help, version;
+    bool prints_services;          // only this and `raw_values` are valid
     struct raw_values *raw_values; // owns all strings
 };
 

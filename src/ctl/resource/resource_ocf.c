@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: MIT
+// A resource that an OCF resource agent controls (Open Cluster Framework, resource agent API 1.1).
+#include "resource.h"
+
+#include "ctl/run/subprocess.h"
+#include "util/time_units.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    OCF_SUCCESS = 0,
+    OCF_ERR_ARGS = 2,
+    OCF_ERR_INSTALLED = 5,
+    OCF_ERR_CONFIGURED = 6,
+    OCF_NOT_RUNNING = 7,
+    OCF_DEGRADED = 190
+};
+
+static void set_milliseconds(const char *name, int64_t ns)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%" PRId64, ns / NS_PER_MS);
+    setenv(name, text, 1);
+}
+
+// Agents recognize a probe, in which a stopped resource is no error, by an interval of 0.
+static void set_environment(const struct resource *resource, int64_t interval_ns)
+{
+    const char *name;
+    json_t *value;
+    setenv("OCF_ROOT", resource_text(resource, "root"), 1);
+    setenv("OCF_RA_VERSION_MAJOR", "1", 1);
+    setenv("OCF_RA_VERSION_MINOR", "1", 1);
+    setenv("OCF_RESOURCE_INSTANCE", resource->name, 1);
+    setenv("OCF_RESOURCE_PROVIDER", resource_text(resource, "provider"), 1);
+    setenv("OCF_RESOURCE_TYPE", resource_text(resource, "type"), 1);
+    set_milliseconds("OCF_RESKEY_CRM_meta_timeout", resource->timeout_ns);
+    set_milliseconds("OCF_RESKEY_CRM_meta_interval", interval_ns);
+    json_object_foreach(json_object_get(resource->definition, "params"), name, value)
+    {
+        char variable[160];
+        snprintf(variable, sizeof variable, "OCF_RESKEY_%s", name);
+        setenv(variable, json_string_value(value), 1);
+    }
+}
+
+static int run_agent(struct resource *resource, const char *action, int64_t interval_ns)
+{
+    const char *words[] = {resource_text(resource, "path"), action, NULL};
+    bool is_probe = strcmp(action, "monitor") == 0 && interval_ns == 0;
+    set_environment(resource, interval_ns);
+    int code = subprocess_run(&(struct subprocess){.words = words, .is_quiet = is_probe});
+    if (code != OCF_SUCCESS) {
+        resource_explain(resource, RESOURCE_FAILED, "`%s %s` has returned %d", words[0], action,
+                         code);
+    }
+    return code;
+}
+
+static bool is_missing(int code)
+{
+    return code == TASK_NOT_STARTED || code == TASK_NOT_FOUND;
+}
+
+// These codes mean that the agent has not touched the resource.
+static bool is_refusal(int code)
+{
+    return code == OCF_ERR_ARGS || code == OCF_ERR_INSTALLED || code == OCF_ERR_CONFIGURED ||
+           is_missing(code);
+}
+
+static void init(struct resource *resource)
+{
+    resource->interval_ns = resource_time_ns(resource, "interval");
+    resource->timeout_ns = resource_time_ns(resource, "timeout");
+}
+
+static enum resource_status start(struct resource *resource)
+{
+    return run_agent(resource, "start", 0) == OCF_SUCCESS ? RESOURCE_RUNNING : RESOURCE_FAILED;
+}
+
+static enum resource_status monitor(struct resource *resource)
+{
+    int code = run_agent(resource, "monitor", resource->interval_ns);
+    return code == OCF_SUCCESS || code == OCF_DEGRADED ? RESOURCE_RUNNING : RESOURCE_FAILED;
+}
+
+static enum resource_status stop(struct resource *resource)
+{
+    int code = run_agent(resource, "stop", 0);
+    return code == OCF_SUCCESS || (is_refusal(code) && !resource->has_run) ? RESOURCE_STOPPED
+                                                                           : RESOURCE_FAILED;
+}
+
+// A refusal is normal on a standby, where a device or program may lie on an earlier resource.
+static enum resource_status probe(struct resource *resource)
+{
+    int code = run_agent(resource, "monitor", 0);
+    return is_missing(code)                              ? RESOURCE_ABSENT
+           : code == OCF_NOT_RUNNING || is_refusal(code) ? RESOURCE_STOPPED
+                                                         : RESOURCE_RUNNING;
+}
+
+const struct resource_kind ocf_kind = {.name = "ocf",
+                                       .type = ITEM_EXTERNAL,
+                                       .init = init,
+                                       .start = start,
+                                       .monitor = monitor,
+                                       .stop = stop,
+                                       .probe = probe};

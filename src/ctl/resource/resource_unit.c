@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: MIT
+// A systemd unit, with the units that are tied to it.
+#include "resource.h"
+
+#include "ctl/run/subprocess.h"
+#include "util/time_units.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+// --- Preventing a start on a standby -------------------------------------------------------------
+
+// A drop-in in /run makes systemd skip the unit's start while a marker file exists. The marker lies
+// in the runtime directory of actord-serve.service, so it disappears however that service ends.
+// Returns false for `actorctl unit`, and outside of a systemd service.
+static bool find_marker(const struct resource *resource, char path[PATH_MAX])
+{
+    const char *directory = getenv("RUNTIME_DIRECTORY");
+    if (!resource->units.is_declared || directory == NULL || getenv("INVOCATION_ID") == NULL) {
+        return false;
+    }
+    snprintf(path, PATH_MAX, "%s/%s.standby", directory, resource->name);
+    return true;
+}
+
+static void install_drop_in(const struct resource *resource, const char *marker)
+{
+    static const char *const reload[] = {"systemctl", "daemon-reload", NULL};
+    char directory[RESOURCE_NAME_BYTES + 32], path[RESOURCE_NAME_BYTES + 64];
+    snprintf(directory, sizeof directory, "/run/systemd/system/%s.d", resource->name);
+    snprintf(path, sizeof path, "%s/actord-serve.conf", directory);
+    mkdir(directory, 0755);
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (fd >= 0) {
+        dprintf(fd,
+                "# Written by actorctl serve: the unit starts only on the steady leader.\n"
+                "[Unit]\nConditionPathExists=!%s\n",
+                marker);
+        close(fd);
+        subprocess_run(&(struct subprocess){.words = reload});
+    } else if (errno != EEXIST) {
+        dprintf(STDERR_FILENO, "actorctl: cannot write %s: %s; %s can start on this standby\n",
+                path, strerror(errno), resource->name);
+    }
+}
+
+static void forbid_start(const struct resource *resource)
+{
+    char marker[PATH_MAX];
+    if (find_marker(resource, marker) && access(marker, F_OK) != 0) {
+        install_drop_in(resource, marker);
+        mknod(marker, S_IFREG | 0644, 0);
+    }
+}
+
+static void allow_start(struct resource *resource)
+{
+    char marker[PATH_MAX];
+    if (find_marker(resource, marker)) {
+        unlink(marker);
+    }
+}
+
+// --- Actions -------------------------------------------------------------------------------------
+
+static enum resource_status report(struct resource *resource, enum resource_status status)
+{
+    resource->restarts = resource->units.restarts;
+    return resource_explain(resource, status, "%s", resource->units.cause);
+}
+
+static void init(struct resource *resource)
+{
+    unit_set_init(&resource->units, resource->name,
+                  !json_is_true(json_object_get(resource->definition, "tied")));
+    resource->interval_ns = NS_PER_S;
+    resource->timeout_ns = 90 * NS_PER_S;
+}
+
+static enum resource_status start(struct resource *resource)
+{
+    allow_start(resource);
+    return report(resource, unit_set_start(&resource->units));
+}
+
+static enum resource_status monitor(struct resource *resource)
+{
+    return report(resource, unit_set_monitor(&resource->units));
+}
+
+static enum resource_status stop(struct resource *resource)
+{
+    return report(resource, unit_set_stop(&resource->units));
+}
+
+static enum resource_status probe(struct resource *resource)
+{
+    forbid_start(resource);
+    return report(resource, unit_set_probe(&resource->units));
+}
+
+static void halt(struct resource *resource)
+{
+    unit_set_kill_cgroups(&resource->units);
+}
+
+static bool fence(struct resource *resource)
+{
+    return unit_set_kill(&resource->units);
+}
+
+static enum resource_status kill_units(struct resource *resource)
+{
+    halt(resource);
+    fence(resource);
+    return stop(resource);
+}
+
+const struct resource_kind unit_kind = {.name = "unit",
+                                        .type = ITEM_PROCESS,
+                                        .init = init,
+                                        .start = start,
+                                        .monitor = monitor,
+                                        .stop = stop,
+                                        .kill = kill_units,
+                                        .probe = probe,
+                                        .halt = halt,
+                                        .fence = fence,
+                                        .release = allow_start};

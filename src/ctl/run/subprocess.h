@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: MIT
+// Runs a helper program, such as systemctl, and waits for it.
+#ifndef CTL_RUN_SUBPROCESS_H
+#define CTL_RUN_SUBPROCESS_H
+
+#include <stdbool.h>
+
+struct subprocess {
+    const char *const *words; // the program and its arguments; ends in NULL
+    bool is_quiet;            // discard the program's standard error
+    bool ignores_term;        // it must finish even if a service manager signals all processes
+    // Called for each line of the output, without the newline. If NULL, the output is discarded.
+    void (*on_line)(void *context, char *line);
+    void *context;
+    int timeout_ms; // the program is killed after this time; 0: never; needs `on_line` to be NULL
+};
+
+// Returns the exit status, which is 126 or 127 if the program cannot be run, or -1 if it was
+// killed.
+int subprocess_run(const struct subprocess *call);
+
+// Unblocks all signals. A child calls this before it executes a program.
+void subprocess_unblock_signals(void);
+
+#endif

@@ -1,0 +1,374 @@
+// SPDX-License-Identifier: MIT
+#include "executor.h"
+
+#include "os/clock.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define WAIT_MAX_NS (NS_PER_S / 4)
+#define PROBE_MIN_NS (2 * NS_PER_S)
+#define KILL_TIMEOUT_NS (30 * NS_PER_S)
+
+enum { WORKER_STATUS = 64 }; // a worker exits with this plus the enum resource_status
+
+static const struct resource_kind *const kinds[] = {
+#ifdef HAVE_MNL
+    &vip_kind,
+#endif
+    &ocf_kind, &container_kind, &unit_kind, &exec_kind, &check_kind};
+
+static sigset_t awaited_signals(void)
+{
+    static const int numbers[] = {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGPIPE};
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        sigaddset(&signals, numbers[i]);
+    }
+    return signals;
+}
+
+void executor_init(struct executor *executor, struct service *service, enum sequence_mode mode)
+{
+    const sigset_t signals = awaited_signals();
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    *executor = (struct executor){.service = service,
+                                  .resources = mode == SEQUENCE_STANDBY ? service->standing_by
+                                                                        : service->leading,
+                                  .sequence.mode = mode};
+}
+
+static bool is_standby(const struct executor *executor)
+{
+    return executor->sequence.mode == SEQUENCE_STANDBY;
+}
+
+// --- Definitions ---------------------------------------------------------------------------------
+
+static const struct resource_kind *kind_of(const json_t *definition)
+{
+    const char *name = json_string_value(json_object_get(definition, "kind"));
+    for (size_t i = 0; name != NULL && i < sizeof kinds / sizeof *kinds; i++) {
+        if (strcmp(kinds[i]->name, name) == 0) {
+            return kinds[i];
+        }
+    }
+    return NULL;
+}
+
+// Returns whether the resource has the definition, or has been changed to it without a stop.
+static bool adopt(struct resource *resource, json_t *definition)
+{
+    json_t *old = resource->definition;
+    if (json_equal(old, definition)) {
+        return true;
+    }
+    if (resource->kind != kind_of(definition) || resource->kind->update == NULL) {
+        return false;
+    }
+    resource->definition = definition;
+    bool is_updated = resource->kind->update(resource);
+    resource->definition = is_updated ? json_incref(definition) : old;
+    if (is_updated) {
+        json_decref(old);
+    }
+    return is_updated;
+}
+
+static void retire(struct executor *executor, int index)
+{
+    struct resource *resource = &executor->resources[index];
+    executor->sequence.items[index].is_wanted = false;
+    if (is_standby(executor) && resource->kind->release != NULL) {
+        resource->kind->release(resource);
+    }
+}
+
+static void add_resource(struct executor *executor, json_t *definition, int rank)
+{
+    int index = 0;
+    while (!sequence_is_free(&executor->sequence.items[index])) {
+        index++;
+    }
+    struct resource *resource = &executor->resources[index];
+    struct item *item = &executor->sequence.items[index];
+    if (item->rank != 0) {
+        json_decref(resource->definition);
+    }
+    resource->may_run = resource->has_run = false;
+    resource->kind = kind_of(definition);
+    resource->definition = json_incref(definition);
+    resource->view = &executor->service->view;
+    resource->restarts = 0;
+    resource->interval_ns = resource->timeout_ns = 0;
+    snprintf(resource->name, sizeof resource->name, "%s", resource_text(resource, "name"));
+    resource->kind->init(resource);
+    *item = (struct item){.type = resource->kind->type,
+                          .is_wanted = true,
+                          .rank = rank,
+                          .status = RESOURCE_STOPPED,
+                          .fall = (int)json_integer_value(json_object_get(definition, "fall"))};
+}
+
+// Ranks begin at 1, so that 0 marks an item that has never had a definition.
+static void replace_resources(struct executor *executor, const json_t *list)
+{
+    bool is_known[SEQUENCE_ITEMS_MAX / 2] = {false};
+    size_t count = MIN(json_array_size(list), SEQUENCE_ITEMS_MAX / 2);
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        struct item *item = &executor->sequence.items[i];
+        size_t at = 0;
+        while (item->is_wanted && at < count &&
+               (is_known[at] || !adopt(&executor->resources[i], json_array_get(list, at)))) {
+            at++;
+        }
+        if (item->is_wanted && at < count) {
+            is_known[at] = true;
+            item->rank = (int)at + 1;
+        } else if (item->is_wanted) {
+            retire(executor, i);
+        }
+    }
+    for (size_t at = 0; at < count; at++) {
+        json_t *definition = json_array_get(list, at);
+        if (!is_known[at] && kind_of(definition) != NULL) {
+            add_resource(executor, definition, (int)at + 1);
+        }
+    }
+}
+
+// Whether resources that an earlier update has removed are still being stopped.
+static bool is_retiring(const struct sequence *sequence)
+{
+    bool is_any = false;
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        is_any |= !sequence->items[i].is_wanted && !sequence_is_free(&sequence->items[i]);
+    }
+    return is_any;
+}
+
+// The epoch is made part of the command's definition, so that a new one restarts only the command.
+void executor_update(struct executor *executor)
+{
+    struct sequence *sequence = &executor->sequence;
+    int64_t epoch = is_standby(executor) ? 0 : executor->service->view.epoch;
+    if (sequence->mode == SEQUENCE_STOPPING || is_retiring(sequence)) {
+        return;
+    }
+    executor->version = epoch == executor->epoch ? executor->version : 0;
+    json_t *definition = service_read(executor->service, &executor->version);
+    if (definition == NULL) {
+        return;
+    }
+    const json_t *list = json_object_get(definition, "resources");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (kind_of(json_array_get(list, i)) == &exec_kind) {
+            json_object_set_new(json_array_get(list, i), "epoch", json_integer(epoch));
+        }
+    }
+    executor->epoch = epoch;
+    sequence->grace_ns = (int64_t)(json_number_value(json_object_get(definition, "grace")) * 1e9);
+    sequence->startup_ns =
+        (int64_t)(json_number_value(json_object_get(definition, "startup")) * 1e9);
+    replace_resources(executor, list);
+    json_decref(definition);
+}
+
+void executor_close(struct executor *executor)
+{
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        if (executor->sequence.items[i].is_wanted) {
+            retire(executor, i);
+        }
+        if (executor->sequence.items[i].rank != 0) {
+            json_decref(executor->resources[i].definition);
+        }
+    }
+}
+
+// --- Results -------------------------------------------------------------------------------------
+
+static void log_finding(const struct executor *executor, const struct resource *resource,
+                        enum finding finding)
+{
+    static const char *const texts[][2] = {
+        [FINDING_STARTED] = {"has started", ""},
+        [FINDING_STOPPED] = {"has stopped", ""},
+        [FINDING_STRAY] = {"runs although this node does not lead", ": stopping it"},
+        [FINDING_ABSENT] = {"cannot run on this host", ""},
+        [FINDING_STUCK] = {"CANNOT BE STOPPED", ": trying again; stop it by hand"},
+        [FINDING_NOT_STARTED] = {"has not started", ": giving up the role"},
+        [FINDING_FAILED] = {"has failed", ": giving up the role"},
+        [FINDING_ENDED] = {"has ended", ": giving up the role"},
+        [FINDING_CRASH_LOOP] = {"keeps restarting", ": giving up the role"},
+    };
+    bool has_cause = finding > FINDING_STOPPED && resource->cause[0] != '\0';
+    if (finding != FINDING_NONE) {
+        service_log(executor->service, "%s %s %s%s%s%s%s", resource->kind->name, resource->name,
+                    texts[finding][0], has_cause ? " (" : "", has_cause ? resource->cause : "",
+                    has_cause ? ")" : "", texts[finding][1]);
+    }
+}
+
+static void finish(struct executor *executor, int index, enum resource_status status)
+{
+    struct resource *resource = &executor->resources[index];
+    struct item *item = &executor->sequence.items[index];
+    executor->workers[index].pid = 0;
+    item->interval_ns = MAX(resource->interval_ns, is_standby(executor) ? PROBE_MIN_NS : 0);
+    enum finding finding = sequence_result(&executor->sequence, index, status, resource->restarts,
+                                           clock_boottime_ns());
+    resource->has_run |= finding == FINDING_STARTED;
+    if (item->phase == PHASE_IDLE) {
+        resource->may_run = false;
+    }
+    log_finding(executor, resource, finding);
+}
+
+// A manager that does not respond says nothing about its processes, whereas an OCF agent or a check
+// that does not respond has failed.
+static void finish_without_result(struct executor *executor, int index, const char *cause)
+{
+    const struct item *item = &executor->sequence.items[index];
+    bool is_unknown = item->action == ACTION_MONITOR && item->type == ITEM_PROCESS;
+    finish(executor, index,
+           resource_explain(&executor->resources[index],
+                            is_unknown ? RESOURCE_UNKNOWN : RESOURCE_FAILED, "%s", cause));
+}
+
+static void on_exit_of(struct executor *executor, pid_t pid, int status)
+{
+    int result = WIFEXITED(status) ? WEXITSTATUS(status) - WORKER_STATUS : -1;
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        if (executor->workers[i].pid != pid) {
+            continue;
+        }
+        if (result >= RESOURCE_RUNNING && result <= RESOURCE_ABSENT) {
+            finish(executor, i, (enum resource_status)result);
+        } else {
+            finish_without_result(executor, i, "the action was killed");
+        }
+    }
+}
+
+// --- Actions -------------------------------------------------------------------------------------
+
+static resource_action_fn *function_of(const struct executor *executor, struct step step)
+{
+    const struct resource_kind *kind = executor->resources[step.index].kind;
+    return step.action == ACTION_START  ? kind->start
+           : step.action == ACTION_STOP ? kind->stop
+           : step.action == ACTION_KILL ? kind->kill
+           : is_standby(executor)       ? kind->probe
+                                        : kind->monitor;
+}
+
+static void abort_worker(struct worker *worker)
+{
+    if (worker->pid != 0) {
+        kill(-worker->pid, SIGKILL);
+        worker->pid = 0;
+    }
+}
+
+// The grace period, and not the timeout, limits the stop of a resource that can be killed.
+static int64_t timeout_of(const struct resource *resource, enum action action)
+{
+    return action == ACTION_KILL                                           ? KILL_TIMEOUT_NS
+           : action == ACTION_STOP && resource->kind->type == ITEM_PROCESS ? INT64_MAX / 2
+                                                                           : resource->timeout_ns;
+}
+
+static void start_worker(struct executor *executor, struct step step, resource_action_fn *function)
+{
+    struct resource *resource = &executor->resources[step.index];
+    pid_t pid = fork();
+    if (pid == 0) {
+        setpgid(0, 0);
+        _exit(WORKER_STATUS + (int)function(resource));
+    }
+    if (pid < 0) {
+        finish_without_result(executor, step.index, strerror(errno));
+        return;
+    }
+    setpgid(pid, pid);
+    executor->workers[step.index] = (struct worker){
+        .pid = pid, .deadline_ns = clock_boottime_ns() + timeout_of(resource, step.action)};
+}
+
+static void execute(struct executor *executor, struct step step)
+{
+    struct resource *resource = &executor->resources[step.index];
+    if (step.action == ACTION_CANCEL) {
+        abort_worker(&executor->workers[step.index]);
+        return;
+    }
+    resource_action_fn *function = function_of(executor, step);
+    resource->cause[0] = '\0';
+    if (step.action == ACTION_START) {
+        resource->may_run = true;
+    }
+    if (function == NULL) {
+        finish(executor, step.index,
+               step.action == ACTION_START ? RESOURCE_RUNNING : RESOURCE_STOPPED);
+    } else if (resource->kind->is_instant) {
+        finish(executor, step.index, function(resource));
+    } else {
+        start_worker(executor, step, function);
+    }
+}
+
+int64_t executor_run(struct executor *executor)
+{
+    struct step step;
+    while ((step = sequence_next(&executor->sequence, clock_boottime_ns())).action != ACTION_NONE) {
+        execute(executor, step);
+    }
+    return step.next_ns;
+}
+
+bool executor_wait(struct executor *executor, int64_t until_ns, pid_t *child)
+{
+    const sigset_t signals = awaited_signals();
+    int64_t left_ns = until_ns - clock_boottime_ns();
+    const struct timespec pause = clock_timespec(MIN(MAX(left_ns, 0), WAIT_MAX_NS));
+    int number = sigtimedwait(&signals, NULL, &pause), status = 0;
+    pid_t pid = 0;
+    while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+        *child = pid != *child ? *child : 0;
+        on_exit_of(executor, pid, status);
+    }
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        struct worker *worker = &executor->workers[i];
+        if (worker->pid != 0 && clock_boottime_ns() >= worker->deadline_ns) {
+            abort_worker(worker);
+            finish_without_result(executor, i, "timeout");
+        }
+    }
+    return number > 0 && number != SIGCHLD && number != SIGPIPE;
+}
+
+bool executor_is_busy(const struct executor *executor)
+{
+    bool is_busy = false;
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        is_busy |= executor->workers[i].pid != 0;
+    }
+    return is_busy;
+}
+
+bool executor_cancel_monitors(struct executor *executor)
+{
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        if (executor->sequence.items[i].action == ACTION_MONITOR) {
+            abort_worker(&executor->workers[i]);
+            executor->sequence.items[i].action = ACTION_NONE;
+        }
+    }
+    return executor_is_busy(executor);
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MIT
+#include "keeper.h"
+
+#include "executor.h"
+#include "os/clock.h"
+
+#include <sys/prctl.h>
+
+enum { LOCK_POLL_NS = 5000000 };
+
+static int keep(const void *context)
+{
+    struct service *service = (struct service *)context;
+    struct executor executor;
+    pid_t none = 0;
+    bool has_resources = false;
+    prctl(PR_SET_NAME, "actorctl-keep");
+    executor_init(&executor, service, SEQUENCE_LEADING);
+    while (executor.sequence.mode == SEQUENCE_LEADING || !sequence_is_idle(&executor.sequence)) {
+        // The standby process may still be stopping a resource.
+        if (!has_resources && service_lock(service, LOCK_KEEPER) &&
+            service_lock(service, LOCK_RESOURCES)) {
+            has_resources = true;
+            service->terms++;
+        }
+        int64_t next_ns = clock_boottime_ns() + LOCK_POLL_NS;
+        if (has_resources) {
+            executor_update(&executor);
+            next_ns = executor_run(&executor);
+        }
+        bool is_done =
+            executor.sequence.mode != SEQUENCE_LEADING && sequence_is_idle(&executor.sequence);
+        if (!is_done && executor_wait(&executor, next_ns, &none)) {
+            executor.sequence.mode = SEQUENCE_STOPPING;
+        }
+    }
+    executor_close(&executor);
+    return executor.sequence.has_failed ? 1 : 0;
+}
+
+// Kills what a killed keeper has left. The standby process then stops the remaining resources.
+static void kill_resources(const void *context)
+{
+    struct resource *resources = ((struct service *)context)->leading;
+    for (int i = SEQUENCE_ITEMS_MAX - 1; i >= 0; i--) {
+        if (resources[i].may_run && resources[i].kind->halt != NULL) {
+            resources[i].kind->halt(&resources[i]);
+        }
+    }
+    for (int i = SEQUENCE_ITEMS_MAX - 1; i >= 0; i--) {
+        if (resources[i].may_run &&
+            (resources[i].kind->fence == NULL || resources[i].kind->fence(&resources[i]))) {
+            resources[i].may_run = false;
+        }
+    }
+}
+
+struct task keeper_task(struct service *service)
+{
+    return (struct task){.run = keep,
+                         .clean_up = kill_resources,
+                         .context = service,
+                         .view = &service->view,
+                         .stops_descendants = true};
+}

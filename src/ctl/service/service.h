@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: MIT
+// The state that the processes of one service share:
+//
+//   standby process   stops resources that run while this node does not lead (standby_watch.h)
+//   runner            follows the role (ctl/run/runner.h)
+//     supervisor      enforces the lease
+//       keeper        starts, watches and stops the resources while this node leads (keeper.h)
+#ifndef CTL_SERVICE_SERVICE_H
+#define CTL_SERVICE_SERVICE_H
+
+#include "ctl/resource/resource.h"
+
+enum { SERVICE_DEFINITION_BYTES = 1 << 18 };
+
+// Lies in shared memory, of which only the used pages take space.
+struct service {
+    char label[80]; // begins each log line: "group NAME: ", or ""
+    int lock_fd;
+    struct role_view view;
+    atomic_uint terms;   // the number of keepers so far
+    atomic_uint version; // of `definition`; odd while that is being written
+    char definition[SERVICE_DEFINITION_BYTES];
+    struct resource leading[SEQUENCE_ITEMS_MAX], standing_by[SEQUENCE_ITEMS_MAX];
+};
+
+// Creates a service without resources, which owns `lock_fd`. `group` may be NULL. Returns NULL
+// after logging the error.
+struct service *service_new(const char *group, int lock_fd);
+void service_free(struct service *service);
+
+// Replaces the definition, an entry of `actord --print-services`. Returns false if it is too long.
+// Only one process may call this.
+bool service_define(struct service *service, const json_t *definition);
+
+// Returns the definition, which the caller owns, if it is newer than `*version`; else NULL.
+json_t *service_read(const struct service *service, unsigned *version);
+
+// Locks on `lock_fd`. The kernel releases them when their process ends, however it ends.
+enum service_lock {
+    LOCK_INSTANCE, // one standby process for each service
+    LOCK_KEEPER,   // a keeper exists
+    LOCK_RESOURCES // the holder may act on the resources
+};
+
+bool service_lock(const struct service *service, enum service_lock lock);
+void service_unlock(const struct service *service, enum service_lock lock);
+bool service_is_locked_by_other(const struct service *service, enum service_lock lock);
+
+// Writes one line to standard error.
+__attribute__((format(printf, 2, 3))) void service_log(const struct service *service,
+                                                       const char *format, ...);
+
+#endif

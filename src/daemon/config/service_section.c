@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: MIT
+#include "service_section.h"
+
+#include "hook_spec.h"
+#include "os/ip_prefix.h"
+#include "spelling.h"
+#include "util/time_units.h"
+
+#include <jansson.h>
+#include <net/if.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define TEXT_KEY(key) CFG_STR(key, NULL, CFGF_NODEFAULT)
+#define LIST_KEY(key) CFG_STR_LIST(key, NULL, CFGF_NODEFAULT)
+
+enum { ADDRESSES_MAX = 256, RESOURCES_MAX = 32, NAME_MAX_BYTES = 128, UNIT_MAX_BYTES = 247 };
+
+cfg_opt_t service_section_option(void)
+{
+    static cfg_opt_t ocf[] = {TEXT_KEY("agent"), LIST_KEY("params"), TEXT_KEY("interval"),
+                              TEXT_KEY("timeout"), CFG_END()};
+    static cfg_opt_t check[] = {LIST_KEY("exec"),    TEXT_KEY("http"), TEXT_KEY("interval"),
+                                TEXT_KEY("timeout"), TEXT_KEY("fall"), CFG_END()};
+    static cfg_opt_t service[] = {
+        LIST_KEY("vip"),
+        TEXT_KEY("device"),
+        CFG_SEC("ocf", ocf, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES),
+        LIST_KEY("container"),
+        TEXT_KEY("engine"),
+        LIST_KEY("unit"),
+        LIST_KEY("exec"),
+        TEXT_KEY("user"),
+        CFG_SEC("check", check, CFGF_MULTI),
+        TEXT_KEY("startup"),
+        TEXT_KEY("grace"),
+        CFG_END()};
+    return (cfg_opt_t)CFG_SEC("service", service, CFGF_MULTI);
+}
+
+const char *service_section_keys(const char *name)
+{
+    return strcmp(name, "service") == 0
+               ? "vip, device, ocf, container, engine, unit, exec, user, check, startup, grace"
+           : strcmp(name, "ocf") == 0 ? "agent, params, interval, timeout"
+                                      : NULL;
+}
+
+// --- Values --------------------------------------------------------------------------------------
+
+struct builder {
+    json_t *resources;
+    char *error; // the first error, or ""
+};
+
+__attribute__((format(printf, 2, 3))) static void refuse(struct builder *builder,
+                                                         const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    if (builder->error[0] == '\0') {
+        vsnprintf(builder->error, DIAGNOSTIC_MAX_BYTES / 2, format, args);
+    }
+    va_end(args);
+}
+
+// Returns NULL if the key is not set.
+static const char *text_of(cfg_t *section, const char *key)
+{
+    return cfg_size(section, key) > 0 ? cfg_getstr(section, key) : NULL;
+}
+
+static double seconds_of(struct builder *builder, cfg_t *section, const char *key, double minimum,
+                         double fallback)
+{
+    const char *text = text_of(section, key);
+    int64_t ns = 0;
+    if (text == NULL) {
+        return fallback;
+    }
+    bool is_time = spelling_parse_duration(text, &ns) || spelling_parse_seconds(text, &ns) == NULL;
+    if (!is_time || (double)ns / 1e9 < minimum || ns > 86400 * NS_PER_S) {
+        refuse(builder, "%s %s: must be a time of %g to 86400 s", key, printable_text(text).text,
+               minimum);
+    }
+    return (double)ns / 1e9;
+}
+
+static json_t *list_of(struct builder *builder, cfg_t *section, const char *key)
+{
+    json_t *list = json_array();
+    for (unsigned i = 0; i < cfg_size(section, key); i++) {
+        if (json_array_append_new(list, json_string(cfg_getnstr(section, key, i))) != 0) {
+            refuse(builder, "%s must be UTF-8", key);
+        }
+    }
+    return list;
+}
+
+// Whether the text is a name of letters, digits and `others` that cannot be taken for an option or
+// a relative path.
+static bool is_name(const char *text, size_t len, const char *others, size_t max_len)
+{
+    bool is_valid = len > 0 && len <= max_len && text[0] != '-' && text[0] != '.';
+    for (size_t i = 0; i < len && is_valid; i++) {
+        is_valid = strchr(ALPHANUMERIC, text[i]) != NULL || strchr(others, text[i]) != NULL;
+    }
+    return is_valid;
+}
+
+// Takes `resource`, which is NULL if it has invalid text.
+static void add_resource(struct builder *builder, json_t *resource)
+{
+    if (json_array_append_new(builder->resources, resource) != 0) {
+        refuse(builder, "all values must be UTF-8");
+    }
+}
+
+// --- Resources -----------------------------------------------------------------------------------
+
+static void add_addresses(struct builder *builder, cfg_t *service)
+{
+    const char *device = text_of(service, "device");
+    unsigned count = cfg_size(service, "vip");
+    for (unsigned i = 0; i < count; i++) {
+        struct ip_prefix prefix;
+        const char *text = cfg_getnstr(service, "vip", i), *error = ip_prefix_parse(&prefix, text);
+        if (error != NULL) {
+            refuse(builder, "vip %s: %s", printable_text(text).text, error);
+        }
+    }
+    if (device != NULL && (device[0] == '\0' || strlen(device) >= IF_NAMESIZE)) {
+        refuse(builder, "device must be a name of 1 to 15 bytes");
+    }
+    if (count > ADDRESSES_MAX) {
+        refuse(builder, "vip: a service can have at most %d addresses", ADDRESSES_MAX);
+    }
+    if (count > 0) {
+        add_resource(builder,
+                     json_pack("{s:s, s:s, s:o, s:s*}", "kind", "vip", "name", "addresses",
+                               "addresses", list_of(builder, service, "vip"), "device", device));
+    }
+}
+
+static json_t *parameters_of(struct builder *builder, cfg_t *ocf)
+{
+    json_t *parameters = json_object();
+    for (unsigned i = 0; i < cfg_size(ocf, "params"); i++) {
+        const char *text = cfg_getnstr(ocf, "params", i);
+        size_t len = strcspn(text, "=");
+        char name[NAME_MAX_BYTES + 1];
+        snprintf(name, sizeof name, "%.*s", (int)len, text);
+        if (text[len] != '=' || !is_name(text, len, "_", NAME_MAX_BYTES) ||
+            json_object_get(parameters, name) != NULL ||
+            json_object_set_new(parameters, name, json_string(text + len + 1)) != 0) {
+            refuse(builder, "ocf %s: params: %s must be \"NAME=VALUE\", with each name once",
+                   printable_text(cfg_title(ocf)).text, printable_text(name).text);
+        }
+    }
+    return parameters;
+}
+
+static void add_ocf(struct builder *builder, cfg_t *ocf)
+{
+    const char *name = cfg_title(ocf), *agent = text_of(ocf, "agent");
+    agent = agent == NULL ? "" : strncmp(agent, "ocf:", 4) == 0 ? agent + 4 : agent;
+    size_t len = strcspn(agent, ":");
+    const char *type = agent[len] == ':' ? agent + len + 1 : "";
+    if (!is_name(name, strlen(name), "_.-", NAME_MAX_BYTES)) {
+        refuse(builder, "ocf %s: the name must consist of letters, digits, _, . and -",
+               printable_text(name).text);
+    }
+    if (!is_name(agent, len, "_.-", NAME_MAX_BYTES) ||
+        !is_name(type, strlen(type), "_.-", NAME_MAX_BYTES)) {
+        refuse(builder, "ocf %s: agent must be PROVIDER:TYPE, such as \"heartbeat:Filesystem\"",
+               printable_text(name).text);
+    }
+    add_resource(builder, json_pack("{s:s, s:s, s:s%, s:s, s:o, s:f, s:f}", "kind", "ocf", "name",
+                                    name, "provider", agent, len, "type", type, "params",
+                                    parameters_of(builder, ocf), "interval",
+                                    seconds_of(builder, ocf, "interval", 0.1, 10), "timeout",
+                                    seconds_of(builder, ocf, "timeout", 0.1, 60)));
+}
+
+static void add_container(struct builder *builder, const char *name, const char *engine)
+{
+    if (!is_name(name, strlen(name), "_.-", NAME_MAX_BYTES)) {
+        refuse(builder, "container %s: must be the name of an existing container",
+               printable_text(name).text);
+    }
+    add_resource(builder, json_pack("{s:s, s:s, s:s*}", "kind", "container", "name", name, "engine",
+                                    engine));
+}
+
+// As in systemctl, a name without a unit's suffix means a service.
+static void add_unit(struct builder *builder, const char *name)
+{
+    static const char *const suffixes[] = {".service", ".socket", ".target",    ".timer", ".path",
+                                           ".mount",   ".swap",   ".automount", ".slice"};
+    const char *suffix = strrchr(name, '.');
+    bool has_suffix = false;
+    for (size_t i = 0; suffix != NULL && i < sizeof suffixes / sizeof *suffixes; i++) {
+        has_suffix |= strcmp(suffix, suffixes[i]) == 0;
+    }
+    if (!is_name(name, strlen(name), ":_.-@\\", UNIT_MAX_BYTES)) {
+        refuse(builder, "unit %s: must be the name of one unit, such as nginx.service",
+               printable_text(name).text);
+    }
+    add_resource(builder, json_pack("{s:s, s:s+}", "kind", "unit", "name", name,
+                                    has_suffix ? "" : ".service"));
+}
+
+// Adds a command or a check. Takes `resource`, which has `exec` or `http`.
+static void add_program(struct builder *builder, json_t *resource, const char *user)
+{
+    const json_t *words = json_object_get(resource, "exec");
+    const char *key = words != NULL ? "exec" : "http";
+    const char *error = hook_action_key_error(resource, key);
+    if (error != NULL) {
+        refuse(builder, "%s", error);
+    } else if (words != NULL) {
+        json_object_set(resource, "name", json_array_get(words, 0));
+    } else {
+        const struct hook_action action = {
+            .url = (char *)json_string_value(json_object_get(resource, key))};
+        json_object_set_new(resource, "name", json_string(hook_action_name(&action).text));
+    }
+    if (user != NULL && json_object_set_new(resource, "user", json_string(user)) != 0) {
+        refuse(builder, "user must be UTF-8");
+    }
+    add_resource(builder, resource);
+}
+
+// A check may fail three times by default, so that a restart of the service moves nothing.
+static void add_check(struct builder *builder, cfg_t *check, const char *user)
+{
+    const char *url = text_of(check, "http"), *text = text_of(check, "fall");
+    char *end = NULL;
+    long fall = text != NULL ? strtol(text, &end, 10) : 3;
+    if ((end != NULL && *end != '\0') || fall < 1 || fall > 1000) {
+        refuse(builder, "check: fall must be a whole number of 1 to 1000");
+    }
+    if ((url != NULL) == (cfg_size(check, "exec") > 0)) {
+        refuse(builder, "check: exactly one of exec and http is required");
+    }
+    add_program(builder,
+                json_pack("{s:s, s:s*, s:o*, s:f, s:f, s:I}", "kind", "check", "http", url, "exec",
+                          url == NULL ? list_of(builder, check, "exec") : NULL, "interval",
+                          seconds_of(builder, check, "interval", 0.1, 1), "timeout",
+                          seconds_of(builder, check, "timeout", 0.1, 5), "fall", (json_int_t)fall),
+                user);
+}
+
+static void add_resources(struct builder *builder, cfg_t *service)
+{
+    const char *user = text_of(service, "user");
+    add_addresses(builder, service);
+    for (unsigned i = 0; i < cfg_size(service, "ocf"); i++) {
+        add_ocf(builder, cfg_getnsec(service, "ocf", i));
+    }
+    for (unsigned i = 0; i < cfg_size(service, "container"); i++) {
+        add_container(builder, cfg_getnstr(service, "container", i), text_of(service, "engine"));
+    }
+    for (unsigned i = 0; i < cfg_size(service, "unit"); i++) {
+        add_unit(builder, cfg_getnstr(service, "unit", i));
+    }
+    if (cfg_size(service, "exec") > 0) {
+        add_program(
+            builder,
+            json_pack("{s:s, s:o}", "kind", "exec", "exec", list_of(builder, service, "exec")),
+            user);
+    }
+    if (json_array_size(builder->resources) == 0) {
+        refuse(builder, "nothing to run; add vip, ocf, container, unit or exec");
+    }
+    for (unsigned i = 0; i < cfg_size(service, "check"); i++) {
+        add_check(builder, cfg_getnsec(service, "check", i), user);
+    }
+    if (json_array_size(builder->resources) > RESOURCES_MAX) {
+        refuse(builder, "a service can have at most %d resources and checks", RESOURCES_MAX);
+    }
+}
+
+static void check_companions(struct builder *builder, cfg_t *service)
+{
+    if (cfg_size(service, "device") > 0 && cfg_size(service, "vip") == 0) {
+        refuse(builder, "device applies only to vip; add that, or remove device");
+    }
+    if (cfg_size(service, "engine") > 0 && cfg_size(service, "container") == 0) {
+        refuse(builder, "engine applies only to container; add that, or remove engine");
+    }
+    if (cfg_size(service, "user") > 0 &&
+        cfg_size(service, "exec") + cfg_size(service, "check") == 0) {
+        refuse(builder, "user applies only to exec and check; add one, or remove user");
+    }
+}
+
+char *service_section_json(cfg_t *section, const char **error)
+{
+    static char message[DIAGNOSTIC_MAX_BYTES / 2];
+    struct builder builder = {.resources = json_array(), .error = message};
+    message[0] = '\0';
+    add_resources(&builder, section);
+    check_companions(&builder, section);
+    json_t *service = json_pack(
+        "{s:f, s:f, s:o}", "grace", seconds_of(&builder, section, "grace", 0, 90), "startup",
+        seconds_of(&builder, section, "startup", 0, 30), "resources", builder.resources);
+    char *text = message[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
+    json_decref(service);
+    *error = message[0] != '\0' ? message : "out of memory";
+    return text;
+}

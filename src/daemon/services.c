@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: MIT
+#include "services.h"
+
+#include "daemon/config/raw_values.h"
+#include "os/ip_prefix.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <jansson.h>
+#include <limits.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+// The directories of systemd.unit(5). The agent reads them itself, because a call of systemctl
+// could block its loop.
+#define UNIT_PATH                                                                      \
+    "/etc/systemd/system:/run/systemd/system:/usr/local/lib/systemd/system:"           \
+    "/usr/lib/systemd/system:/lib/systemd/system:/run/systemd/generator:"              \
+    "/run/systemd/generator.early:/run/systemd/generator.late:/run/systemd/transient:" \
+    "/etc/systemd/system.attached:/run/systemd/system.attached"
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+static bool is_kind(const json_t *resource, const char *kind)
+{
+    return strcmp(text_of(resource, "kind"), kind) == 0;
+}
+
+// --- Files ---------------------------------------------------------------------------------------
+
+// A file that the agent's user may not look at is assumed to exist, because root will use it.
+static bool may_exist(const char *path)
+{
+    return access(path, F_OK) == 0 || errno == EACCES;
+}
+
+static bool is_in_directories(const char *directories, const char *name)
+{
+    char path[PATH_MAX];
+    for (const char *at = directories; at != NULL && *at != '\0'; at += strspn(at, ":")) {
+        int len = (int)strcspn(at, ":");
+        snprintf(path, sizeof path, "%.*s/%s", len, at, name);
+        if (access(path, F_OK) == 0) {
+            return true;
+        }
+        at += len;
+    }
+    return false;
+}
+
+static bool has_program(const char *name)
+{
+    return strchr(name, '/') != NULL
+               ? may_exist(name)
+               : is_in_directories(getenv("PATH"), name) ||
+                     is_in_directories("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", name);
+}
+
+static bool has_unit(const char *name)
+{
+    char template[256];
+    const char *at = strchr(name, '@'), *more = getenv("SYSTEMD_UNIT_PATH");
+    snprintf(template, sizeof template, "%.*s%s", at != NULL ? (int)(at + 1 - name) : 0, name,
+             at != NULL ? strrchr(name, '.') : name);
+    return is_in_directories(UNIT_PATH, name) || is_in_directories(UNIT_PATH, template) ||
+           is_in_directories(more, name) || is_in_directories(more, template);
+}
+
+// --- Definitions ---------------------------------------------------------------------------------
+
+static const struct raw_value *find_section(const struct settings *settings, const char *group)
+{
+    const struct raw_values *raw_values = settings->raw_values;
+    for (int i = raw_values->count - 1; i >= 0; i--) {
+        const struct raw_value *raw = &raw_values->all[i];
+        if (raw->setting == &raw_values_service && strcmp(raw->group, group) == 0) {
+            return raw;
+        }
+    }
+    return NULL;
+}
+
+static void add_host_defaults(json_t *resource)
+{
+    const char *root = getenv("OCF_ROOT") != NULL ? getenv("OCF_ROOT") : "/usr/lib/ocf";
+    if (is_kind(resource, "ocf")) {
+        json_object_set_new(resource, "root", json_string(root));
+        json_object_set_new(resource, "path",
+                            json_sprintf("%s/resource.d/%s/%s", root, text_of(resource, "provider"),
+                                         text_of(resource, "type")));
+    } else if (is_kind(resource, "container") && text_of(resource, "engine") == NULL) {
+        json_object_set_new(resource, "engine",
+                            json_string(has_program("docker") ? "docker" : "podman"));
+    }
+}
+
+// Returns the definition, which the caller owns, or NULL if there is no section.
+static json_t *load(const struct raw_value *section)
+{
+    json_t *service = section != NULL ? json_loads(section->text, 0, NULL) : NULL;
+    const json_t *resources = json_object_get(service, "resources");
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        add_host_defaults(json_array_get(resources, i));
+    }
+    return service;
+}
+
+// --- What the host must have ---------------------------------------------------------------------
+
+#ifdef HAVE_MNL
+static const uint8_t *bytes_of(const struct sockaddr *address)
+{
+    return address->sa_family == AF_INET
+               ? (const uint8_t *)&((const struct sockaddr_in *)(const void *)address)->sin_addr
+               : (const uint8_t *)&((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
+}
+
+// A subnet that consists of the address alone does not count, because that is how a held floating
+// address appears.
+static bool is_in_subnet(const struct ifaddrs *interfaces, const struct ip_prefix *address)
+{
+    for (const struct ifaddrs *own = interfaces; own != NULL; own = own->ifa_next) {
+        bool is_in = own->ifa_addr != NULL && own->ifa_netmask != NULL &&
+                     own->ifa_addr->sa_family == address->family &&
+                     memcmp(bytes_of(own->ifa_addr), address->bytes, address->size) != 0;
+        for (int i = 0; is_in && i < address->size; i++) {
+            is_in = ((bytes_of(own->ifa_addr)[i] ^ address->bytes[i]) &
+                     bytes_of(own->ifa_netmask)[i]) == 0;
+        }
+        if (is_in) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_addresses(const json_t *resource, const char *where, struct diagnostics *errors)
+{
+    const json_t *list = json_object_get(resource, "addresses");
+    const char *device = text_of(resource, "device");
+    struct ifaddrs *interfaces = NULL;
+    if (device != NULL && if_nametoindex(device) == 0) {
+        diagnostics_add(errors, where, "device %s: this host has no such device (see `ip link`)",
+                        printable_text(device).text);
+    }
+    if (device != NULL || getifaddrs(&interfaces) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        struct ip_prefix address;
+        const char *text = json_string_value(json_array_get(list, i));
+        if (ip_prefix_parse(&address, text) == NULL && !is_in_subnet(interfaces, &address)) {
+            diagnostics_add(errors, where,
+                            "vip %s: no device of this host is in that subnet; correct the "
+                            "address, or set device",
+                            text);
+        }
+    }
+    freeifaddrs(interfaces);
+}
+#else
+static void check_addresses(const json_t *resource, const char *where, struct diagnostics *errors)
+{
+    (void)resource;
+    diagnostics_add(errors, where,
+                    "vip: this build has no floating addresses; build it with libmnl");
+}
+#endif
+
+// A program may lie on a file system that an OCF resource mounts, and is then not checked.
+static void check_resource(const json_t *resource, bool follows_ocf, const char *where,
+                           struct diagnostics *errors)
+{
+    const char *name = text_of(resource, "name"), *user = text_of(resource, "user");
+    const char *path = text_of(resource, "path"), *engine = text_of(resource, "engine");
+    if (is_kind(resource, "vip")) {
+        check_addresses(resource, where, errors);
+    } else if (is_kind(resource, "ocf") && (path == NULL || !may_exist(path))) {
+        diagnostics_add(
+            errors, where,
+            "ocf %s: there is no agent %s; correct the name, or install resource-agents", name,
+            printable_text(path != NULL ? path : "").text);
+    } else if (is_kind(resource, "container") && !has_program(engine)) {
+        diagnostics_add(errors, where,
+                        "container %s: there is no program %s; install it, or set engine", name,
+                        printable_text(engine).text);
+    } else if (is_kind(resource, "unit") && !has_unit(name)) {
+        diagnostics_add(errors, where,
+                        "unit %s: this host has no such unit; correct the name, or install it",
+                        name);
+    } else if (json_object_get(resource, "exec") != NULL && !follows_ocf && !has_program(name)) {
+        diagnostics_add(errors, where, "%s %s: there is no such program; correct it, or install it",
+                        text_of(resource, "kind"), printable_text(name).text);
+    }
+    if (user != NULL && getpwnam(user) == NULL) {
+        diagnostics_add(errors, where, "user %s: this host has no such user; create it",
+                        printable_text(user).text);
+    }
+}
+
+static void check_host(const json_t *service, const char *where, struct diagnostics *errors)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    bool follows_ocf = false;
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        check_resource(json_array_get(resources, i), follows_ocf, where, errors);
+        follows_ocf |= is_kind(json_array_get(resources, i), "ocf");
+    }
+}
+
+// --- Conflicts -----------------------------------------------------------------------------------
+
+// `owners` maps each resource seen so far to its group.
+static void claim(json_t *owners, const char *kind, const char *name,
+                  const struct raw_value *section, struct diagnostics *errors)
+{
+    char key[320];
+    snprintf(key, sizeof key, "%s %s", kind, name);
+    if (text_of(owners, key) != NULL) {
+        diagnostics_add(errors, section->where,
+                        "%s is already in the service of group %s; remove one", key,
+                        printable_text(text_of(owners, key)).text);
+    }
+    json_object_set_new(owners, key, json_string(section->group));
+}
+
+static void claim_all(json_t *owners, const json_t *service, const struct raw_value *section,
+                      struct diagnostics *errors)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        const json_t *resource = json_array_get(resources, i);
+        const json_t *addresses = json_object_get(resource, "addresses");
+        for (size_t j = 0; j < json_array_size(addresses); j++) {
+            struct ip_prefix address;
+            char text[INET6_ADDRSTRLEN];
+            ip_prefix_parse(&address, json_string_value(json_array_get(addresses, j)));
+            claim(owners, "vip", inet_ntop(address.family, address.bytes, text, sizeof text),
+                  section, errors);
+        }
+        if (is_kind(resource, "unit") || is_kind(resource, "container") ||
+            is_kind(resource, "ocf")) {
+            claim(owners, text_of(resource, "kind"), text_of(resource, "name"), section, errors);
+        }
+    }
+}
+
+// --- Interface -----------------------------------------------------------------------------------
+
+static void check_file_mode(const struct raw_values *raw_values, struct diagnostics *errors)
+{
+    if (raw_values->unsafe_file[0] != '\0') {
+        diagnostics_add(errors, raw_values->unsafe_file,
+                        "other users can write this file, and could so run commands through a "
+                        "service; use `chown root` and `chmod go-w`");
+    }
+}
+
+void services_check(const struct settings *settings, const struct settings *running,
+                    struct diagnostics *errors)
+{
+    json_t *owners = json_object();
+    bool has_services = false;
+    for (int i = 0; i < settings->raw_values->groups; i++) {
+        const char *group = settings->raw_values->group[i];
+        const struct raw_value *section = find_section(settings, group);
+        const struct raw_value *old = running != NULL ? find_section(running, group) : NULL;
+        json_t *service = load(section);
+        claim_all(owners, service, section, errors);
+        if (section != NULL && settings_group(settings, group) != NULL &&
+            (old == NULL || strcmp(old->text, section->text) != 0)) {
+            check_host(service, section->where, errors);
+        }
+        has_services |= section != NULL;
+        json_decref(service);
+    }
+    if (has_services) {
+        check_file_mode(settings->raw_values, errors);
+    }
+    json_decref(owners);
+}
+
+void services_describe(const struct settings *settings, const char *group)
+{
+    json_t *service = load(find_section(settings, group));
+    const json_t *resources = json_object_get(service, "resources");
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        const json_t *resource = json_array_get(resources, i);
+        const json_t *addresses = json_object_get(resource, "addresses");
+        printf("  service: %s", text_of(resource, "kind"));
+        for (size_t j = 0; j < json_array_size(addresses); j++) {
+            printf(" %s", json_string_value(json_array_get(addresses, j)));
+        }
+        printf("%s%s\n", addresses == NULL ? " " : "",
+               addresses == NULL ? printable_text(text_of(resource, "name")).text : "");
+    }
+    json_decref(service);
+}
+
+static const char *find_socket_path(const struct raw_values *raw_values)
+{
+    for (int i = 0; i < raw_values->count; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        if (raw->setting == option_by_name("listen") && strchr(raw->text, '/') != NULL) {
+            return raw->text;
+        }
+    }
+    return NULL;
+}
+
+void services_print(const struct settings *settings, struct diagnostics *errors)
+{
+    const struct raw_values *raw_values = settings->raw_values;
+    const char *given = raw_values_text(raw_values, "config");
+    char *file = realpath(given != NULL ? given : SETTINGS_FILE, NULL);
+    json_t *services = json_object(), *problems = json_object(), *owners = json_object();
+    for (int i = 0; i < raw_values->groups; i++) {
+        const struct raw_value *section = find_section(settings, raw_values->group[i]);
+        struct diagnostics lacks = {0};
+        json_t *service = load(section);
+        claim_all(owners, service, section, errors);
+        check_host(service, section != NULL ? section->where : "", &lacks);
+        if (lacks.count > 0) {
+            json_object_set_new(problems, raw_values->group[i], json_string(lacks.lines[0]));
+        }
+        diagnostics_clear(&lacks);
+        json_object_set_new(services, raw_values->group[i], service); // ignores NULL
+    }
+    if (json_object_size(services) > 0) {
+        check_file_mode(raw_values, errors);
+    }
+    json_t *all = json_pack("{s:o*, s:o*, s:o*, s:o, s:o}", "file", json_string(file), "group",
+                            json_string(raw_values->groups > 0 ? raw_values->group[0] : NULL),
+                            "socket", json_string(find_socket_path(raw_values)), "services",
+                            services, "problems", problems);
+    if (errors->count == 0) {
+        json_dumpf(all, stdout, 0);
+        putchar('\n');
+    }
+    json_decref(all);
+    json_decref(owners);
+    free(file);
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: MIT
+// The `service` sections of the configuration, as they apply to this host. The agent only validates
+// them; `actorctl serve` runs them.
+#ifndef DAEMON_SERVICES_H
+#define DAEMON_SERVICES_H
+
+#include "daemon/config/settings.h"
+
+// Adds an error for each resource that two services claim, and for each that this host lacks. Of
+// the services that `running` (which may be NULL) has too, only the former is checked.
+void services_check(const struct settings *settings, const struct settings *running,
+                    struct diagnostics *errors);
+
+// Prints one line for each resource of the group's service.
+void services_describe(const struct settings *settings, const char *group);
+
+// Implements --print-services. Prints nothing if it adds an error.
+void services_print(const struct settings *settings, struct diagnostics *errors);
+
+#endif

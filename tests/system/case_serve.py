@@ -1,0 +1,278 @@
+# SPDX-License-Identifier: MIT
+"""`actorctl serve` and the `service` section, with addresses, OCF agents, a command and checks.
+
+tests/systemd/services.py covers units and containers."""
+
+import os
+import signal
+import subprocess
+
+from case_floating import family_of, require_vip
+from case_udp import start_lan
+from cases import case
+from clock import check, deadline, now, wait_until
+from ctl import ACTORCTL, ask, ctl, start_agent
+from processes import ACTORD
+from world import STEADY, World
+
+# Each logs "HOST WHAT NUMBER-OF-FLOATING-ADDRESSES". A file HOST.NAME.ACTION makes that action of the agent fail.
+NOTE = 'note() { echo "$HOST $1 $(ip -o address | grep -c deprecated)" >>"$DIR/log"; }\n'
+AGENT = (
+    NOTE
+    + """state=$DIR/$HOST.$OCF_RESOURCE_INSTANCE
+[ "$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE $OCF_RA_VERSION_MAJOR" = "test:Agent 1" ] || exit 6
+[ ! -e "$state.$1" ] || exit 1
+case $1 in
+start) touch "$state"; note "start:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
+stop) rm -f "$state"; note "stop:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
+monitor) [ -e "$state" ] || exit 7;;
+esac"""
+)
+COMMAND = (
+    NOTE
+    + """trap 'sleep 0.3; note stop:exec; exit 0' TERM
+echo "$$ $ACTOR_EPOCH" >"$DIR/$HOST.pid"
+note start:exec
+while :; do sleep 600 & wait; done"""
+)
+ADDRESSES = 'vip = { "10.77.0.99/24", "fd77::99/64" }'
+STARTS = ["start:disk", "start:route", "start:exec"]
+STOPS = ["stop:exec", "stop:route", "stop:disk"]
+
+
+def ocf(name: str, more: str = "") -> str:
+    return f'ocf {name} {{ agent = "test:Agent" interval = 0.5 {more} }}'
+
+
+class Pair:
+    """Hosts a and b, each with an agent and `actorctl serve`. The service starts on `first`."""
+
+    def __init__(self, world: World, *lines: str) -> None:
+        require_vip()
+        self.world, self.log = world, world.dir / "log"
+        self.hosts = dict(zip("ab", start_lan(world, "ab").hosts, strict=True))
+        self.log.touch()
+        for path, text in (("resource.d/test/Agent", AGENT), ("command", COMMAND)):
+            # Another process writes the file: a fork in a concurrent case would make it "busy" for execution.
+            subprocess.run(["install", "-D", "/dev/stdin", world.dir / path], input=f"#!/bin/sh\n{text}\n".encode(), check=True)
+        self.lines = lines or (ADDRESSES, ocf("disk"), ocf("route"), self.command())
+        self.agents, self.servers = {}, {}
+        for name, host in self.hosts.items():
+            host.ip(f"address add fd77::{host.number}/64 dev eth0")
+            self.write(name, *self.lines)
+            prefix = ("env", f"OCF_ROOT={world.dir}")
+            self.agents[name] = start_agent(world, name, "-c", str(world.dir / f"{name}.conf"), prefix=prefix)
+        self.first = world.await_event("steady", 10).node.name
+        self.second = "ab".replace(self.first, "")
+        for name in (self.first, self.second):
+            self.servers[name] = self.serve(name)
+            self.await_runners(name, 1)
+
+    def command(self) -> str:
+        return f'exec = {{ "{self.world.dir}/command" }}'
+
+    def write(self, name: str, *lines: str) -> None:
+        file = self.world.dir / f"{name}.conf"
+        file.write_text("\n".join(("group g {", "service {", *lines, "}", "}")))
+        file.chmod(0o644)
+
+    def serve(self, name: str) -> subprocess.Popen:
+        directory = str(self.world.dir)
+        variables = {"HOST": name, "DIR": directory, "OCF_ROOT": directory, "RUNTIME_DIRECTORY": directory}
+        variables["PATH"] = os.environ["PATH"] + ":/usr/sbin"
+        command = [*self.hosts[name].prefix, ACTORCTL, "-s", self.agents[name].socket, "serve", "-c", f"{directory}/{name}.conf"]
+        with open(self.world.dir / f"{name}.err", "ab") as errors:
+            server = subprocess.Popen(command, env={**os.environ, **variables}, stdout=errors, stderr=errors)
+        self.world.stack.callback(self.remove, name, server)
+        return server
+
+    def remove(self, name: str, server: subprocess.Popen) -> None:
+        for pid in family_of(server.pid) if server.poll() is None else ():
+            subprocess.run(["kill", "-KILL", str(pid)], capture_output=True, check=False)
+        server.wait()
+        self.world.trace.append(f"actorctl serve on {name}:\n{self.errors(name)}")
+
+    def errors(self, name: str) -> str:
+        return (self.world.dir / f"{name}.err").read_text()
+
+    def await_runners(self, name: str, count: int) -> None:
+        self.world.wait(f"{count} runners", 10, lambda: ask(self.agents[name], "status")["groups"][0]["runners"] == count)
+
+    def await_log(self, *parts: tuple[str, list[str], int], seconds: float = 10) -> None:
+        """Each part is a host, its actions, and the addresses that it has meanwhile. Clears the log."""
+        wanted = [f"{name} {action} {count}" for name, actions, count in parts for action in actions]
+        self.world.wait(f"{wanted}", seconds, lambda: self.log.read_text().count("\n") >= len(wanted))
+        check(self.log.read_text().splitlines() == wanted, f"{self.log.read_text().splitlines()} is not {wanted}")
+        self.log.write_text("")
+
+    def addresses(self, name: str) -> int:
+        return self.hosts[name].run("ip", "-o", "address").count("deprecated")
+
+    def hand_over(self) -> None:
+        leader = self.agents[self.first]
+        self.world.wait("a hand-over", 10, lambda: "no waiting" not in ctl(leader, "handover", "--steady", self.second).stderr)
+
+    def pid(self, name: str) -> int:
+        return int((self.world.dir / f"{name}.pid").read_text().split()[0])
+
+
+@case(seconds=14, timing=STEADY)
+def serve_keeps_order(world: World) -> None:
+    """Resources start in order and stop in reverse, within the addresses, at a hand-over and when `serve` exits."""
+    pair = Pair(world)
+    pair.await_log((pair.first, STARTS, 2))
+    pair.hand_over()
+    pair.await_log((pair.first, STOPS, 2), (pair.second, STARTS, 2))
+    check(pair.addresses(pair.first) == 0, "the old leader keeps an address")
+    pair.servers[pair.second].terminate()
+    pair.await_log((pair.second, STOPS, 2), (pair.first, STARTS, 2))
+    check(pair.servers[pair.second].wait(deadline(5)) == 0, "actorctl serve has not exited with 0")
+
+
+@case(seconds=16, timing=STEADY)
+def serve_moves_after_failure(world: World) -> None:
+    """A command that exits with status 0 moves the service, and so does an agent whose monitor fails."""
+    pair = Pair(world)
+    pair.await_log((pair.first, STARTS, 2))
+    os.kill(pair.pid(pair.first), signal.SIGTERM)
+    pair.await_log((pair.first, STOPS, 2), (pair.second, STARTS, 2))
+    pair.await_runners(pair.first, 1)
+    (world.dir / f"{pair.second}.disk").unlink()
+    pair.await_log((pair.second, STOPS, 2), (pair.first, STARTS, 2), seconds=15)
+    check("ocf disk has failed" in pair.errors(pair.second), "the log does not name the resource")
+
+
+@case(seconds=14, timing=STEADY)
+def serve_checks_only_the_leader(world: World) -> None:
+    """A check may fail while the service starts, never runs on a standby, and moves the service when it fails later."""
+    probe = 'check { exec = { "sh", "-c", \'touch "$DIR/$HOST.checked"; test -e "$DIR/$HOST.well"\' } interval = 0.2 fall = 2 }'
+    pair = Pair(world, ocf("disk"), probe)
+    pair.await_log((pair.first, ["start:disk"], 0))
+    checked, well = world.dir / f"{pair.first}.checked", world.dir / f"{pair.first}.well"
+    for is_well in (False, False, False, False, True, True):
+        if is_well:
+            well.touch()
+        checked.unlink(missing_ok=True)
+        world.wait("a check", 5, checked.exists)
+    check(not pair.log.read_text() and not (world.dir / f"{pair.second}.checked").exists(), "a check has come too early")
+    well.unlink()
+    pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
+
+
+@case(seconds=18, timing=STEADY)
+def serve_keeps_lease_while_stop_fails(world: World) -> None:
+    """While a resource cannot be stopped, the earlier ones stay and no other host starts, beyond grace and lease."""
+    pair = Pair(world, ADDRESSES, ocf("disk"), ocf("route"), "grace = 0.5")
+    pair.await_log((pair.first, STARTS[:2], 2))
+    blocker = world.dir / f"{pair.first}.route.stop"
+    blocker.touch()
+    ctl(pair.agents[pair.first], "disable")
+    world.wait("the third attempt", 10, lambda: pair.errors(pair.first).count("ocf route CANNOT BE STOPPED") >= 3)
+    check(not pair.log.read_text() and pair.addresses(pair.first) == 2, f"meanwhile: {pair.log.read_text()}")
+    blocker.unlink()
+    pair.await_log((pair.first, STOPS[1:], 2), (pair.second, STARTS[:2], 2))
+
+
+@case(seconds=14, timing=STEADY)
+def serve_watches_the_standby(world: World) -> None:
+    """A resource that runs on the standby is stopped. A standby whose device is down withdraws its runner."""
+    pair = Pair(world, ocf("disk"))
+    pair.await_log((pair.first, ["start:disk"], 0))
+    (world.dir / f"{pair.second}.disk").touch()
+    pair.await_log((pair.second, ["stop:disk"], 0))
+    check("runs although this node does not lead" in pair.errors(pair.second), "there is no warning")
+    host = pair.hosts[pair.second]
+    host.ip("link add eth1 up type veth peer name cable")
+    pair.write(pair.second, 'vip = "10.78.0.9/24"', "device = eth1")
+    pair.servers[pair.second].send_signal(signal.SIGHUP)
+    pair.await_runners(pair.second, 0)
+    host.ip("link set cable up")
+    pair.await_runners(pair.second, 1)
+
+
+@case(seconds=14, timing=STEADY)
+def serve_ends_with_the_lease(world: World) -> None:
+    """With the agent frozen, a command that ignores SIGTERM and the addresses are gone before the successor starts."""
+    stubborn = """exec = { "sh", "-c", 'trap "" TERM; echo $$ >"$DIR/$HOST.pid"; exec sleep 600' }"""
+    pair = Pair(world, ADDRESSES, ocf("disk"), stubborn)
+    pair.await_log((pair.first, ["start:disk"], 2))
+    world.wait("the command", 5, lambda: (file := world.dir / f"{pair.first}.pid").exists() and file.read_text())
+    pair.agents[pair.first].freeze()
+    world.wait("the successor's addresses", 10, lambda: pair.addresses(pair.second))
+    is_gone = pair.addresses(pair.first) == 0 and not os.path.exists(f"/proc/{pair.pid(pair.first)}")
+    world.check_unless_stalled(is_gone, "the service outlives the lease")
+    world.wait("the stop of the OCF resource", 5, lambda: not (world.dir / f"{pair.first}.disk").exists())
+    pair.agents[pair.first].kill()
+
+
+@case(seconds=14, timing=STEADY)
+def serve_reloads_only_changes(world: World) -> None:
+    """A reload touches only what has changed, a refused one nothing, and a new epoch only the command."""
+    pair = Pair(world)
+    name, agent = pair.first, pair.agents[pair.first]
+    pair.await_log((name, STARTS, 2))
+    more = 'vip = { "10.77.0.98/24", "10.77.0.99/24", "fd77::99/64" }'
+    pair.write(name, more, ocf("disk"), ocf("route", 'params = "mark=2"'), pair.command())
+    check(ctl(agent, "reload").returncode == 0, "the reload is refused")
+    world.wait("the new resource", 5, lambda: "start:route2 3" in pair.log.read_text())
+    check([line.split()[1] for line in pair.log.read_text().splitlines()] == ["stop:route", "start:route2"], pair.log.read_text())
+    check(pair.errors(name).count(": added") == 3 and ": removed" not in pair.errors(name), "an address was touched")
+    pair.log.write_text("")
+
+    pair.write(name, ADDRESSES, "unit = no-such-unit")
+    done = ctl(agent, "reload")
+    check(done.returncode == 1 and "no-such-unit.service" in done.stdout + done.stderr, done)
+    pair.servers[name].send_signal(signal.SIGHUP)
+    world.wait("the refusal", 5, lambda: "the reload is refused" in pair.errors(name))
+
+    ctl(agent, "epoch", str(2**52))
+    pair.await_log((name, ["stop:exec", "start:exec"], 3))
+    check(int((world.dir / f"{name}.pid").read_text().split()[1]) > 2**52, "the command has the old epoch")
+
+
+@case(seconds=12, timing=STEADY)
+def serve_holds_many_addresses(world: World) -> None:
+    """100 addresses need five processes, and move together. A second `serve` for the same file is refused."""
+    pair = Pair(world, "vip = {" + ", ".join(f'"10.77.0.{100 + i}/24"' for i in range(100)) + "}")
+    world.wait("all addresses", 5, lambda: pair.addresses(pair.first) == 100)
+    check(len(family_of(pair.servers[pair.first].pid)) == 5, "the number of processes has changed")
+    check(pair.serve(pair.first).wait(deadline(5)) == 125, "a second process runs the service")
+    wait_until(now() + 0.3)
+    check(pair.addresses(pair.first) == 100, "the second process has removed addresses")
+    pair.hand_over()
+    world.wait("all addresses on the successor", 5, lambda: pair.addresses(pair.second) == 100)
+    check(pair.addresses(pair.first) == 0, "the old leader keeps an address")
+
+
+@case(seconds=3)
+def serve_refuses_wrong_blocks(world: World) -> None:
+    """`actord --check` names what the host lacks, and `serve` refuses a file that others can write."""
+    require_vip()
+    host, file = start_lan(world, "a").host(1), world.dir / "a.conf"
+
+    def run(text: str, *command: object, mode: int = 0o644) -> subprocess.CompletedProcess:
+        file.write_text(text)
+        file.chmod(mode)
+        words = [*host.prefix, *map(str, command), "-c", str(file)]
+        return subprocess.run(words, capture_output=True, text=True, timeout=deadline(5), check=False)
+
+    right = 'group g { service { vip = "10.77.0.99/24" } }\n'
+    done = run(right, ACTORD, "--check")
+    check(done.returncode == 0 and "service: vip 10.77.0.99/24" in done.stdout, done)
+    for lines, words in (
+        ('ocf a { agent = "heartbeat:NoSuch" }', "there is no agent"),
+        ("unit = no-such-unit", "unit no-such-unit.service: this host has no such unit"),
+        ('vip = "10.78.0.9/24"', "no device of this host is in that subnet"),
+        ('vip = "10.78.0.9/24" device = eth7', "device eth7"),
+        ('vip = "10.77.0.99"', "vip 10.77.0.99 is already in the service of group g"),
+        ("container = web engine = no-such-engine", "no program no-such-engine"),
+        ("exec = no-such-program", "no such program"),
+        ("exec = sh user = no-such-user", "no such user"),
+    ):
+        done = run(right + f"group h {{ service {{ {lines} }} }}", ACTORD, "--check")
+        check(done.returncode == 2 and "a.conf:2: service: " in done.stderr and words in done.stderr, done)
+    for command in ((ACTORD, "--check"), (ACTORCTL, "-s", world.dir / "none.sock", "serve")):
+        done = run(right, *command, mode=0o664)
+        check(done.returncode == 2 and "other users can write" in done.stderr, done)
+    done = run('key-file = "${ONLY_THE_AGENT_HAS_THIS}"\n' + right, ACTORD, "--print-services")
+    check(done.returncode == 0 and "10.77.0.99/24" in done.stdout, done)

@@ -1,0 +1,214 @@
+# SPDX-License-Identifier: MIT
+"""The steps of the part `services`: the `service` section with Debian's nginx, Podman and OCF agents."""
+
+import pathlib
+import time
+from collections.abc import Callable
+
+import manual
+from clock import check, now
+from guest import Guest, wait
+
+ADDRESS = "192.0.2.9"
+CONFIG = "/etc/actord/actord.conf"
+TRANSPORT = 'transport = "udp://239.255.77.77?iface=eth0"\n'
+
+PODMAN = """#!/bin/sh
+exec podman --runtime runc --storage-driver vfs --cgroup-manager cgroupfs --events-backend none "$@\""""
+# The container writes to the shared log through the mount, so a line shows that both are there.
+CREATE = """mkdir -p /image/bin /srv/data; cp /bin/busybox /image/bin/
+tar -C /image -c . | engine import - box
+engine create --name box --network none --ulimit nofile=1024:1024 --ulimit nproc=1024:1024 -v /srv/data:/data box \\
+    /bin/busybox sh -c 'trap "busybox sleep 0.5; echo $0 stopped >>/data/log; exit" TERM
+    while :; do echo $0 runs >>/data/log; busybox sleep 0.05; done' $HOSTNAME"""
+
+
+class Pair:
+    def __init__(self, guests: list[Guest], package: pathlib.Path) -> None:
+        self.guests, self.shared = guests[:2], guests[0].shared
+        self.package = f"/shared/new/{package.name}"
+
+    def everywhere(self, script: str) -> None:
+        for guest in self.guests:
+            guest.run(script)
+
+    @staticmethod
+    def serves(guest: Guest) -> bool:
+        return guest.succeeds(f"ip -o address | grep -qF ' {ADDRESS}/'")
+
+    def holder(self) -> Guest | None:
+        """The host with the address. The first host is looked at again, in case the address moves meanwhile."""
+        first, second = self.guests
+        found = [guest for guest in self.guests if self.serves(guest)]
+        check(len(found) < 2 or not self.serves(first) or not self.serves(second), "both hosts have the address")
+        return found[0] if len(found) == 1 else None
+
+    def roles(self, works: str = f"curl -fsm 1 http://{ADDRESS}/", idles: str = "! pidof nginx") -> tuple[Guest, Guest]:
+        """Waits for a leader on which the service works, and for a standby that is idle and has a runner."""
+
+        def find() -> tuple[Guest, Guest] | None:
+            leader = self.holder()
+            standby = next(guest for guest in self.guests if guest is not leader)
+            is_ready = f"{idles} && actorctl --json status | grep -E '\"runners\": ?1'"
+            return (leader, standby) if leader and leader.succeeds(works) and standby.succeeds(is_ready) else None
+
+        return wait("one host that serves", 90, find)
+
+    def await_move(self, old: Guest) -> None:
+        start = now()
+        wait("the address on the other host", 90, lambda: self.holder() not in (None, old))
+        print(f"# moved after {now() - start:.1f} s", flush=True)
+
+    def watch(self, leader: Guest, seconds: float) -> None:
+        end = now() + seconds
+        while now() < end:
+            check(self.holder() is leader, "the address has moved")
+            time.sleep(0.2)
+
+    def forget_failures(self) -> None:
+        """Ends the backoff of both hosts."""
+        self.everywhere("systemctl restart actord")
+
+
+def set_up(pair: Pair) -> None:
+    """doc/services.md, typed literally: one file and one command"""
+    for guest in pair.guests:
+        guest.host.ip(f"address add 2001:db8::{guest.host.number}/64 dev eth0")
+        guest.run(f"dpkg -i {pair.package}")
+        guest.write(CONFIG, manual.block("service-block"))
+    pair.everywhere("actord --check; systemctl enable --now actord")
+    leader, _ = pair.roles()
+    leader.run("ip -o address | grep -F ' 2001:db8::9/'")
+
+
+def nginx_fails(pair: Pair) -> None:
+    """stopping, killing and freezing nginx on the leader move the service"""
+    for fault in ("systemctl stop nginx", "systemctl kill -s KILL nginx", "systemctl kill -s STOP nginx"):
+        old, _ = pair.roles()
+        old.run(fault)
+        pair.await_move(old)
+        check(pair.roles()[1] is old, f"after `{fault}` the service has returned")
+        pair.forget_failures()
+
+
+def nginx_restarts(pair: Pair) -> None:
+    """restarting and reinstalling nginx on the leader move nothing, and on the standby start nothing"""
+    leader, standby = pair.roles()
+    reinstall = "dpkg -i /shared/nginx/*.deb"
+    for script in ("systemctl restart nginx", reinstall):
+        leader.run(script)
+        pair.watch(leader, 4)
+    for script in ("systemctl start nginx", reinstall):
+        standby.run(f"{script}\n! pidof nginx")
+    check(pair.roles()[0] is leader, "the service has moved")
+
+
+def reload_adds_address(pair: Pair) -> None:
+    """a reload adds an address without touching nginx, and a wrong block changes nothing"""
+    leader, _ = pair.roles()
+    show = "systemctl show --value --property=InvocationID nginx"
+    before = leader.run(show)
+    pair.everywhere(f"""sed -i 's|vip = {{|& "192.0.2.10/24",|' {CONFIG}; systemctl reload actord""")
+    wait("the new address", 10, lambda: leader.succeeds("ip -o address | grep -F ' 192.0.2.10/'"))
+    leader.run(f"sed -i s/nginx.service/absent.service/ {CONFIG}; ! actorctl reload")
+    pair.watch(leader, 2)
+    leader.run(f"sed -i s/absent.service/nginx.service/ {CONFIG}")
+    check(leader.run(show) == before, "nginx was restarted")
+
+
+def actord_is_replaced(pair: Pair) -> None:
+    """one host serves after `serve` is killed, and after actord is upgraded"""
+    for script in ("systemctl kill --kill-who=main -s KILL actord-serve", "systemctl kill -s KILL actord-serve"):
+        pair.roles()[0].attempt(script)
+        end = now() + 4
+        while now() < end:
+            pair.holder()
+            time.sleep(0.2)
+    leader, _ = pair.roles()
+    leader.run(f"dpkg -i {pair.package}")
+    pair.roles()
+    leader.run("! ls -l $(pgrep '^actor(d|ctl)' | sed 's|.*|/proc/&/exe|') | grep deleted")
+
+
+def reboots(pair: Pair) -> None:
+    """either host reboots, although nginx is enabled"""
+    for index in (1, 0):
+        guest = pair.roles()[index]
+        start = now()
+        guest.shut_down()
+        check(now() - start < 30, "the shutdown has waited for a timeout")
+        guest.boot()
+        check(pair.roles()[1] is guest, "the rebooted host leads")
+
+
+def tied_units(pair: Pair) -> None:
+    """a unit of actord-role@ moves the role when it exits or keeps crashing, but not when it is stopped by hand"""
+    unit = manual.block("service-unit") + "[Service]\nExecStart=/bin/sleep 600\nRestart=on-failure\nRestartSec=3"
+    for guest in pair.guests:
+        guest.write("/etc/systemd/system/app.service", unit)
+        guest.write(CONFIG, TRANSPORT + f'group web {{ }}\ngroup other {{ service {{ vip = "{ADDRESS}" }} }}')
+    pair.everywhere("systemctl enable app; systemctl restart actord; systemctl start actord-role@web")
+
+    def await_app(but: Guest | None = None) -> Guest:
+        found = lambda: [guest for guest in pair.guests if guest.succeeds("systemctl is-active app")]  # noqa: E731
+        return wait("the unit on one host", 30, lambda: len(hosts := found()) == 1 and hosts[0] is not but and hosts[0])
+
+    leader = await_app()
+    standby = next(guest for guest in pair.guests if guest is not leader)
+    standby.run("systemctl start app")
+    check(await_app() is leader, "the unit stays on the standby")
+    leader.run("systemctl stop app")
+    wait("the report", 10, lambda: leader.succeeds("journalctl -u actord-role@web | grep 'stopped by hand'"))
+    leader.run("actorctl -g web is-leader; systemctl start app; sleep 2; systemctl kill app")
+    await_app(but=leader)
+    for _ in range(3):
+        check(await_app() is standby, "a single crash has moved the role")
+        standby.run("sleep 1.5; systemctl kill -s KILL app")
+    wait("the move after the crash loop", 30, lambda: leader.succeeds("systemctl is-active app"))
+    pair.everywhere("systemctl stop actord-role@web; systemctl disable app")
+
+
+def container_and_agents(pair: Pair) -> None:
+    """a Podman container on a Filesystem and a Route fails over in order, and is dead by `until`"""
+    log = pair.shared / "data" / "log"
+    log.parent.mkdir()
+    for guest in pair.guests:
+        guest.write("/usr/local/bin/engine", PODMAN)
+        guest.run(f"chmod +x /usr/local/bin/engine\n{CREATE}")
+        block = manual.block("service-container").replace("engine = podman", "engine = engine")
+        block = block.replace('"device=/dev/sdb1"', '"device=/shared/data", "options=bind"').replace("ext4", "none")
+        guest.write(CONFIG, TRANSPORT + block)
+    pair.everywhere("actord --check; systemctl restart actord")
+    has_both = "grep -q ' /srv/data ' /proc/mounts && ip route | grep -q 198.51.100.0"
+    has_neither = "! grep -q ' /srv/data ' /proc/mounts && ! ip route | grep -q 198.51.100.0"
+
+    def move(fault: str, last: str) -> Guest:
+        old, new = pair.roles(has_both, has_neither)
+        log.write_text("")
+        wait("the container", 30, lambda: old.name in log.read_text())
+        old.run(fault)
+        pair.await_move(old)
+        wait("the new container", 30, lambda: log.read_text().count(new.name) > 20)
+        lines = log.read_text().splitlines()
+        first = lines.index(f"{new.name} runs")
+        check(lines[first - 1] == f"{old.name} {last}", f"after `{fault}` the container ended with {lines[first - 1]}")
+        check(old.name not in " ".join(lines[first:]), f"after `{fault}` the container ran on both hosts")
+        return old
+
+    move("actorctl handover --steady", "stopped")
+    move("systemctl stop actord", "stopped").run("systemctl start actord")
+    move("systemctl kill --kill-who=main -s STOP actord", "runs").run("systemctl kill --kill-who=main -s CONT actord")
+    move("engine kill box", "runs")
+    pair.roles(has_both, has_neither)
+
+
+STEPS: tuple[Callable[[Pair], None], ...] = (
+    set_up,
+    nginx_fails,
+    nginx_restarts,
+    reload_adds_address,
+    actord_is_replaced,
+    reboots,
+    tied_units,
+    container_and_agents,
+)

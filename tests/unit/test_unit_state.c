@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: MIT
+// Tests what the properties of a systemd unit mean for the role.
+#include "ctl/unit/unit_state.h"
+
+#include <check.h>
+#include <stdio.h>
+#include <string.h>
+
+#define RAN "InactiveExitTimestampMonotonic=110 ActiveExitTimestampMonotonic=200 "
+#define EXITED RAN "ExecMainExitTimestampMonotonic=199"
+#define STOPPED_BY_HAND RAN "ExecMainExitTimestampMonotonic=201"
+
+static struct unit_duty duty;
+static int reports;
+
+static void set_up(void)
+{
+    duty = (struct unit_duty){.is_wanted = true, .since_us = 100};
+    reports = 0;
+}
+
+static const struct unit_state *parse(const char *properties)
+{
+    static struct unit_state state;
+    char word[64];
+    int len = 0;
+    state = (struct unit_state){0};
+    for (; sscanf(properties, "%63s%n", word, &len) == 1; properties += len) {
+        char *value = word;
+        const char *key = strsep(&value, "=");
+        unit_state_read(&state, key, value);
+    }
+    return &state;
+}
+
+static enum resource_status judge(const char *properties)
+{
+    bool is_stopped_by_hand = false;
+    enum resource_status status = unit_state_judge(parse(properties), &duty, &is_stopped_by_hand);
+    reports += is_stopped_by_hand;
+    return status;
+}
+
+START_TEST(declared_unit_must_run)
+{
+    duty.is_declared = true;
+    ck_assert_int_eq(judge("ActiveState=inactive Job=7"), RESOURCE_CHANGING);
+    ck_assert_int_eq(judge("ActiveState=reloading Job="), RESOURCE_RUNNING);
+    ck_assert_int_eq(judge("ActiveState=activating SubState=auto-restart"), RESOURCE_CRASHED);
+    ck_assert_int_eq(judge("ActiveState=failed Type=oneshot"), RESOURCE_FAILED);
+    ck_assert_int_eq(judge("ActiveState=inactive TriggeredBy=a.socket " STOPPED_BY_HAND),
+                     RESOURCE_STOPPED);
+}
+END_TEST
+
+START_TEST(declared_oneshot_unit_may_finish)
+{
+    duty.is_declared = true;
+    ck_assert_int_eq(judge("ActiveState=inactive Type=oneshot"), RESOURCE_STOPPED);
+    ck_assert_int_eq(judge("ActiveState=inactive Type=oneshot InactiveExitTimestampMonotonic=110"),
+                     RESOURCE_RUNNING);
+    ck_assert_int_eq(judge("ActiveState=inactive Type=oneshot " STOPPED_BY_HAND), RESOURCE_STOPPED);
+}
+END_TEST
+
+START_TEST(tied_unit_that_exits_cleanly_has_ended)
+{
+    ck_assert_int_eq(judge("ActiveState=inactive " EXITED), RESOURCE_STOPPED);
+    ck_assert_int_eq(judge("ActiveState=inactive TriggeredBy=a.timer " EXITED), RESOURCE_RUNNING);
+    ck_assert_int_eq(judge("ActiveState=failed Type=oneshot " EXITED), RESOURCE_RUNNING);
+    ck_assert_int_eq(reports, 0);
+}
+END_TEST
+
+START_TEST(tied_unit_stopped_by_hand_is_reported_once)
+{
+    ck_assert_int_eq(judge("ActiveState=inactive " STOPPED_BY_HAND), RESOURCE_RUNNING);
+    ck_assert_int_eq(judge("ActiveState=inactive " STOPPED_BY_HAND), RESOURCE_RUNNING);
+    ck_assert_int_eq(reports, 1);
+    ck_assert_int_eq(judge("ActiveState=active InactiveExitTimestampMonotonic=110"),
+                     RESOURCE_RUNNING);
+    ck_assert_int_eq(judge("ActiveState=inactive " EXITED), RESOURCE_STOPPED);
+}
+END_TEST
+
+START_TEST(tied_unit_must_start_if_it_is_wanted)
+{
+    ck_assert_int_eq(judge("ActiveState=inactive"), RESOURCE_STOPPED);
+    ck_assert_int_eq(
+        judge("ActiveState=inactive ConditionResult=no ConditionTimestampMonotonic=105"),
+        RESOURCE_RUNNING);
+    duty.is_wanted = false;
+    ck_assert_int_eq(judge("ActiveState=inactive"), RESOURCE_RUNNING);
+}
+END_TEST
+
+START_TEST(standby_leaves_a_oneshot_job_alone)
+{
+    ck_assert(unit_state_is_stray(parse("ActiveState=activating Type=notify")));
+    ck_assert(unit_state_is_stray(parse("ActiveState=active Type=oneshot")));
+    ck_assert(!unit_state_is_stray(parse("ActiveState=activating Type=oneshot")));
+    ck_assert(!unit_state_is_stray(parse("ActiveState=failed")));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("unit_state");
+    TCase *tests = tcase_create("unit_state");
+    tcase_add_checked_fixture(tests, set_up, NULL);
+    tcase_add_test(tests, declared_unit_must_run);
+    tcase_add_test(tests, declared_oneshot_unit_may_finish);
+    tcase_add_test(tests, tied_unit_that_exits_cleanly_has_ended);
+    tcase_add_test(tests, tied_unit_stopped_by_hand_is_reported_once);
+    tcase_add_test(tests, tied_unit_must_start_if_it_is_wanted);
+    tcase_add_test(tests, standby_leaves_a_oneshot_job_alone);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed != 0;
+}
