@@ -11,7 +11,7 @@ import subprocess
 from case_udp import start_lan
 from cases import case
 from clock import Skip, check, deadline, now, wait_until
-from ctl import ACTORCTL, require_ctl, start_agent
+from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
 from lan import Host
 from world import STEADY, Timing, World
 
@@ -225,6 +225,36 @@ def vip_outlasts_stall_within_lease(world: World) -> None:
         world.stack.callback(thaw, pid)
     wait_until(now() + 2.5)
     check(" 10.77.0.99/" in host.run("ip", "-o", "address"), "the address has expired within the lease")
+
+
+@case(seconds=16, timing=STEADY)
+def vip_comes_first_and_goes_last(world: World) -> None:
+    """A command and the hooks find the address at their start, although its runner is late, and at the end of a stop
+    that outlasts the lease."""
+    require_vip()
+    host, log = start_lan(world, "a").host(1), world.dir / "log"
+    log.touch()
+    note = f"echo $0 $(PATH=$PATH:/usr/sbin ip -o address | grep -c 10.77.0.99/) >>{log}"
+    hooks = ["--on", "steady=" + note.replace("$0", "hook")]
+    slow = "{ sleep 3.5; " + note.replace("$0", "unhook") + "; }"
+    hooks += ["--on", f'unsteady=[ "$ACTOR_REASON" = reassert ] || {slow}']
+    agent = start_agent(world, "a", "--disabled", *hooks)
+    start, stop = note.replace("$0", "start"), note.replace("$0", "stop")
+    script = f"trap 'sleep 2.5; {stop}; exit' TERM; {start}; sleep 600 & wait"
+    for words in (("run", "--grace", "20", "--", "sh", "-c", script), ("vip", V4, "eth0")):
+        runner = subprocess.Popen([*host.prefix, ACTORCTL, "-s", agent.socket, *words], stderr=subprocess.DEVNULL)
+        world.stack.callback(runner.wait)
+        world.stack.callback(runner.kill)
+    world.wait("two runners", 5, lambda: ask(agent, "status")["groups"][0]["runners"] == 2)
+    runner.send_signal(signal.SIGSTOP)
+    ctl(agent, "enable")
+    wait_until(world.await_event("steady", 10).mono + 0.3)
+    runner.send_signal(signal.SIGCONT)
+    world.wait("both starts", 5, lambda: log.read_text().count("\n") == 2)
+    ctl(agent, "disable")
+    world.wait("both stops", 10, lambda: log.read_text().count("\n") == 4)
+    check(sorted(log.read_text().splitlines()) == ["hook 1", "start 1", "stop 1", "unhook 1"], log.read_text())
+    world.wait("removal of the address", 2, lambda: " 10.77.0.99/" not in host.run("ip", "-o", "address"))
 
 
 @case(seconds=2)

@@ -2,6 +2,7 @@
 // Tests when the resources of a service start and stop, and when the service fails, in virtual
 // time.
 #include "ctl/service/sequence.h"
+#include "daemon/order/address_order.h"
 #include "util/time_units.h"
 
 #include <check.h>
@@ -249,6 +250,39 @@ START_TEST(standby_stops_strays_in_reverse_order)
 }
 END_TEST
 
+START_TEST(addresses_outlast_other_runners)
+{
+    sequence.mode = SEQUENCE_STOPPING;
+    sequence.keeps_addresses = true;
+    run_for(20000);
+    expect("stop3 stop2 stop1 ");
+    sequence.keeps_addresses = false;
+    run_for(10);
+    expect("stop0 ");
+}
+END_TEST
+
+START_TEST(other_runners_wait_for_addresses_for_two_seconds)
+{
+    struct order_facts facts = {.is_leader = true, .since_ns = now_ns, .missing_addresses = 1};
+    ck_assert(order_delays_start(&facts, now_ns + 2 * NS_PER_S - 1));
+    ck_assert(!order_delays_start(&facts, now_ns + 2 * NS_PER_S));
+    facts.missing_addresses = 0;
+    ck_assert(!order_delays_start(&facts, now_ns));
+}
+END_TEST
+
+START_TEST(addresses_wait_only_while_the_lease_is_kept)
+{
+    ck_assert(
+        order_delays_removal(&(struct order_facts){.is_retained = true, .active_services = 1}));
+    ck_assert(order_delays_removal(
+        &(struct order_facts){.is_retained = true, .are_hooks_stopping = true}));
+    ck_assert(!order_delays_removal(&(struct order_facts){.is_retained = true}));
+    ck_assert(!order_delays_removal(&(struct order_facts){.active_services = 1}));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("sequence");
@@ -267,6 +301,9 @@ int main(void)
     tcase_add_test(tests, stuck_resource_keeps_the_addresses_renewed);
     tcase_add_test(tests, reload_replaces_only_the_changed_resource);
     tcase_add_test(tests, standby_stops_strays_in_reverse_order);
+    tcase_add_test(tests, addresses_outlast_other_runners);
+    tcase_add_test(tests, other_runners_wait_for_addresses_for_two_seconds);
+    tcase_add_test(tests, addresses_wait_only_while_the_lease_is_kept);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

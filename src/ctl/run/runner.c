@@ -18,6 +18,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -32,6 +33,12 @@ enum {
     IDLE_MS = 60000,
     SIGNALED = 128
 };
+
+// The runner of an address confirms its start once the address is there, but well within the 2 s
+// that the agent allows. It then keeps the address for as long as the agent extends the deadline.
+#define READY_POLL_NS (2 * NS_PER_MS)
+#define READY_MAX_NS NS_PER_S
+#define ADDRESS_GRACE_NS (86400 * NS_PER_S)
 
 const char run_clock_error[] =
     "the agent's CLOCK_BOOTTIME differs from this process's, so its deadlines cannot be kept: run "
@@ -51,6 +58,7 @@ struct runner {
     // The time just before the current event stream was requested. An earlier timestamp in the
     // response shows that the agent uses a different clock.
     int64_t requested_ns;
+    int64_t started_ns;                   // when the command was last ordered to start
     int64_t idle_ns;                      // when the wait for leadership or the lock began
     enum subscription_state logged_state; // the last logged error state of the stream
     bool has_response;                    // the current stream has delivered an event
@@ -107,6 +115,17 @@ static void send_orders(struct runner *runner)
     const struct task *task = &runner->settings->task;
     if (task->view != NULL) {
         show_role(task->view, &runner->role);
+        task->view->keeps_addresses =
+            runner->settings->is_address && runner->registration.is_held_back;
+        if (!runner->control.is_running) {
+            task->view->has_addresses = false;
+        }
+    }
+    if (!runner->control.is_running) {
+        runner->started_ns = clock_boottime_ns();
+        if (!runner->settings->is_address && runner->registration.is_held_back) {
+            return;
+        }
     }
     if (task->follows_epoch) {
         runner->control.epoch = runner->role.epoch;
@@ -126,8 +145,16 @@ static void send_orders(struct runner *runner)
     }
 }
 
+static bool is_ready(const struct runner *runner)
+{
+    return !runner->settings->is_address ||
+           (runner->control.is_running &&
+            (runner->settings->task.view->has_addresses ||
+             clock_boottime_ns() >= runner->started_ns + READY_MAX_NS));
+}
+
 // Kills the command once its deadline has passed, in case the supervisor is late or frozen.
-static void enforce_deadline(struct runner *runner)
+static void enforce_deadline(struct runner *runner, bool polls)
 {
     int64_t next_ns = deadline_kill_ns(&runner->control.deadline), now_ns = clock_boottime_ns();
     if (now_ns >= next_ns) {
@@ -138,7 +165,7 @@ static void enforce_deadline(struct runner *runner)
         supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
         deadline_next_action(&runner->control.deadline, now_ns, &next_ns);
     }
-    timer_set_at(runner->timer_fd, next_ns);
+    timer_set_at(runner->timer_fd, polls ? MIN(next_ns, now_ns + READY_POLL_NS) : next_ns);
 }
 
 static void limit_waiting(struct runner *runner)
@@ -163,14 +190,15 @@ static void limit_waiting(struct runner *runner)
 
 static void update_command(struct runner *runner)
 {
+    bool was_ready = is_ready(runner);
     if (!runner->control.is_leaving) {
         runner_registration_update(&runner->registration, &runner->agent, runner->role.is_held,
-                                   runner->control.is_running);
+                                   was_ready, runner->control.is_running);
     }
     send_orders(runner);
     timer_set_at(runner->timer_fd, TIMER_NEVER);
     if (runner->control.is_running) {
-        enforce_deadline(runner);
+        enforce_deadline(runner, !was_ready);
         return;
     }
     if (!runner->control.is_leaving) {
@@ -460,12 +488,13 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .settings = settings,
         .agent = *agent,
         .role = {.kind = settings->kind, .gap_ns = settings->gap_ns},
-        .control = {.grace_ns = settings->grace_ns},
+        .control = {.grace_ns = settings->is_address ? ADDRESS_GRACE_NS : settings->grace_ns},
         .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
         .outcome = "left",
         .idle_ns = clock_boottime_ns()};
     if (settings->kind == ROLE_STEADY) {
-        runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits);
+        runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits,
+                                 settings->is_address);
         runner.subscription.query = runner.registration.query;
     }
     runner.subscription.agent = &runner.agent;

@@ -19,6 +19,7 @@ struct run_settings {
     int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the maximum message latency
     int64_t timeout_ns; // how long to wait for leadership or the lock; 0: indefinitely
     bool never_waits;   // run the task once if the node leads or has the lock now, else exit
+    bool is_address;    // the task holds addresses, and has a `view`
     struct task task;
 };
 

@@ -14,7 +14,7 @@
 // Builds this process's ID from the pid and the current time, because processes in different
 // containers may have the same pid.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
-                              bool is_once)
+                              bool is_once, bool is_address)
 {
     char grace[32] = "";
     if (grace_ns >= 0) {
@@ -23,7 +23,10 @@ void runner_registration_init(struct runner_registration *registration, int64_t 
     snprintf(registration->id, sizeof registration->id, "%d.%" PRIx64, (int)getpid(),
              (uint64_t)clock_boottime_ns());
     snprintf(registration->query, sizeof registration->query, "runner=%s%s%s", registration->id,
-             grace, is_once ? "&once=1" : "");
+             grace,
+             is_once      ? "&once=1"
+             : is_address ? "&order=address"
+                          : "&order=service");
 }
 
 static bool has_text(const json_t *object, const char *key, const char *wanted)
@@ -43,13 +46,15 @@ void runner_registration_event(struct runner_registration *registration, const j
     } else if (has_text(event, "event", "unsteady") &&
                has_text(event, "group", registration->group)) {
         registration->owes_stop = true;
+    } else if (has_text(event, "event", "hold")) {
+        registration->is_held_back = json_is_true(json_object_get(event, "hold"));
     }
 }
 
 void runner_registration_disconnect(struct runner_registration *registration)
 {
     registration->group[0] = '\0';
-    registration->has_started = false;
+    registration->has_started = registration->is_held_back = false;
 }
 
 // Sends the command's state to the agent. Returns whether the agent responded.
@@ -69,13 +74,13 @@ static bool report(const struct runner_registration *registration, const struct 
 }
 
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
-                                bool has_role, bool is_running)
+                                bool has_role, bool is_ready, bool is_running)
 {
     registration->owes_stop |= has_role;
     if (registration->group[0] == '\0') {
         return;
     }
-    if (has_role && !registration->has_started) {
+    if (has_role && is_ready && !registration->has_started) {
         registration->has_started = report(registration, agent, "started");
     } else if (!has_role && !is_running && registration->owes_stop) {
         registration->has_started = false;

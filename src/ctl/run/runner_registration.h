@@ -16,26 +16,28 @@ struct json_t;
 // register.
 struct runner_registration {
     char id[32];
-    char query[96];   // query parameters for the event stream
-    char group[65];   // group for which the agent confirmed the registration, or ""
-    bool has_started; // the agent has been told that the command started
-    bool owes_stop;   // the agent may be waiting for a report that the command has stopped
+    char query[128];   // query parameters for the event stream
+    char group[65];    // group for which the agent confirmed the registration, or ""
+    bool has_started;  // the agent has been told that the command started
+    bool is_held_back; // the agent orders a service not to start yet, or an address to stay
+    bool owes_stop;    // the agent may be waiting for a report that the command has stopped
 };
 
 // Prepares this process's registration with the agent. `grace_ns` is the time that the command gets
 // to stop; if negative, the group's maximum message latency (--gap) is used. With `is_once`, this
-// process never causes the leadership to move to another node.
+// process never causes the leadership to move to another node. With `is_address`, other runners
+// start after it and stop before it.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
-                              bool is_once);
+                              bool is_once, bool is_address);
 
 void runner_registration_event(struct runner_registration *registration,
                                const struct json_t *event);
 void runner_registration_disconnect(struct runner_registration *registration);
 
-// Tells the agent that the command has started or stopped, if that has changed. Waits up to a
-// second for the response.
+// Tells the agent that the command has started or stopped, if that has changed. The start is
+// reported only if `is_ready`. Waits up to a second for the response.
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
-                                bool has_role, bool is_running);
+                                bool has_role, bool is_ready, bool is_running);
 // Tells the agent why this process exits: "left", "finished" or "failed". Call only after the
 // command has ended. Waits up to a second for the response.
 void runner_registration_end(const struct runner_registration *registration,

@@ -26,7 +26,10 @@ static int keep(const void *context)
         int64_t next_ns = clock_boottime_ns() + LOCK_POLL_NS;
         if (has_resources) {
             executor_update(&executor);
+            executor.sequence.keeps_addresses = service->view.keeps_addresses;
             next_ns = executor_run(&executor);
+            const struct item *addresses = sequence_addresses(&executor.sequence);
+            service->view.has_addresses = addresses == NULL || addresses->phase == PHASE_ACTIVE;
         }
         bool is_done =
             executor.sequence.mode != SEQUENCE_LEADING && sequence_is_idle(&executor.sequence);

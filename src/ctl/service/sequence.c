@@ -43,6 +43,18 @@ static bool is_resource(const struct item *item)
     return item->is_wanted && item->type != ITEM_CHECK;
 }
 
+const struct item *sequence_addresses(const struct sequence *sequence)
+{
+    const struct item *item;
+    FOR_ITEMS(item, sequence)
+    {
+        if (item->is_wanted && item->type == ITEM_ADDRESSES) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
 bool sequence_is_probed(const struct sequence *sequence)
 {
     const struct item *item;
@@ -134,6 +146,10 @@ static enum action stop_action(struct sequence *sequence, const struct item *ite
     sequence->kill_ns = sequence->kill_ns != 0 ? sequence->kill_ns : now_ns + sequence->grace_ns;
     bool must_kill = item->type == ITEM_PROCESS &&
                      (item->failures > 0 || is_due(sequence->kill_ns, now_ns, step));
+    if (item->type == ITEM_ADDRESSES && sequence->keeps_addresses) {
+        step->next_ns = MIN(step->next_ns, now_ns + POLL_MIN_NS);
+        return ACTION_NONE;
+    }
     if (item->action == ACTION_MONITOR || (item->action == ACTION_STOP && must_kill)) {
         return ACTION_CANCEL;
     }

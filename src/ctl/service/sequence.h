@@ -52,11 +52,12 @@ struct item {
 // Initialize to zero, and set the first three members.
 struct sequence {
     enum sequence_mode mode;
-    int64_t grace_ns;   // after this time, a stop kills the remaining resources
-    int64_t startup_ns; // checks may fail for this long after a start
-    bool has_failed;    // the mode is SEQUENCE_STOPPING because of a failure
-    int64_t kill_ns;    // end of the grace period of the stop in progress; 0: no stop
-    int64_t started_ns; // when the last resource came up
+    int64_t grace_ns;     // after this time, a stop kills the remaining resources
+    int64_t startup_ns;   // checks may fail for this long after a start
+    bool keeps_addresses; // set by the caller while another runner or a hook still needs them
+    bool has_failed;      // the mode is SEQUENCE_STOPPING because of a failure
+    int64_t kill_ns;      // end of the grace period of the stop in progress; 0: no stop
+    int64_t started_ns;   // when the last resource came up
     struct item items[SEQUENCE_ITEMS_MAX];
 };
 
@@ -95,6 +96,9 @@ bool sequence_is_free(const struct item *item);
 
 // Returns whether no resource is active and no action is in progress.
 bool sequence_is_idle(const struct sequence *sequence);
+
+// Returns the item of the service's addresses, or NULL if it has none.
+const struct item *sequence_addresses(const struct sequence *sequence);
 
 // On a standby: whether every resource has been probed, and whether the host can run them all.
 bool sequence_is_probed(const struct sequence *sequence);

@@ -74,7 +74,9 @@ static void watch_runner(struct watch *watch)
         pid_t pid = fork_dependent();
         if (pid == 0) {
             prctl(PR_SET_NAME, "actorctl");
-            _exit(run_task(watch->agent, watch->settings));
+            struct run_settings settings = *watch->settings;
+            settings.is_address = sequence_addresses(sequence) != NULL;
+            _exit(run_task(watch->agent, &settings));
         }
         watch->runner = pid > 0 ? pid : 0;
         watch->is_dismissed = false;

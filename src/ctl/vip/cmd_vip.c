@@ -19,6 +19,8 @@ static const struct timespec device_poll = {.tv_nsec = 300000000}, retry_delay =
 // The task's exit status when the device is down or refuses the address (EX_UNAVAILABLE).
 enum { VIP_UNAVAILABLE = 69 };
 
+enum { STOP_POLL_NS = 5000000 }; // while the address waits for a service to stop
+
 // Shared by the runner, the supervisor and the task, because each may have to remove the address.
 struct vip {
     struct role_view view;
@@ -39,10 +41,17 @@ static int hold_address(const void *context)
     sigemptyset(&stop);
     sigaddset(&stop, SIGTERM);
     sigprocmask(SIG_BLOCK, &stop, NULL);
-    while (next_ns != 0 && sigtimedwait(&stop, NULL, &pause) != SIGTERM) {
-        next_ns = address_set_hold(&vip->addresses, vip->view.until_ns);
+    for (bool is_stopping = false; next_ns != 0;) {
+        is_stopping |= sigtimedwait(&stop, NULL, &pause) == SIGTERM;
+        if (is_stopping && !(vip->view.keeps_addresses && vip->view.has_addresses)) {
+            break;
+        }
+        if (clock_boottime_ns() >= next_ns) {
+            next_ns = address_set_hold(&vip->addresses, vip->view.until_ns);
+            vip->view.has_addresses = next_ns != 0;
+        }
         int64_t left_ns = next_ns - clock_boottime_ns();
-        pause = clock_timespec(MAX(left_ns, 0));
+        pause = clock_timespec(is_stopping ? STOP_POLL_NS : MAX(left_ns, 0));
     }
     remove_address(vip);
     return next_ns != 0 ? 0 : VIP_UNAVAILABLE;
@@ -122,6 +131,7 @@ int cmd_vip(const struct agent *agent, const struct args *args)
         .kind = ROLE_STEADY,
         .group = args->group,
         .grace_ns = -1,
+        .is_address = true,
         .timeout_ns = (int64_t)(args->timeout_s * 1e9),
         .task = {
             .run = hold_address, .clean_up = remove_address, .context = vip, .view = &vip->view}};

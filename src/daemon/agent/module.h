@@ -67,6 +67,8 @@ struct agent {
     uint64_t (*request_reload)(struct agent *agent);
     const struct settings *settings;
     struct runners *runners;
+    struct holds *holds;
+    struct hooks *hooks;
     int closing_members; // Raft members that are still closing, and still lock their stores
     bool joins_later;    // a reload is waiting until `closing_members` is 0
     struct actor_link *link;
@@ -134,6 +136,7 @@ extern const struct module stdout_module;          // prints events on standard 
 extern const struct module topics_module;          // publishes events to MQTT topics
 extern const struct module homeassistant_module;   // Home Assistant's discovery topics
 extern const struct module systemd_module;         // sends notifications to systemd
+extern const struct module holds_module;           // orders addresses, runners and hooks
 extern const struct module hooks_module;           // hook programs and HTTP receivers
 extern const struct module health_module;          // health checks
 extern const struct module runners_module;         // follows commands that run on the leader

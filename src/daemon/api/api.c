@@ -16,6 +16,7 @@
 #include "daemon/failover/runners.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
+#include "daemon/order/holds.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
@@ -706,6 +707,7 @@ static void on_reloaded(void *self, const struct reload_report *report)
 static void on_reader_left(void *agent, const struct stream *stream)
 {
     runners_disconnect(agent, stream);
+    holds_disconnect(agent, stream);
 }
 
 static enum status open_api(struct agent *agent, void **self)

@@ -6,6 +6,7 @@
 
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
+#include "daemon/order/holds.h"
 #include "util/time_units.h"
 
 #include <jansson.h>
@@ -47,8 +48,15 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (!auth_may_change(group->agent, request)) {
         return "registration over TCP needs --token-file";
     }
-    return runners_add(group, &options) ? NULL
-                                        : "too many runners; stop some, or use another agent";
+    if (!runners_add(group, &options)) {
+        return "too many runners; stop some, or use another agent";
+    }
+    const char *order = request_query(request, "order");
+    holds_add(group, &options,
+              order == NULL                   ? RUNNER_UNORDERED
+              : strcmp(order, "address") == 0 ? RUNNER_ADDRESS
+                                              : RUNNER_SERVICE);
+    return NULL;
 }
 
 const char *registration_open(struct agent_group *group, const struct request *request,
@@ -77,6 +85,7 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
             continue;
         }
         if (runners_report(group, id, (enum runner_report)i)) {
+            holds_report(group, id, (enum runner_report)i);
             response->body = strdup("{}");
         } else {
             response_error(response, 404, "this group has no runner %.32s", id);

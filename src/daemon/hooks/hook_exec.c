@@ -33,6 +33,7 @@ struct hook_exec {
     struct child *child;
     uv_timer_t retry;
     uint64_t ends_ms; // after leaving the group, the loop time by which hooks must end; else 0
+    bool is_delayed;  // see hook_exec_delay_start()
     bool is_dropping; // events are being dropped, and a warning has been logged
 };
 
@@ -139,6 +140,8 @@ static void run_next(struct hook_exec *exec)
 {
     if (!find_next(exec)) {
         log_dropped(exec);
+    } else if (exec->is_delayed && exec->event->type == ACTOR_EVENT_STEADY) {
+        return;
     } else if (file_wait_is_needed(exec->event->type)) {
         uv_timer_start(&exec->retry, on_retry, FILE_WAIT_POLL_MS, 0);
     } else {
@@ -209,6 +212,16 @@ void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const
         } else {
             run_next(exec);
         }
+    }
+}
+
+void hook_exec_delay_start(struct hook_exec *exec, bool is_delayed)
+{
+    bool was_waiting = exec->is_delayed && exec->event != NULL && exec->child == NULL &&
+                       !uv_is_active((uv_handle_t *)&exec->retry);
+    exec->is_delayed = is_delayed;
+    if (was_waiting && !is_delayed) {
+        run_next(exec);
     }
 }
 

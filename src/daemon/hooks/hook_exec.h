@@ -26,6 +26,9 @@ const struct group_settings *hook_exec_update(struct hook_exec *exec,
 void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const char *json,
                        bool is_reassert);
 
+// While `is_delayed` is set, the queue waits before a program for the `steady` event.
+void hook_exec_delay_start(struct hook_exec *exec, bool is_delayed);
+
 // Call when this node leaves the group. From then on, hooks run only for the final state of this
 // node's leaderships and member index, and must end within `left_ms`, which is at least 1 s. A
 // program that is already running gets half a second.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The module for event hooks, which passes events to programs and webhooks.
-#include "daemon/agent/module.h"
+#include "hooks.h"
+
 #include "daemon/agent/role_state.h"
 #include "hook_event.h"
 #include "hook_exec.h"
@@ -61,10 +62,7 @@ static void reassert(struct group_hooks *group_hooks, const struct actor_event *
     }
 }
 
-// Returns the longest time that the hooks for the `unsteady` event (loss of leadership) can take,
-// including the wait for one other hook that is already running. Returns 0 if there are no such
-// hooks.
-static int64_t stop_time_ns(const struct group_settings *settings)
+int64_t hooks_stop_time_ns(const struct group_settings *settings)
 {
     int64_t sum_ns = 0, longest_ns = 0;
     for (int i = 0; i < settings->hook_count; i++) {
@@ -85,6 +83,19 @@ static bool is_stopping(const void *self, const struct agent_group *group)
             webhooks_are_stopping(group_hooks->webhooks));
 }
 
+bool hooks_are_stopping(const struct agent_group *group)
+{
+    return is_stopping(group->agent->hooks, group);
+}
+
+void hooks_delay_start(const struct agent_group *group, bool is_delayed)
+{
+    const struct group_hooks *group_hooks = group->agent->hooks->groups[group->number];
+    if (group_hooks != NULL && group_hooks->exec != NULL) {
+        hook_exec_delay_start(group_hooks->exec, is_delayed);
+    }
+}
+
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
@@ -94,7 +105,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         return;
     }
     if (event->type == ACTOR_EVENT_UNSTEADY) {
-        group_hooks->stop_by_ns = event->mono_ns + stop_time_ns(group_hooks->settings);
+        group_hooks->stop_by_ns = event->mono_ns + hooks_stop_time_ns(group_hooks->settings);
         if ((group->disable_reasons & DISABLED_BY_DEPARTURE) != 0) {
             hook_exec_prepare_leave(group_hooks->exec);
         }
@@ -118,7 +129,7 @@ static enum status open_hooks(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     hooks->loop = actor_link_loop(agent->link);
-    *self = hooks;
+    *self = agent->hooks = hooks;
     return STATUS_OK;
 }
 
@@ -204,7 +215,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
         *has_memory = false;
         return;
     }
-    if (stop_time_ns(group->settings) > 0) {
+    if (hooks_stop_time_ns(group->settings) > 0) {
         agent_group_retain_lease(group);
     }
     group_hooks->owner = hooks;
@@ -252,7 +263,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     const struct actor_event now = {.time_ms = clock_realtime_ms(), .mono_ns = clock_boottime_ns()};
     (void)old;
     *has_memory &= replace_hooks(group_hooks, group->settings);
-    if (stop_time_ns(group_hooks->settings) > 0) {
+    if (hooks_stop_time_ns(group_hooks->settings) > 0) {
         agent_group_retain_lease(group);
     }
     reassert(group_hooks, &now);

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: MIT
+// What other modules need of the hooks, to order them with the runners.
+#ifndef DAEMON_HOOKS_HOOKS_H
+#define DAEMON_HOOKS_HOOKS_H
+
+#include "daemon/agent/module.h"
+
+// Returns the longest time that the hooks for the `unsteady` event (loss of leadership) can take,
+// including the wait for one other hook that is already running. Returns 0 if there are no such
+// hooks.
+int64_t hooks_stop_time_ns(const struct group_settings *settings);
+
+// Whether hooks for the `unsteady` event are running or queued.
+bool hooks_are_stopping(const struct agent_group *group);
+
+// While `is_delayed` is set, no program for the `steady` event starts.
+void hooks_delay_start(const struct agent_group *group, bool is_delayed);
+
+#endif
