@@ -15,18 +15,22 @@ struct agent;
 // Reasons for which a node is disabled in a group; see agent.h.
 enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED_BY_DEPARTURE = 4 };
 
+// Reasons for which a node does not preempt a leader with a lower priority.
+enum preempt_suspension { PREEMPT_PLACEMENT = 1, PREEMPT_RANKING = 2 };
+
 // A group of this agent.
 struct agent_group {
     struct agent *agent;
     int number; // position in the agent's `groups` array
     const struct group_settings *settings;
-    struct actor *actor;         // the library's handle for the group; NULL while not joined
-    struct actor_strict *strict; // this node's Raft member; NULL: the group does not use Raft
-    bool drained;                // the operator has taken this node out of the group
-    bool rejoins;                // a reload is leaving the group, and will join it again
-    unsigned disable_reasons;    // a bit mask of enum disable_reason
-    struct directory *directory; // members and their addresses; NULL while not joined
-    struct group_state state;    // all zero while not joined
+    struct actor *actor;          // the library's handle for the group; NULL while not joined
+    struct actor_strict *strict;  // this node's Raft member; NULL: the group does not use Raft
+    bool drained;                 // the operator has taken this node out of the group
+    bool rejoins;                 // a reload is leaving the group, and will join it again
+    unsigned disable_reasons;     // a bit mask of enum disable_reason
+    unsigned preempt_suspensions; // a bit mask of enum preempt_suspension
+    struct directory *directory;  // members and their addresses; NULL while not joined
+    struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
     bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership

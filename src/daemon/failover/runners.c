@@ -96,7 +96,7 @@ static void step(const struct agent_group *group, struct placer_input input)
         announce(group, &effects.announcement);
     }
     if (effects.changes_preemption) {
-        actor_suspend_preempt(group->actor, effects.is_suspended);
+        agent_group_suspend_preempt(group, PREEMPT_PLACEMENT, effects.is_suspended);
     }
     if (effects.hands_over) {
         hand_over(group, effects.successor, effects.cause);
