@@ -165,6 +165,7 @@ static void print_actions(const struct group_settings *group)
         const struct health_check *check = &group->checks[i];
         printf("  check every %g s, rise %d, fall %d", seconds(check->interval_ns), check->rise,
                check->fall);
+        fputs(check->is_optional ? ", optional" : "", stdout);
         print_action(&check->task);
     }
 }

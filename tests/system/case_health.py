@@ -3,8 +3,9 @@
 import json
 
 from cases import case
-from clock import ALLOWANCE, check, check_duration, now
+from clock import ALLOWANCE, check, check_duration, now, wait_until
 from http_servers import Server
+from processes import Node
 from world import STEADY, TURN, Timing, World
 
 OFTEN = 0.1
@@ -81,3 +82,24 @@ def health_over_http(world: World) -> None:
         asked = len([one for one in service.told if at < one[0] < end.mono])
         world.check_unless_stalled(asked >= 2 and end["reason"] == "disabled", f"asked {asked} times; {end.data}",
                                    tag.mono)
+
+
+@case(seconds=16, timing=STEADY)
+def health_optional_ranks_nodes(world: World) -> None:
+    """The role stays while an optional check fails everywhere, moves to the first node that recovers, and is taken
+    back by a preferred node only after its own recovery and `--preempt-delay`."""
+    def start(name: str, *options: str) -> Node:
+        return world.node(name, *program(f"test -e {world.dir}/{name}.fit", optional=True), *options)
+
+    a = start("a", "--prefer", "9", "--preempt", "--preempt-delay", "2")
+    world.await_event("steady", 10, node=a)
+    b = start("b")
+    wait_until(world.await_event("join", 10, node=a).mono + 2)
+    check(not world.events("unsteady"), "the role has moved between equal nodes")
+    (world.dir / "b.fit").touch()
+    moved = world.await_event("steady", 10, node=b).mono
+    wait_until(moved + 2.5)
+    recovered = now()
+    (world.dir / "a.fit").touch()
+    back = world.await_event("steady", 10, after=moved, node=a).mono
+    check(back >= recovered + 2, f"the role has returned {back - recovered:.2f} s after the recovery")

@@ -225,6 +225,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "disabled": plain("true", "perhaps", effect=shows("enabled", value=False), leads=False),
     "never": plain("true", "perhaps", leads=False),
     "preempt": plain("true", "perhaps"),
+    "preempt-delay": plain("5", "-1"),
     "away": plain("5", "-1"),
     "value": plain("9", quoted("{"), effect=shows("value", value=9)),
     "strict": lambda world: Row(

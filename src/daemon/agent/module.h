@@ -29,6 +29,7 @@ struct agent_group {
     bool rejoins;                 // a reload is leaving the group, and will join it again
     unsigned disable_reasons;     // a bit mask of enum disable_reason
     unsigned preempt_suspensions; // a bit mask of enum preempt_suspension
+    int optional_failures;        // optional health checks that fail; -1: one has no result yet
     struct directory *directory;  // members and their addresses; NULL while not joined
     struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
@@ -49,7 +50,7 @@ struct reload_report {
     char left[GROUPS_MAX][65]; // groups that were left, for a rejoin or permanently
 };
 
-enum { MODULES_MAX = 20 };
+enum { MODULES_MAX = 24 };
 
 struct agent {
     void *owner; // the daemon
@@ -143,6 +144,7 @@ extern const struct module systemd_module;         // sends notifications to sys
 extern const struct module holds_module;           // orders addresses, runners and hooks
 extern const struct module hooks_module;           // hook programs and HTTP receivers
 extern const struct module health_module;          // health checks
+extern const struct module ranking_module;         // optional health checks, and --preempt-delay
 extern const struct module runners_module;         // follows commands that run on the leader
 extern const struct module api_module;             // the local API
 extern const struct module epoch_file_module;      // stores the highest fencing token on disk

@@ -91,6 +91,14 @@ const char *option_set_hook(const struct option_value *value)
     return error;
 }
 
+const char *option_set_never(const struct option_value *value)
+{
+    struct actor_config *config = value->group->config;
+    value->group->never_leads = value->is_on;
+    return actor_config_set_never(config, value->is_on) == ACTOR_OK ? NULL
+                                                                    : actor_config_why(config);
+}
+
 const char *option_set_check(const struct option_value *value)
 {
     struct group_settings *group = value->group;

@@ -57,6 +57,8 @@ struct group_settings {
     bool is_disabled;                 // the node starts disabled (--disabled)
     enum participation participation; // the state set by actorctl, kept across reloads
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
+    bool never_leads;                 // --never
+    int64_t preempt_delay_ns;
     struct hook *hooks;
     int hook_count;
     struct health_check *checks; // all must pass

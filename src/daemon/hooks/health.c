@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Runs health checks of a local service. While any check of a group fails, this node cannot lead
-// that group.
+// that group. Optional checks are only counted, for order/ranking.h.
 #include "health.h"
 #include "hook_event.h"
 
@@ -44,10 +44,15 @@ struct health {
 
 static void update_group_health(struct agent_group *group, const struct checker *checkers)
 {
-    bool is_healthy = true;
+    bool is_healthy = true, is_known = true;
+    int failures = 0;
     for (const struct checker *item = checkers; item != NULL; item = item->next) {
-        is_healthy &= item->state.is_healthy;
+        bool is_optional = item->check->is_optional;
+        is_healthy &= is_optional || item->state.is_healthy;
+        is_known &= !is_optional || item->state.has_result;
+        failures += is_optional && !item->state.is_healthy;
     }
+    group->optional_failures = is_known ? failures : -1;
     agent_group_set_disabled(group, DISABLED_BY_HEALTH, !is_healthy);
 }
 
@@ -68,7 +73,9 @@ static void record_result(struct checker *checker, bool has_passed, const char *
         log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
                    "group %s: health: %s %s -> %s", group->settings->name,
                    hook_action_name(&checker->check->task).text, outcome,
-                   is_healthy ? "this node may lead" : "this node does not lead");
+                   is_healthy                    ? "this node may lead"
+                   : checker->check->is_optional ? "other nodes are preferred"
+                                                 : "this node does not lead");
         update_group_health(group, checker->health->per_group[group->number]);
     }
     schedule(checker);
