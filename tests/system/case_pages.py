@@ -187,6 +187,16 @@ def from_consensual(world: World) -> None:
     play(world, manual.block("migrating-consensual"), CONSENSUAL_EXAMPLE)
 
 
+@case(seconds=12)
+def demo_service(world: World) -> None:
+    """What ./demo shows."""
+    require_ctl()
+    del world
+    done = subprocess.run([sys.executable, ROOT / "examples/demo_service.py"], text=True, capture_output=True,
+                          timeout=deadline(30), check=False)
+    check(done.returncode == 0 and "that is all" in done.stdout, done.stdout + done.stderr)
+
+
 @case(seconds=8)
 def demo_strict(world: World) -> None:
     """What ./demo strict shows."""
