@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: MIT
 """The health of a service beside an agent: while it fails, its node does not lead."""
 import json
+import os
+import signal
 
+from api import Reader
 from cases import case
 from clock import ALLOWANCE, check, check_duration, now, wait_until
+from ctl import Runner, start_agent
 from http_servers import Server
 from processes import Node
 from world import STEADY, TURN, Timing, World
@@ -103,3 +107,24 @@ def health_optional_ranks_nodes(world: World) -> None:
     (world.dir / "a.fit").touch()
     back = world.await_event("steady", 10, after=moved, node=a).mono
     check(back >= recovered + 2, f"the role has returned {back - recovered:.2f} s after the recovery")
+
+
+@case(seconds=8, timing=STEADY)
+def health_and_runner_events(world: World) -> None:
+    """The event stream reports each verdict of a check, and the start, stop and failure of a service."""
+    fit = world.dir / "fit"
+    fit.touch()
+    node = start_agent(world, "a", *program(f"test -e {fit}"))
+    reader = Reader(node.socket, world.changed, "/v1/events?past=1")
+
+    def seen(kind: str, key: str) -> list[object]:
+        return [event[key] for _, event in list(reader.events) if event["event"] == kind and event["mono"]]
+
+    runner = Runner(world, node, "--", "sleep", "600")
+    world.wait("the command", 10, runner.command)
+    fit.unlink()
+    world.wait("the stop", 5, lambda: seen("runner", "state") == ["started", "stopped"])
+    fit.touch()
+    os.kill(world.wait("the second command", 10, runner.command)[0], signal.SIGKILL)
+    world.wait("the failure", 5, lambda: seen("runner", "state")[2:] == ["started", "failed"])
+    check(seen("health", "passes") == [True, False, True], f"the verdicts are {seen('health', 'passes')}")

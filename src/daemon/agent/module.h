@@ -11,6 +11,7 @@
 enum status { STATUS_OK = 0, STATUS_ERROR = 1, STATUS_USAGE = 2 };
 
 struct agent;
+struct json_t;
 
 // Reasons for which a node is disabled in a group; see agent.h.
 enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED_BY_DEPARTURE = 4 };
@@ -70,6 +71,10 @@ struct agent {
     void (*await_stop)(struct agent *agent);
     // Requests a reload. Returns the `serial` that the reload's report will have.
     uint64_t (*request_reload)(struct agent *agent);
+    // Sends an event of the agent's own to the readers of the API. Takes `event`, and adds the
+    // common fields. NULL while there is no API.
+    void (*publish)(struct agent_group *group, struct json_t *event);
+    struct api *api;
     const struct settings *settings;
     struct runners *runners;
     struct holds *holds;

@@ -549,6 +549,20 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     json_decref(event);
 }
 
+static void publish(struct agent_group *group, json_t *event)
+{
+    json_object_update_new(event,
+                           json_pack("{s:s, s:s, s:f}", "node", actor_link_name(group->agent->link),
+                                     "time", utc_text(clock_realtime_ms()).text, "mono",
+                                     (double)clock_boottime_ns() / 1e9));
+    char *text = event != NULL ? exact_json_dumps(event, 0) : NULL;
+    if (text != NULL) {
+        event_stream_publish(group->agent->api->events, group->settings->name, text);
+    }
+    free(text);
+    json_decref(event);
+}
+
 static void on_announced(void *self, const char *about)
 {
     struct api *api = self;
@@ -718,13 +732,15 @@ static enum status open_api(struct agent *agent, void **self)
     }
     api->agent = agent;
     api->events = event_stream_new(actor_link_loop(agent->link), on_reader_left, agent);
-    *self = api;
+    *self = agent->api = api;
+    agent->publish = publish;
     return api->events != NULL ? open_listeners(api) : STATUS_ERROR;
 }
 
 static void stop(void *self)
 {
     struct api *api = self;
+    api->agent->publish = NULL;
     if (api->events != NULL) {
         event_stream_close(api->events);
     }

@@ -86,6 +86,11 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         }
         if (runners_report(group, id, (enum runner_report)i)) {
             holds_report(group, id, (enum runner_report)i);
+            if (group->agent->publish != NULL) {
+                group->agent->publish(group,
+                                      json_pack("{s:s, s:s, s:s, s:s}", "event", "runner", "group",
+                                                group->settings->name, "id", id, "state", state));
+            }
             response->body = strdup("{}");
         } else {
             response_error(response, 404, "this group has no runner %.32s", id);

@@ -76,6 +76,12 @@ static void record_result(struct checker *checker, bool has_passed, const char *
                    is_healthy                    ? "this node may lead"
                    : checker->check->is_optional ? "other nodes are preferred"
                                                  : "this node does not lead");
+        if (group->agent->publish != NULL) {
+            group->agent->publish(group, json_pack("{s:s, s:s, s:s, s:b}", "event", "health",
+                                                   "group", group->settings->name, "check",
+                                                   hook_action_name(&checker->check->task).text,
+                                                   "passes", is_healthy));
+        }
         update_group_health(group, checker->health->per_group[group->number]);
     }
     schedule(checker);
