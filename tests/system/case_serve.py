@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """`actorctl serve` and the `service` section, with addresses, OCF agents, a command and checks.
 
-tests/systemd/services.py covers units and containers."""
+tests/systemd/services.py covers units, and tests/containers covers containers."""
 
 import os
 import signal
@@ -47,20 +47,23 @@ def ocf(name: str, more: str = "") -> str:
 class Pair:
     """Hosts a and b, each with an agent and `actorctl serve`. The service starts on `first`."""
 
-    def __init__(self, world: World, *lines: str) -> None:
+    def __init__(self, world: World, *lines: str, ocf_root: str = "") -> None:
         require_vip()
+        self.ocf_root = ocf_root or str(world.dir)
         self.world, self.log = world, world.dir / "log"
         self.hosts = dict(zip("ab", start_lan(world, "ab").hosts, strict=True))
         self.log.touch()
         for path, text in (("resource.d/test/Agent", AGENT), ("command", COMMAND)):
             # Another process writes the file: a fork in a concurrent case would make it "busy" for execution.
-            subprocess.run(["install", "-D", "/dev/stdin", world.dir / path], input=f"#!/bin/sh\n{text}\n".encode(), check=True)
+            subprocess.run(
+                ["install", "-D", "/dev/stdin", world.dir / path], input=f"#!/bin/sh\n{text}\n".encode(), check=True
+            )
         self.lines = lines or (ADDRESSES, ocf("disk"), ocf("route"), self.command())
         self.agents, self.servers = {}, {}
         for name, host in self.hosts.items():
             host.ip(f"address add fd77::{host.number}/64 dev eth0")
             self.write(name, *self.lines)
-            prefix = ("env", f"OCF_ROOT={world.dir}")
+            prefix = ("env", f"OCF_ROOT={self.ocf_root}")
             self.agents[name] = start_agent(world, name, "-c", str(world.dir / f"{name}.conf"), prefix=prefix)
         self.first = world.await_event("steady", 10).node.name
         self.second = "ab".replace(self.first, "")
@@ -78,9 +81,10 @@ class Pair:
 
     def serve(self, name: str) -> subprocess.Popen:
         directory = str(self.world.dir)
-        variables = {"HOST": name, "DIR": directory, "OCF_ROOT": directory, "RUNTIME_DIRECTORY": directory}
+        variables = {"HOST": name, "DIR": directory, "OCF_ROOT": self.ocf_root, "RUNTIME_DIRECTORY": directory}
         variables["PATH"] = os.environ["PATH"] + ":/usr/sbin"
-        command = [*self.hosts[name].prefix, ACTORCTL, "-s", self.agents[name].socket, "serve", "-c", f"{directory}/{name}.conf"]
+        command = [*self.hosts[name].prefix, "unshare", "--mount", ACTORCTL, "-s", self.agents[name].socket]
+        command += ["serve", "-c", f"{directory}/{name}.conf"]
         with open(self.world.dir / f"{name}.err", "ab") as errors:
             server = subprocess.Popen(command, env={**os.environ, **variables}, stdout=errors, stderr=errors)
         self.world.stack.callback(self.remove, name, server)
@@ -96,7 +100,9 @@ class Pair:
         return (self.world.dir / f"{name}.err").read_text()
 
     def await_runners(self, name: str, count: int) -> None:
-        self.world.wait(f"{count} runners", 10, lambda: ask(self.agents[name], "status")["groups"][0]["runners"] == count)
+        self.world.wait(
+            f"{count} runners", 10, lambda: ask(self.agents[name], "status")["groups"][0]["runners"] == count
+        )
 
     def await_log(self, *parts: tuple[str, list[str], int], seconds: float = 10) -> None:
         """Each part is a host, its actions, and the addresses that it has meanwhile. Clears the log."""
@@ -110,7 +116,9 @@ class Pair:
 
     def hand_over(self) -> None:
         leader = self.agents[self.first]
-        self.world.wait("a hand-over", 10, lambda: "no waiting" not in ctl(leader, "handover", "--steady", self.second).stderr)
+        self.world.wait(
+            "a hand-over", 10, lambda: "no waiting" not in ctl(leader, "handover", "--steady", self.second).stderr
+        )
 
     def pid(self, name: str) -> int:
         return int((self.world.dir / f"{name}.pid").read_text().split()[0])
@@ -145,7 +153,8 @@ def serve_moves_after_failure(world: World) -> None:
 @case(seconds=14, timing=STEADY)
 def serve_checks_only_the_leader(world: World) -> None:
     """A check may fail while the service starts, never runs on a standby, and moves the service when it fails later."""
-    probe = 'check { exec = { "sh", "-c", \'touch "$DIR/$HOST.checked"; test -e "$DIR/$HOST.well"\' } interval = 0.2 fall = 2 }'
+    script = 'touch "$DIR/$HOST.checked"; test -e "$DIR/$HOST.well"'
+    probe = f"check {{ exec = {{ sh, -c, '{script}' }} interval = 0.2 fall = 2 }}"
     pair = Pair(world, ocf("disk"), probe)
     pair.await_log((pair.first, ["start:disk"], 0))
     checked, well = world.dir / f"{pair.first}.checked", world.dir / f"{pair.first}.well"
@@ -154,7 +163,9 @@ def serve_checks_only_the_leader(world: World) -> None:
             well.touch()
         checked.unlink(missing_ok=True)
         world.wait("a check", 5, checked.exists)
-    check(not pair.log.read_text() and not (world.dir / f"{pair.second}.checked").exists(), "a check has come too early")
+    check(
+        not pair.log.read_text() and not (world.dir / f"{pair.second}.checked").exists(), "a check has come too early"
+    )
     well.unlink()
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
 
@@ -215,7 +226,10 @@ def serve_reloads_only_changes(world: World) -> None:
     pair.write(name, more, ocf("disk"), ocf("route", 'params = "mark=2"'), pair.command())
     check(ctl(agent, "reload").returncode == 0, "the reload is refused")
     world.wait("the new resource", 5, lambda: "start:route2 3" in pair.log.read_text())
-    check([line.split()[1] for line in pair.log.read_text().splitlines()] == ["stop:route", "start:route2"], pair.log.read_text())
+    check(
+        [line.split()[1] for line in pair.log.read_text().splitlines()] == ["stop:route", "start:route2"],
+        pair.log.read_text(),
+    )
     check(pair.errors(name).count(": added") == 3 and ": removed" not in pair.errors(name), "an address was touched")
     pair.log.write_text("")
 

@@ -93,9 +93,8 @@ def guest_system(keep: pathlib.Path, package: pathlib.Path) -> pathlib.Path:
 
 
 def service_system(keep: pathlib.Path, package: pathlib.Path, downloads: pathlib.Path) -> pathlib.Path:
-    """The same system with Podman and the OCF agents. `downloads` gets the packages of nginx."""
+    """The same system. `downloads` gets the packages of nginx."""
     root = guest_system(keep, package)
-    satisfy(root, "podman, runc, busybox-static, resource-agents, kmod, psmisc")
     downloads.mkdir()
     shell("apt-get download nginx nginx-common", cwd=downloads)
     return root

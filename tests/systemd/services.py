@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `services`: the `service` section with Debian's nginx, Podman and OCF agents."""
+"""The steps of the part `services`: the `service` section with Debian's nginx."""
 
 import pathlib
 import time
@@ -13,19 +13,10 @@ ADDRESS = "192.0.2.9"
 CONFIG = "/etc/actord/actord.conf"
 TRANSPORT = 'transport = "udp://239.255.77.77?iface=eth0"\n'
 
-PODMAN = """#!/bin/sh
-exec podman --runtime runc --storage-driver vfs --cgroup-manager cgroupfs --events-backend none "$@\""""
-# The container writes to the shared log through the mount, so a line shows that both are there.
-CREATE = """mkdir -p /image/bin /srv/data; cp /bin/busybox /image/bin/
-tar -C /image -c . | engine import - box
-engine create --name box --network none --ulimit nofile=1024:1024 --ulimit nproc=1024:1024 -v /srv/data:/data box \\
-    /bin/busybox sh -c 'trap "busybox sleep 0.5; echo $0 stopped >>/data/log; exit" TERM
-    while :; do echo $0 runs >>/data/log; busybox sleep 0.05; done' $HOSTNAME"""
-
 
 class Pair:
     def __init__(self, guests: list[Guest], package: pathlib.Path) -> None:
-        self.guests, self.shared = guests[:2], guests[0].shared
+        self.guests = guests[:2]
         self.package = f"/shared/new/{package.name}"
 
     def everywhere(self, script: str) -> None:
@@ -43,13 +34,14 @@ class Pair:
         check(len(found) < 2 or not self.serves(first) or not self.serves(second), "both hosts have the address")
         return found[0] if len(found) == 1 else None
 
-    def roles(self, works: str = f"curl -fsm 1 http://{ADDRESS}/", idles: str = "! pidof nginx") -> tuple[Guest, Guest]:
+    def roles(self) -> tuple[Guest, Guest]:
         """Waits for a leader on which the service works, and for a standby that is idle and has a runner."""
 
         def find() -> tuple[Guest, Guest] | None:
             leader = self.holder()
             standby = next(guest for guest in self.guests if guest is not leader)
-            is_ready = f"{idles} && actorctl --json status | grep -E '\"runners\": ?1'"
+            works = f"curl -fsm 1 http://{ADDRESS}/"
+            is_ready = "! pidof nginx && actorctl --json status | grep -E '\"runners\": ?1'"
             return (leader, standby) if leader and leader.succeeds(works) and standby.succeeds(is_ready) else None
 
         return wait("one host that serves", 90, find)
@@ -168,40 +160,6 @@ def tied_units(pair: Pair) -> None:
     pair.everywhere("systemctl stop actord-role@web; systemctl disable app")
 
 
-def container_and_agents(pair: Pair) -> None:
-    """a Podman container on a Filesystem and a Route fails over in order, and is dead by `until`"""
-    log = pair.shared / "data" / "log"
-    log.parent.mkdir()
-    for guest in pair.guests:
-        guest.write("/usr/local/bin/engine", PODMAN)
-        guest.run(f"chmod +x /usr/local/bin/engine\n{CREATE}")
-        block = manual.block("service-container").replace("engine = podman", "engine = engine")
-        block = block.replace('"device=/dev/sdb1"', '"device=/shared/data", "options=bind"').replace("ext4", "none")
-        guest.write(CONFIG, TRANSPORT + block)
-    pair.everywhere("actord --check; systemctl restart actord")
-    has_both = "grep -q ' /srv/data ' /proc/mounts && ip route | grep -q 198.51.100.0"
-    has_neither = "! grep -q ' /srv/data ' /proc/mounts && ! ip route | grep -q 198.51.100.0"
-
-    def move(fault: str, last: str) -> Guest:
-        old, new = pair.roles(has_both, has_neither)
-        log.write_text("")
-        wait("the container", 30, lambda: old.name in log.read_text())
-        old.run(fault)
-        pair.await_move(old)
-        wait("the new container", 30, lambda: log.read_text().count(new.name) > 20)
-        lines = log.read_text().splitlines()
-        first = lines.index(f"{new.name} runs")
-        check(lines[first - 1] == f"{old.name} {last}", f"after `{fault}` the container ended with {lines[first - 1]}")
-        check(old.name not in " ".join(lines[first:]), f"after `{fault}` the container ran on both hosts")
-        return old
-
-    move("actorctl handover --steady", "stopped")
-    move("systemctl stop actord", "stopped").run("systemctl start actord")
-    move("systemctl kill --kill-who=main -s STOP actord", "runs").run("systemctl kill --kill-who=main -s CONT actord")
-    move("engine kill box", "runs")
-    pair.roles(has_both, has_neither)
-
-
 STEPS: tuple[Callable[[Pair], None], ...] = (
     set_up,
     nginx_fails,
@@ -210,5 +168,4 @@ STEPS: tuple[Callable[[Pair], None], ...] = (
     actord_is_replaced,
     reboots,
     tied_units,
-    container_and_agents,
 )

@@ -70,8 +70,7 @@ static const char *const good[] = {
     "",
     "group g { service { vip = { 192.0.2.9/24, 2001:db8::9 } device = eth0 grace = 1m } }\n",
     "group g { service { unit = a ocf x { agent = ocf:p:T params = { a=1, b= } } unit += b } }\n",
-    "group g { service { exec = a user = b check { exec = c } check { exec = d } } check { exec = "
-    "e } }\n",
+    "group g { service { exec = a user = b check { exec = c } } check { exec = e } }\n",
     "# nothing { but a comment\n",
     "// {\n/* { \n */\n",
     "cycle = 5 # seconds\n",

@@ -104,6 +104,8 @@ static void init(struct resource *resource)
 static enum resource_status start(struct resource *resource)
 {
     const char *words[] = {resource->container.engine, "start", resource->name, NULL};
+    // With this variable, Podman leaves its monitor in the cgroup of the service, which is killed.
+    unsetenv("INVOCATION_ID");
     return subprocess_run(&(struct subprocess){.words = words}) == 0
                ? inspect(resource)
                : resource_explain(resource, RESOURCE_FAILED, "`%s start` has failed", words[0]);

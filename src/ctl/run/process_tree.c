@@ -24,6 +24,27 @@ struct walk {
     pid_t *pids; // the processes signalled so far, in order
 };
 
+static const char *spared_name; // NULL: none
+
+void process_tree_spare(const char *name)
+{
+    spared_name = name;
+}
+
+static bool is_spared(pid_t pid)
+{
+    char path[32], name[32] = "";
+    snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
+    int fd = spared_name != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0) {
+        return false;
+    }
+    (void)!read(fd, name, sizeof name - 1);
+    close(fd);
+    name[strcspn(name, "\n")] = '\0';
+    return strcmp(name, spared_name) == 0;
+}
+
 static bool has_visited(const struct walk *walk, pid_t pid)
 {
     for (size_t i = 0; i < walk->count; i++) {
@@ -59,7 +80,7 @@ static void visit(struct walk *walk, pid_t pid)
     // Do not signal a member of the process group twice, except with SIGKILL: many programs treat a
     // second SIGTERM as "stop at once".
     bool has_signal = walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group;
-    int error = kill(pid, has_signal ? 0 : walk->signal) == 0 ? 0 : errno;
+    int error = kill(pid, has_signal || is_spared(pid) ? 0 : walk->signal) == 0 ? 0 : errno;
     if (error != ESRCH && walk->survivor.error == 0) {
         walk->survivor = (struct survivor){.pid = pid, .error = error};
     }

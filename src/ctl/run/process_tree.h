@@ -17,6 +17,10 @@ struct survivor {
 // descendants. Without /proc, only the process group is signalled.
 struct survivor process_tree_signal(pid_t root, pid_t group, int signal);
 
+// From now on, this process and its children do not signal descendants with this name, but only
+// their descendants. `name` must stay valid.
+void process_tree_spare(const char *name);
+
 // Warns on standard error that a process has survived SIGKILL, and tells the user what to do.
 void process_tree_warn(struct survivor survivor);
 

@@ -4,6 +4,7 @@
 #include "ctl/client/subscribe.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
+#include "ctl/run/process_tree.h"
 #include "ctl/run/subprocess.h"
 #include "keeper.h"
 #include "standby_watch.h"
@@ -330,6 +331,8 @@ static int serve(struct server *server)
         return STATUS_USAGE;
     }
     curl_global_init(CURL_GLOBAL_DEFAULT); // once, instead of in each check
+    // Podman's monitor exits with its container. If it is killed, the container cannot start again.
+    process_tree_spare("conmon");
     bool is_changed = false;
     while (apply_services(server, is_changed) || !server->is_exiting) {
         wait_for_input(server);

@@ -68,11 +68,12 @@ static bool adopt(struct resource *resource, json_t *definition)
     if (json_equal(old, definition)) {
         return true;
     }
-    if (resource->kind != kind_of(definition) || resource->kind->update == NULL) {
+    const struct resource_kind *kind = kind_of(definition);
+    if (kind == NULL || kind != resource->kind || kind->update == NULL) {
         return false;
     }
     resource->definition = definition;
-    bool is_updated = resource->kind->update(resource);
+    bool is_updated = kind->update(resource);
     resource->definition = is_updated ? json_incref(definition) : old;
     if (is_updated) {
         json_decref(old);

@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: MIT
+"""The block of doc/services.md with a Podman container on a Filesystem and a Route. Podman runs without systemd."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+from collections.abc import Callable
+
+import manual
+from case_serve import Pair
+from cases import case
+from clock import Skip, check, deadline, now
+from world import STEADY, World
+
+# Each host has its own storage.
+ENGINE = """#!/bin/sh
+exec podman --root "$DIR/$HOST/root" --runroot "$DIR/$HOST/run" --tmpdir "$DIR/$HOST/tmp" --runtime runc \\
+    --storage-driver vfs --cgroup-manager cgroupfs --events-backend none "$@"
+"""
+# The container writes through the mount, so each line of the log shows that both were there.
+CREATE = """mkdir -p "$DIR/image/bin" "$DIR/disk" "$DIR/mount"; cp /bin/busybox "$DIR/image/bin/"
+tar -C "$DIR/image" -c . | "$DIR/engine" import - box
+"$DIR/engine" create --name box --network none --ulimit nofile=1024:1024 --ulimit nproc=1024:1024 \\
+    -v "$DIR/mount:/data" box /bin/busybox sh -c 'trap "busybox sleep 0.5; echo $0 stopped >>/data/log; exit" TERM
+    while :; do echo $0 runs >>/data/log; busybox sleep 0.05; done' "$HOST"
+"""
+
+
+def shell(world: World, host: str, script: str) -> None:
+    environment = {**os.environ, "DIR": str(world.dir), "HOST": host}
+    done = subprocess.run(
+        ["sh", "-ec", script], env=environment, capture_output=True, text=True, timeout=deadline(20), check=False
+    )
+    check(done.returncode == 0, f"{script}: {done.stderr}")
+
+
+def start_pair(world: World) -> Pair:
+    if os.geteuid() != 0 or not shutil.which("podman") or not os.path.exists("/usr/lib/ocf/resource.d/heartbeat"):
+        raise Skip("it needs root and the packages of [containers]")
+    subprocess.run(["install", "/dev/stdin", world.dir / "engine"], input=ENGINE.encode(), check=True)
+    for host in "ab":
+        shell(world, host, CREATE)
+        world.stack.callback(shell, world, host, '"$DIR/engine" rm --force --time 0 box')
+    block = manual.block("service-container")
+    for old, new in (
+        ("192.0.2.", "10.77.0."),
+        ('/dev/sdb1"', f'{world.dir}/disk", "options=bind"'),
+        ("/srv/data", f"{world.dir}/mount"),
+        ("ext4", "none"),
+        ("= podman", f'= "{world.dir}/engine"'),
+    ):
+        block = block.replace(old, new)
+    return Pair(world, *block.splitlines()[2:-2], ocf_root="/usr/lib/ocf")
+
+
+def check_move(world: World, fault: Callable[[Pair], object], last_word: str) -> Pair:
+    pair, log = start_pair(world), world.dir / "disk" / "log"
+    old, new = pair.first, pair.second
+    world.wait("the container", 20, lambda: log.exists() and "container box has started" in pair.errors(old))
+    start = now()
+    fault(pair)
+    world.wait("the new container", 20, lambda: f"{new} runs" in log.read_text())
+    world.note(f"moved after {now() - start:.1f} s")
+    world.wait("a second of its run", 10, lambda: log.read_text().count(f"{new} runs") > 20)
+    lines = log.read_text().splitlines()
+    first = lines.index(f"{new} runs")
+    check(lines[first - 1] == f"{old} {last_word}", f"the old container has ended with {lines[first - 1]}")
+    check(set(lines[first:]) == {f"{new} runs"}, "the container ran on both hosts")
+
+    def holds(name: str) -> list[bool]:
+        mounts = pathlib.Path(f"/proc/{pair.servers[name].pid}/mounts").read_text()
+        return [f" {world.dir}/mount " in mounts, "198.51.100.0" in pair.hosts[name].run("ip", "route")]
+
+    world.wait("mount and route on the new host only", 10, lambda: all(holds(new)) and not any(holds(old)))
+    shell(world, old, '"$DIR/engine" start box; "$DIR/engine" kill box')  # the old host can lead again
+    pair.servers[new].terminate()
+    check(pair.servers[new].wait(deadline(10)) == 0, "actorctl serve has not exited with 0")
+    return pair
+
+
+@case(seconds=25, timing=STEADY)
+def podman_hand_over(world: World) -> None:
+    """The container ends gracefully before its successor starts."""
+    pair = check_move(world, Pair.hand_over, "stopped")
+    stops = [line.split()[3:5] for line in pair.errors(pair.first).splitlines() if line.endswith("has stopped")]
+    check(stops[:4] == [["container", "box"], ["ocf", "route"], ["ocf", "disk"], ["vip", "addresses"]], stops)
+
+
+@case(seconds=25, timing=STEADY)
+def podman_container_dies(world: World) -> None:
+    """A killed container moves the service."""
+    check_move(world, lambda pair: shell(world, pair.first, '"$DIR/engine" kill box'), "runs")
+
+
+@case(seconds=25, timing=STEADY)
+def podman_agent_frozen(world: World) -> None:
+    """The container is dead before its successor starts, although its graceful stop would outlast the lease."""
+    pair = check_move(world, lambda pair: pair.agents[pair.first].freeze(), "runs")
+    pair.agents[pair.first].kill()
