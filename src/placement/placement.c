@@ -16,9 +16,9 @@
 // The leader waits this long before it hands over to a member whose own command has recently
 // failed. This limits the rate of hand-overs when the command fails everywhere.
 #define LAST_RESORT_NS NS_PER_S
-// A leader with no `actorctl run` process yet waits this long before it hands over to a member that
-// has just reported one. These processes are often started on all hosts at once, so the leader's
-// own may be about to register.
+// A leader waits this long before it hands over to a member that has just reported a runner that
+// the leader has never had. Runners are often started on all hosts at once, so the leader's own may
+// be about to register.
 #define START_NS (2 * NS_PER_S)
 
 enum { DOUBLINGS_MAX = 4 };
@@ -73,6 +73,8 @@ void placement_update_standby(struct placement *placement, const struct standby 
     struct standby *worst = placement->standbys;
     const struct standby *before = find(placement, standby->node, now_ns);
     int64_t known_ns = before != NULL ? before->known_ns : now_ns;
+    int64_t raised_ns =
+        before != NULL && before->runners >= standby->runners ? before->raised_ns : now_ns;
     // A member that has not confirmed may be asked again at once, but still after the others.
     int64_t retry_ns = before != NULL ? MIN(before->retry_ns, now_ns) : 0;
     placement_forget(placement, standby->node);
@@ -86,6 +88,7 @@ void placement_update_standby(struct placement *placement, const struct standby 
         (!is_valid(worst, now_ns) || precedes(standby, worst, now_ns))) {
         *worst = *standby;
         worst->known_ns = known_ns;
+        worst->raised_ns = raised_ns;
         worst->retry_ns = retry_ns;
     }
 }
@@ -108,19 +111,20 @@ bool placement_has_standbys(const struct placement *placement, int64_t now_ns)
 
 // --- This node -----------------------------------------------------------------------------------
 
-static bool lacks_runners(const struct placement *placement)
+// Whether a member with `runners` can run something that this node cannot. The runner of a command
+// that has finished here is not missing.
+static bool lacks_runners(const struct placement *placement, int runners)
 {
-    return placement->runners + placement->finished == 0 ||
-           placement->runners < placement->expected;
+    return runners > placement->runners && (runners > placement->runners + placement->finished ||
+                                            placement->runners < placement->expected);
 }
 
-// Whether this node runs the service. A missing `actorctl run` process counts against this node
-// only while another member has more of them; otherwise the operator has removed it on purpose.
+// Whether this node runs the service. A missing runner counts against this node only while another
+// member has more of them; otherwise the operator has removed it on purpose.
 static bool is_serving(const struct placement *placement, int64_t now_ns)
 {
     return !placement->has_failed &&
-           (!lacks_runners(placement) ||
-            (placement->runners > 0 && most_runners(placement, now_ns) <= placement->runners));
+           !lacks_runners(placement, MAX(most_runners(placement, now_ns), 1));
 }
 
 static void reset_backoff(struct placement *placement)
@@ -207,9 +211,9 @@ void placement_depart(struct placement *placement)
 
 // --- Verdicts ------------------------------------------------------------------------------------
 
-// Whether the member `standby` would be a better leader than this node. Unless a command has just
-// failed here, the member must have more `actorctl run` processes, or this node must be in backoff
-// and the member not. The leadership therefore cannot be passed around forever.
+// Whether the member `standby` would be a better leader than this node. The member must have more
+// runners, or as many while this node is in backoff and the member not. The leadership therefore
+// cannot be passed around forever.
 static bool is_improvement(const struct placement *placement, const struct standby *standby,
                            int64_t now_ns)
 {
@@ -217,14 +221,15 @@ static bool is_improvement(const struct placement *placement, const struct stand
     if (placement->is_departing) {
         return true;
     }
-    if (placement->expected == 0 && now_ns - standby->known_ns < START_NS) {
+    bool has_lost = placement->has_failed || placement->runners < placement->expected;
+    if (!has_lost && standby->runners > placement->runners &&
+        now_ns - standby->raised_ns < START_NS && now_ns >= placement->backoff_end_ns) {
         return false;
     }
-    if (placement->has_failed ||
-        (lacks_runners(placement) && standby->runners > placement->runners)) {
+    if (lacks_runners(placement, standby->runners)) {
         return is_healthy || now_ns - placement->degraded_ns >= LAST_RESORT_NS;
     }
-    return is_healthy && now_ns < placement->backoff_end_ns &&
+    return is_healthy && !placement->has_failed && now_ns < placement->backoff_end_ns &&
            standby->runners >= placement->runners;
 }
 
@@ -270,8 +275,30 @@ bool placement_would_strand(const struct placement *placement, const char *node,
     for (int i = 0; i < STANDBYS_MAX; i++) {
         others += is_valid(&placement->standbys[i], now_ns);
     }
+    const struct standby *standby = find(placement, node, now_ns);
     return placement->is_leader && placement->runners > 0 && !placement->has_failed &&
-           find(placement, node, now_ns) == NULL && others < STANDBYS_MAX;
+           (standby != NULL ? standby->runners < placement->runners
+                            : others < STANDBYS_MAX || node[0] == '\0');
+}
+
+const char *placement_next_substitute(const struct placement *placement, uint32_t *tried,
+                                      int64_t now_ns)
+{
+    _Static_assert(STANDBYS_MAX <= 32, "each standby needs a bit of `tried`");
+    const struct standby *best = NULL;
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        const struct standby *standby = &placement->standbys[i];
+        if ((*tried >> i & 1) == 0 && is_valid(standby, now_ns) &&
+            standby->runners >= placement->runners &&
+            (best == NULL || is_asked_before(standby, best, now_ns))) {
+            best = standby;
+        }
+    }
+    if (best == NULL) {
+        return NULL;
+    }
+    *tried |= UINT32_C(1) << (best - placement->standbys);
+    return best->node;
 }
 
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
@@ -282,6 +309,5 @@ bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
 
 bool placement_may_preempt(const struct placement *placement, int64_t now_ns)
 {
-    return placement->failures == 0 &&
-           (!lacks_runners(placement) || most_runners(placement, now_ns) <= placement->runners);
+    return placement->failures == 0 && !lacks_runners(placement, most_runners(placement, now_ns));
 }

@@ -19,6 +19,7 @@ struct standby {
     int64_t backoff_end_ns; // the member's command has failed: others are preferred until then
     int64_t expires_ns;     // when this entry expires, unless the member reports again
     int64_t known_ns;       // when the member first reported that it can run the service
+    int64_t raised_ns;      // when `runners` last grew
     int64_t retry_ns;       // the earliest time to offer this member the leadership again
 };
 
@@ -66,9 +67,14 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
 // Keeps placement_successor() from returning `node` before `retry_ns`.
 void placement_defer(struct placement *placement, const char *node, int64_t retry_ns);
 
-// Whether handing the leadership to `node` would stop the service: this node leads and runs it, and
-// `node` is known to have no `actorctl run` process.
+// Whether handing the leadership to `node` would stop some of the service: this node leads and runs
+// it, and `node` is known to have fewer runners. "" stands for a node without runners.
 bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns);
+
+// For a hand-over that names no successor: returns the best member that can run everything that
+// runs here, or NULL. `tried` begins as 0, and records the members that were returned.
+const char *placement_next_substitute(const struct placement *placement, uint32_t *tried,
+                                      int64_t now_ns);
 
 // Whether this node leads but is not running the service properly, while another member could. The
 // caller should then call placement_successor() again soon.

@@ -35,6 +35,21 @@ static void announce_now(struct placer *placer)
     placer->repeats = true;
 }
 
+static bool has_news(const struct placer *placer)
+{
+    return placer->announced > 0 || placer->cause != 0;
+}
+
+// The leader has forgotten the runners of a member that left, and the member may not know that.
+static void ask_member(struct placer *placer, const char *node)
+{
+    bool is_alone = !placer->asks || strcmp(placer->asked, node) == 0;
+    memset(placer->asked, 0, sizeof placer->asked);
+    memcpy(placer->asked, node, is_alone ? MIN(strlen(node), sizeof placer->asked - 1) : 0);
+    placer->asks = true;
+    announce_now(placer);
+}
+
 static bool leader_has_runners(const struct placer *placer, const struct group_view *group)
 {
     return group->is_steady || placement_is_able(&placer->placement, group->leader, group->now_ns);
@@ -47,7 +62,7 @@ static void announce(struct placer *placer, const struct group_view *group, uint
 {
     int64_t now_ns = group->now_ns;
     int count = group->is_enabled ? placer->placement.runners : 0;
-    if (count != placer->announced) {
+    if (count != placer->announced || group->cause != placer->cause) {
         announce_now(placer);
     }
     if (now_ns < placer->announce_ns) {
@@ -65,8 +80,12 @@ static void announce(struct placer *placer, const struct group_view *group, uint
         .count = count,
         .prefer = group->prefer,
         .backoff_ms = (int)(MAX(placer->placement.backoff_end_ns - now_ns, 0) / NS_PER_MS),
-        .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX)};
+        .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
+        .asks = placer->asks};
+    memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
+    placer->asks &= placer->repeats;
     placer->announced = count;
+    placer->cause = group->cause;
     placer->sent_ns = now_ns;
     placer->announce_ns = placer->repeats ? now_ns + group->gap_ns / 2
                           : count > 0     ? now_ns + period_ns
@@ -90,15 +109,20 @@ static void receive_announcement(struct placer *placer, const struct group_view 
         // may have missed or forgotten the last announcement.
         announce_now(placer);
     }
+    if (heard->asks && has_news(placer) &&
+        (heard->asked[0] == '\0' || strcmp(heard->asked, group->node) == 0)) {
+        announce_now(placer);
+    }
 }
 
 // --- Hand-over -----------------------------------------------------------------------------------
 
 static const char *hand_over_cause(const struct placement *placement, int64_t now_ns)
 {
-    return placement->is_departing ? "this agent is stopping"
-           : now_ns < placement->backoff_end_ns
-               ? "a command has failed on this node"
+    return placement->is_departing              ? "this agent is stopping"
+           : now_ns < placement->backoff_end_ns ? "a command has failed on this node"
+           : placement->runners > 0
+               ? "another node has a runner that this node lacks"
                : "no runner (actorctl run, vip or unit) is connected on this node";
 }
 
@@ -217,16 +241,19 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         }
     } else if (event->type == PLACER_JOIN) {
         placer->changed_ns = group->now_ns;
+        if (group->is_steady && placer->announced > 0) {
+            ask_member(placer, event->node);
+        }
     }
     if (is_new_leader) {
         placer->epoch = event->epoch;
     }
-    bool has_audience = is_new_leader || event->type == PLACER_LINK_UP ||
-                        (event->type == PLACER_JOIN && group->is_steady);
-    if ((has_audience && placer->announced > 0) || (is_new_leader && is_steady && has_standbys)) {
+    bool has_audience = is_new_leader || event->type == PLACER_LINK_UP;
+    if ((has_audience && has_news(placer)) || (is_new_leader && is_steady && has_standbys)) {
         announce_now(placer);
     }
-    if (has_standbys || runner_table_next(table, group->name, -1) >= 0 || placer->is_suspended) {
+    if (has_standbys || runner_table_next(table, group->name, -1) >= 0 || placer->is_suspended ||
+        placer->cause != 0) {
         placer->review_ns = 0;
     }
 }

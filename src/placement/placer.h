@@ -10,20 +10,25 @@
 
 enum { ANNOUNCEMENT_NUMBER_MAX = 2000000000 };
 
-// The numbers of a `runners:` message, each from 0 to ANNOUNCEMENT_NUMBER_MAX.
+// The part of a `runners:` message that affects decisions.
 struct announcement {
-    int count, prefer, backoff_ms, for_ms;
+    int count, prefer, backoff_ms, for_ms; // each from 0 to ANNOUNCEMENT_NUMBER_MAX
+    bool asks;                             // `asked` is to announce its runners again
+    char asked[65];                        // "": every member
 };
 
 struct placer {
     struct placement placement;
-    int64_t review_ns;   // the deadline: when PLACER_REVIEW is due; 0: at once
-    int64_t until_ns;    // end of this node's last lease as the steady leader
-    uint64_t epoch;      // fencing token of the last leader seen; a change means a new leader
-    int64_t move_ns;     // a hand-over is in progress until then
-    int64_t changed_ns;  // when a member last joined or left
-    int64_t depart_ns;   // a stopping agent waits for a successor until then
-    int announced;       // number of local runners, as last announced
+    int64_t review_ns;  // the deadline: when PLACER_REVIEW is due; 0: at once
+    int64_t until_ns;   // end of this node's last lease as the steady leader
+    uint64_t epoch;     // fencing token of the last leader seen; a change means a new leader
+    int64_t move_ns;    // a hand-over is in progress until then
+    int64_t changed_ns; // when a member last joined or left
+    int64_t depart_ns;  // a stopping agent waits for a successor until then
+    int announced;      // number of local runners, as last announced
+    uint64_t cause;     // as in struct group_view, when it was last announced
+    bool asks;          // for the next announcement
+    char asked[65];
     int64_t announce_ns; // when the next announcement is due
     int64_t sent_ns;     // when the last announcement was sent
     bool repeats;        // a changed announcement is sent a second time, in case of loss
@@ -45,8 +50,8 @@ enum placer_input_type {
     PLACER_STEADY, // fields: epoch, until_ns
     PLACER_UNSTEADY,
     PLACER_OTHER_LEADER, // field: epoch
-    PLACER_JOIN,
-    PLACER_LEAVE, // field: node
+    PLACER_JOIN,         // field: node
+    PLACER_LEAVE,        // field: node
     PLACER_LINK_UP,
     PLACER_OTHER_EVENT,
 };

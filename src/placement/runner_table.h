@@ -9,11 +9,12 @@
 
 #define PLACEMENT_NEVER INT64_MAX
 
-enum { RUNNERS_MAX = 128, RUNNER_ID_MAX = 32 };
+enum { RUNNERS_MAX = 128, RUNNER_ID_MAX = 32, RUNNER_NAME_MAX = 64 };
 
 // The state of a group in this agent, at the time of a decision.
 struct group_view {
     const char *name;
+    const char *node; // this node's name
     int64_t now_ns, gap_ns, cycle_ns;
     int64_t election_ns; // the election timeout of a strict group; otherwise 0
     bool is_steady;      // this node is the steady leader
@@ -21,6 +22,7 @@ struct group_view {
     bool retains_lease;  // a runner or hook depends on the role
     int prefer;
     const char *leader; // the steady leader's name, or ""
+    uint64_t cause;     // a hash of the reason why this node cannot run its service; 0: none
 };
 
 enum runner_report {

@@ -186,6 +186,29 @@ START_TEST(hand_over_to_a_restarted_host_leaves_no_pause)
 }
 END_TEST
 
+// The leader has forgotten the member's runner, and the paused member has not noticed that.
+START_TEST(hand_over_reaches_a_member_that_was_dropped)
+{
+    serve(_i, 2, false);
+    suffer(FAULT_PAUSE, 1, 12 * S + draw_ns(10 * S));
+    pass(6 * S);
+    fleet_hand_over(fleet, 0, _i % 2 ? 1 : NO_HOST);
+    expect(1, 100 * MS);
+    ck_assert_int_eq(fleet_job_host(fleet), 1);
+}
+END_TEST
+
+START_TEST(hand_over_without_a_name_skips_a_deputy_without_a_runner)
+{
+    serve(_i, 3, _i % 2);
+    fleet_inject(fleet, FAULT_STOP_RUNNER, 1, FOR_GOOD);
+    pass(S);
+    fleet_hand_over(fleet, 0, NO_HOST);
+    expect(1, 100 * MS);
+    ck_assert_int_eq(fleet_job_host(fleet), 2);
+}
+END_TEST
+
 START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
 {
     serve(_i, 2, _i % 2);
@@ -279,6 +302,8 @@ int main(void)
         graceful_stop_is_prompt_however_recently_the_deputy_died,
         hand_over_to_a_dead_host_stops_nothing,
         hand_over_to_a_restarted_host_leaves_no_pause,
+        hand_over_reaches_a_member_that_was_dropped,
+        hand_over_without_a_name_skips_a_deputy_without_a_runner,
         rolling_restart_of_a_pair_leaves_no_pause,
         stopping_leader_waits_for_a_standby_that_has_just_left,
         crash_loop_of_the_old_leader_does_not_disturb_its_successor,

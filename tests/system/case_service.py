@@ -370,3 +370,16 @@ def service_registration(world: World) -> None:
     for body, status in {**reports, b'{"id": "x", "state": "left"}': 200}.items():
         check(ask_tcp("/v1/groups/g/runner", body).status == status, body)
     check(ask(node, "status")["groups"][0]["runners"] == 0, "the runner has not left")
+
+
+@case(seconds=14, timing=STEADY)
+def service_follows_all_runners(world: World) -> None:
+    """The role leaves a node that never had the second runner, and no hand-over returns it there."""
+    old, new = group(world)
+    service = serve(world, [old, new])
+    Runner(world, new, "--", "sleep", "600")
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+    named, unnamed = (ctl(new, "handover", "--steady", *name) for name in ([old.name], []))
+    check(named.returncode == 1 and "no waiting runner `run sleep`" in named.stderr, named)
+    check(unnamed.returncode == 1 and "no other member can run the whole service" in unnamed.stderr, unnamed)
+    check(not world.events("unsteady", node=new), "the role has moved")

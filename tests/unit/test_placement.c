@@ -121,7 +121,51 @@ START_TEST(newcomer_and_unconfirmed_standby_are_asked_last)
 }
 END_TEST
 
-START_TEST(only_a_lost_runner_counts_as_missing)
+START_TEST(leader_leaves_for_a_member_with_a_runner_that_it_never_had)
+{
+    hear("b", 1, 0, 0);
+    lead_with(1);
+    now_ns += 10 * S;
+    hear("b", 2, 0, 0);
+    now_ns += 2 * S - 1;
+    placement_set_runners(&placement, 1, now_ns);
+    ck_assert_str_eq(successor(), "");
+    ck_assert(placement_is_unsettled(&placement, now_ns));
+    now_ns++;
+    ck_assert_str_eq(successor(), "b");
+    ck_assert(!placement_may_preempt(&placement, now_ns));
+}
+END_TEST
+
+START_TEST(failed_leader_does_not_choose_a_member_with_a_part_of_the_service)
+{
+    hear("part", 1, 9, 0);
+    lead_with(2);
+    end_command(true);
+    now_ns += 5 * S;
+    ck_assert_str_eq(successor(), "");
+    hear("whole", 2, 0, 0);
+    ck_assert_str_eq(successor(), "whole");
+}
+END_TEST
+
+START_TEST(hand_over_on_request_needs_all_runners)
+{
+    uint32_t tried = 0;
+    hear("part", 1, 9, 0);
+    hear("whole", 2, 0, 0);
+    hear("preferred", 2, 5, 0);
+    lead_with(2);
+    ck_assert(placement_would_strand(&placement, "part", now_ns));
+    ck_assert(placement_would_strand(&placement, "", now_ns));
+    ck_assert(!placement_would_strand(&placement, "whole", now_ns));
+    ck_assert_str_eq(placement_next_substitute(&placement, &tried, now_ns), "preferred");
+    ck_assert_str_eq(placement_next_substitute(&placement, &tried, now_ns), "whole");
+    ck_assert_ptr_null(placement_next_substitute(&placement, &tried, now_ns));
+}
+END_TEST
+
+START_TEST(lost_runner_moves_the_role_at_once)
 {
     hear("b", 2, 0, 0);
     lead_with(1);
@@ -208,7 +252,7 @@ START_TEST(only_a_working_leader_refuses_a_node_without_a_runner)
     lead_with(0);
     ck_assert(!placement_would_strand(&placement, "b", now_ns));
     lead_with(2);
-    hear("c", 1, 0, 0);
+    hear("c", 2, 0, 0);
     ck_assert(placement_would_strand(&placement, "b", now_ns));
     ck_assert(!placement_would_strand(&placement, "c", now_ns));
     end_command(true);
@@ -241,7 +285,10 @@ int main(void)
     Suite *suite = suite_create("placement");
     TCase *tests = add_case(suite, "L10: runners");
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
-    tcase_add_test(tests, only_a_lost_runner_counts_as_missing);
+    tcase_add_test(tests, leader_leaves_for_a_member_with_a_runner_that_it_never_had);
+    tcase_add_test(tests, failed_leader_does_not_choose_a_member_with_a_part_of_the_service);
+    tcase_add_test(tests, hand_over_on_request_needs_all_runners);
+    tcase_add_test(tests, lost_runner_moves_the_role_at_once);
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
     tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);

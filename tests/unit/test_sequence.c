@@ -243,10 +243,10 @@ START_TEST(standby_stops_strays_in_reverse_order)
     run_for(1100);
     expect("stop2 stop1 ");
     ck_assert_int_eq(hosts[CHECK].monitors, 0);
-    ck_assert(sequence_is_probed(&sequence) && sequence_may_lead(&sequence));
+    ck_assert(sequence_is_probed(&sequence) && sequence_find_absent(&sequence) < 0);
     hosts[MOUNT].status = RESOURCE_ABSENT;
     run_for(1100);
-    ck_assert(!sequence_may_lead(&sequence));
+    ck_assert_int_ge(sequence_find_absent(&sequence), 0);
 }
 END_TEST
 

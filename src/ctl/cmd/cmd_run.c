@@ -6,6 +6,8 @@
 #include "os/clock.h"
 #include "rest.h"
 
+#include <string.h>
+
 // The default timeout of `run --no-wait`, and of `lock` without --wait.
 enum { RESPONSE_TIMEOUT_S = 10 };
 // actorctl waits this much longer for a lock than the agent does, so that the agent times out first
@@ -31,7 +33,10 @@ int cmd_run(const struct agent *agent, const struct args *args)
 {
     double timeout_s =
         args->timeout_s == 0 && args->never_waits ? RESPONSE_TIMEOUT_S : args->timeout_s;
+    const char *slash = strrchr(args->arguments[0], '/');
     const struct run_settings settings = {.kind = args->is_turn ? ROLE_TURN : ROLE_STEADY,
+                                          .command = "run",
+                                          .subject = slash != NULL ? slash + 1 : args->arguments[0],
                                           .group = args->group,
                                           .grace_ns = args->grace_ns,
                                           .timeout_ns = ns_of(timeout_s),

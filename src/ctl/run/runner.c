@@ -495,6 +495,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
     if (settings->kind == ROLE_STEADY) {
         runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits,
                                  settings->is_address);
+        runner_registration_name(&runner.registration, settings->command, settings->subject);
         runner.subscription.query = runner.registration.query;
     }
     runner.subscription.agent = &runner.agent;

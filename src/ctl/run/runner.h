@@ -13,7 +13,9 @@
 
 struct run_settings {
     enum role_type kind;
-    const char *group;  // NULL: the agent's first group
+    const char *group; // NULL: the agent's first group
+    // The runner's name in the agent's messages is `command`, followed by `subject` if that is set.
+    const char *command, *subject;
     const char *lock;   // ROLE_LOCK only: URL path of the lock's event stream
     int64_t gap_ns;     // ROLE_LOCK only: maximum message latency, which lock events omit
     int64_t grace_ns;   // time from SIGTERM to SIGKILL; negative: the maximum message latency

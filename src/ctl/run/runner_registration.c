@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { NAME_MAX_BYTES = 64, CAUSE_MAX_BYTES = 200 }; // the agent's limits
+
 // Builds this process's ID from the pid and the current time, because processes in different
 // containers may have the same pid.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
@@ -27,6 +29,21 @@ void runner_registration_init(struct runner_registration *registration, int64_t 
              is_once      ? "&once=1"
              : is_address ? "&order=address"
                           : "&order=service");
+}
+
+void runner_registration_name(struct runner_registration *registration, const char *command,
+                              const char *subject)
+{
+    char name[NAME_MAX_BYTES + 1];
+    if (subject == NULL ||
+        snprintf(name, sizeof name, "%s %s", command, subject) > NAME_MAX_BYTES) {
+        snprintf(name, sizeof name, "%s", command);
+    }
+    char *escaped = curl_easy_escape(NULL, name, 0);
+    size_t len = strlen(registration->query);
+    snprintf(registration->query + len, sizeof registration->query - len, "&name=%s",
+             escaped != NULL ? escaped : "");
+    curl_free(escaped);
 }
 
 static bool has_text(const json_t *object, const char *key, const char *wanted)
@@ -57,20 +74,40 @@ void runner_registration_disconnect(struct runner_registration *registration)
     registration->has_started = registration->is_held_back = false;
 }
 
-// Sends the command's state to the agent. Returns whether the agent responded.
+// Returns whether the agent responded.
+static bool put(const struct agent *agent, const char *group, const char *route, const char *body)
+{
+    char path[256], error_text[ERROR_MAX_BYTES];
+    long status = 0;
+    struct agent short_wait = *agent;
+    char *escaped = curl_easy_escape(NULL, group, 0);
+    short_wait.response_timeout_s = 1;
+    snprintf(path, sizeof path, "/v1/groups/%s/%s", escaped != NULL ? escaped : "", route);
+    curl_free(escaped);
+    free(http_request_send(&short_wait, "PUT", path, body, &status, error_text));
+    return status != 0;
+}
+
 static bool report(const struct runner_registration *registration, const struct agent *agent,
                    const char *state)
 {
-    char path[256], body[96], error_text[ERROR_MAX_BYTES];
-    long status = 0;
-    struct agent short_wait = *agent;
-    char *group = curl_easy_escape(NULL, registration->group, 0);
-    short_wait.response_timeout_s = 1;
-    snprintf(path, sizeof path, "/v1/groups/%s/runner", group != NULL ? group : "");
+    char body[96];
     snprintf(body, sizeof body, "{\"id\": \"%s\", \"state\": \"%s\"}", registration->id, state);
-    curl_free(group);
-    free(http_request_send(&short_wait, "PUT", path, body, &status, error_text));
-    return status != 0;
+    return put(agent, registration->group, "runner", body);
+}
+
+void runner_registration_obstacle(const struct agent *agent, const char *cause)
+{
+    json_t *text = NULL;
+    // Shortening the text may split a character, which jansson refuses.
+    for (size_t len = cause != NULL ? strnlen(cause, CAUSE_MAX_BYTES) : 0; len > 0 && text == NULL;
+         len--) {
+        text = json_stringn(cause, len);
+    }
+    char *body = json_dumps(text, JSON_ENCODE_ANY);
+    put(agent, agent->group, "obstacle", body != NULL ? body : "null");
+    free(body);
+    json_decref(text);
 }
 
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,

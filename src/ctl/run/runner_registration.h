@@ -16,7 +16,7 @@ struct json_t;
 // register.
 struct runner_registration {
     char id[32];
-    char query[128];   // query parameters for the event stream
+    char query[320];   // query parameters for the event stream
     char group[65];    // group for which the agent confirmed the registration, or ""
     bool has_started;  // the agent has been told that the command started
     bool is_held_back; // the agent orders a service not to start yet, or an address to stay
@@ -29,6 +29,14 @@ struct runner_registration {
 // start after it and stop before it.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
                               bool is_once, bool is_address);
+
+// Names the runner "COMMAND SUBJECT", or "COMMAND" if `subject` is NULL or too long.
+void runner_registration_name(struct runner_registration *registration, const char *command,
+                              const char *subject);
+
+// Tells the agent why no runner registers for its group, or with NULL that there is no such cause.
+// Waits up to a second for the response.
+void runner_registration_obstacle(const struct agent *agent, const char *cause);
 
 void runner_registration_event(struct runner_registration *registration,
                                const struct json_t *event);

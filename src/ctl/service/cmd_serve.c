@@ -155,6 +155,7 @@ static bool start_entry(const struct server *server, struct entry *entry, const 
     }
     struct agent agent = server->agent;
     struct run_settings settings = {.kind = ROLE_STEADY,
+                                    .command = "serve",
                                     .group = entry->group,
                                     .grace_ns = RETAIN_NS,
                                     .task = keeper_task(entry->service)};

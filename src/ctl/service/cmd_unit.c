@@ -38,6 +38,8 @@ int cmd_unit(const struct agent *agent, const struct args *args)
 {
     const char *name = args->arguments[0];
     struct run_settings settings = {.kind = ROLE_STEADY,
+                                    .command = "unit",
+                                    .subject = name,
                                     .group = args->group,
                                     .grace_ns =
                                         args->grace_ns >= 0 ? args->grace_ns : default_grace_ns,

@@ -67,16 +67,16 @@ bool sequence_is_probed(const struct sequence *sequence)
     return true;
 }
 
-bool sequence_may_lead(const struct sequence *sequence)
+int sequence_find_absent(const struct sequence *sequence)
 {
     const struct item *item;
     FOR_ITEMS(item, sequence)
     {
         if (is_resource(item) && item->status == RESOURCE_ABSENT) {
-            return false;
+            return (int)(item - sequence->items);
         }
     }
-    return true;
+    return -1;
 }
 
 static bool is_serving(const struct sequence *sequence)

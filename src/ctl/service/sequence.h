@@ -100,9 +100,11 @@ bool sequence_is_idle(const struct sequence *sequence);
 // Returns the item of the service's addresses, or NULL if it has none.
 const struct item *sequence_addresses(const struct sequence *sequence);
 
-// On a standby: whether every resource has been probed, and whether the host can run them all.
+// On a standby: whether every resource has been probed.
 bool sequence_is_probed(const struct sequence *sequence);
-bool sequence_may_lead(const struct sequence *sequence);
+
+// On a standby: returns the index of a resource that this host cannot run, or -1.
+int sequence_find_absent(const struct sequence *sequence);
 
 // On a standby: discards all knowledge of the resources, because this host has led meanwhile. No
 // action may be in progress.

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "standby_watch.h"
 
+#include "ctl/client/find_socket.h"
+#include "ctl/run/runner_registration.h"
 #include "executor.h"
 #include "os/clock.h"
 
+#include <stdio.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -11,6 +14,8 @@
 #define REPLACE_NS (2 * NS_PER_S)
 // `actorctl unit` waits this long before its first probe, so that a leader adopts a running unit.
 #define ADOPT_NS NS_PER_S
+// An obstacle is reported repeatedly, because the agent may have restarted.
+#define REPORT_NS (2 * NS_PER_S)
 
 struct watch {
     struct executor executor;
@@ -20,6 +25,7 @@ struct watch {
     pid_t runner;      // 0: none
     bool is_dismissed; // the runner has been sent SIGTERM; a second one would kill the service
     int64_t start_ns;  // the earliest start of the next runner
+    int64_t report_ns; // when to repeat the report of an obstacle; 0: none was reported
     bool is_exiting;
 };
 
@@ -62,7 +68,8 @@ static int64_t watch_resources(struct watch *watch)
 static void watch_runner(struct watch *watch)
 {
     const struct sequence *sequence = &watch->executor.sequence;
-    bool is_wanted = watch->settings != NULL && !watch->is_exiting && sequence_may_lead(sequence);
+    bool is_wanted =
+        watch->settings != NULL && !watch->is_exiting && sequence_find_absent(sequence) < 0;
     if (watch->runner != 0) {
         watch->start_ns = clock_boottime_ns() + REPLACE_NS;
         if (!is_wanted && !watch->is_dismissed) {
@@ -81,6 +88,29 @@ static void watch_runner(struct watch *watch)
         watch->runner = pid > 0 ? pid : 0;
         watch->is_dismissed = false;
     }
+}
+
+// Tells the agent which resource keeps this host from running the service.
+static void report_obstacle(struct watch *watch)
+{
+    const struct executor *executor = &watch->executor;
+    int index = watch->is_exiting ? -1 : sequence_find_absent(&executor->sequence);
+    // A probe in progress has cleared the resource's cause.
+    if (watch->settings == NULL || (index >= 0 && executor->workers[index].pid != 0) ||
+        (index >= 0 ? clock_boottime_ns() < watch->report_ns : watch->report_ns == 0)) {
+        return;
+    }
+    char cause[RESOURCE_NAME_BYTES + RESOURCE_CAUSE_BYTES + 64], error_text[ERROR_MAX_BYTES];
+    struct agent agent = *watch->agent;
+    if (index >= 0) {
+        const struct resource *resource = &executor->resources[index];
+        snprintf(cause, sizeof cause, "%s %s cannot run (%s)", resource->kind->name, resource->name,
+                 resource->cause);
+    }
+    if (agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text)) {
+        runner_registration_obstacle(&agent, index >= 0 ? cause : NULL);
+    }
+    watch->report_ns = index >= 0 ? clock_boottime_ns() + REPORT_NS : 0;
 }
 
 // Before the exit, the resources are probed once more, because the keeper may have been killed.
@@ -106,6 +136,7 @@ static int run_standby(struct watch *watch)
         watch->is_exiting |= executor_wait(executor, next_ns, &watch->runner);
         next_ns = clock_boottime_ns() >= first_ns ? watch_resources(watch) : first_ns;
         watch_runner(watch);
+        report_obstacle(watch);
     }
     executor_cancel_monitors(executor);
     executor_close(executor);

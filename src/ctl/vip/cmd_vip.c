@@ -129,6 +129,8 @@ int cmd_vip(const struct agent *agent, const struct args *args)
     }
     const struct run_settings settings = {
         .kind = ROLE_STEADY,
+        .command = "vip",
+        .subject = args->arguments[0],
         .group = args->group,
         .grace_ns = -1,
         .is_address = true,

@@ -428,6 +428,11 @@ static void put_runner(void *context, const struct request *request, struct resp
     control(context, request, registration_report, response);
 }
 
+static void put_obstacle(void *context, const struct request *request, struct response *response)
+{
+    control(context, request, registration_obstacle, response);
+}
+
 static void post_call(void *context, const struct request *request, struct response *response)
 {
     control(context, request, strict_routes_call, response);
@@ -471,6 +476,7 @@ static const struct route routes[] = {
     {"PUT", "/v1/groups/*/drained", put_drained},
     {"PUT", "/v1/groups/*/parameters", put_parameters},
     {"PUT", "/v1/groups/*/runner", put_runner},
+    {"PUT", "/v1/groups/*/obstacle", put_obstacle},
     {"POST", "/v1/groups/*/tell", put_tell},
     {"GET", "/v1/groups/*/strict", get_strict},
     {"POST", "/v1/groups/*/strict", post_strict},

@@ -82,6 +82,23 @@ void control_handover(struct agent_group *group, const json_t *body, struct resp
     }
 }
 
+// Handles a hand-over to a node, or to any, that may be unable to run the service.
+static void refuse_or_choose(const struct agent_group *group, const char *node,
+                             struct response *response)
+{
+    if (node[0] != '\0') {
+        char cause[300];
+        runners_explain(group, node, cause, sizeof cause);
+        response_error(response, CONFLICT,
+                       "%.64s cannot take the steady role: %s. It must be an enabled member (see "
+                       "actorctl members) with all of this node's runners",
+                       node, cause);
+    } else if (!runners_hand_over(group)) {
+        response_error(response, CONFLICT,
+                       "no other member can run the whole service; name one to see its cause");
+    }
+}
+
 void control_steady(struct agent_group *group, const json_t *body, struct response *response)
 {
     const char *node = json_is_null(body) ? "" : json_string_value(body);
@@ -93,12 +110,8 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
     if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
         return;
     }
-    if (node[0] != '\0' && runners_would_strand(group, node)) {
-        response_error(response, CONFLICT,
-                       "%.64s cannot take the steady role: no waiting runner (actorctl run, vip or "
-                       "unit) is known there, so the service would stop. Check that the node is an "
-                       "enabled member (see actorctl members), and start its runner",
-                       node);
+    if (runners_would_strand(group, node)) {
+        refuse_or_choose(group, node, response);
         return;
     }
     int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
@@ -110,7 +123,7 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
         response_error(
             response, BAD_REQUEST,
             "%.64s cannot take the steady role: the successor must be an enabled, healthy member "
-            "that may lead, and no member may run an older release (see actorctl members)",
+            "that may lead (see actorctl members)",
             node[0] != '\0' ? node : "another node");
     } else {
         check(error, response);

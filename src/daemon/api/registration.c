@@ -5,6 +5,7 @@
 #include "event_stream.h"
 
 #include "daemon/base/log.h"
+#include "daemon/failover/abilities.h"
 #include "daemon/failover/runners.h"
 #include "daemon/order/holds.h"
 #include "util/time_units.h"
@@ -26,6 +27,16 @@ static bool is_id(const char *id)
     return len > 0 && len <= RUNNER_ID_MAX && id[len] == '\0';
 }
 
+// An invalid name is ignored, because it is no reason to keep a service from running.
+static const char *name_of(const struct request *request)
+{
+    const char *name = request_query(request, "name");
+    json_t *text = name != NULL ? json_string(name) : NULL;
+    bool is_valid = abilities_is_text(text, RUNNER_NAME_MAX);
+    json_decref(text);
+    return is_valid ? name : "";
+}
+
 // Returns an error message, or NULL on success.
 static const char *add(struct agent_group *group, const struct request *request,
                        struct stream *stream)
@@ -37,7 +48,8 @@ static const char *add(struct agent_group *group, const struct request *request,
         (end == grace || *end != '\0' || grace_ms < 0 || grace_ms > GRACE_MAX_MS)) {
         return "grace must be 0 to 86400000 ms";
     }
-    const struct runner_options options = {.id = request_query(request, "runner"),
+    const struct runner_options options = {.name = name_of(request),
+                                           .id = request_query(request, "runner"),
                                            .grace_ns = grace_ms * NS_PER_MS,
                                            .is_once = request_query(request, "once") != NULL,
                                            .connection = stream,
@@ -100,4 +112,15 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
     response_error(response, 400,
                    "the body must be {\"id\": ID, \"state\": WORD} (allowed words: started, "
                    "stopped, left, finished, failed)");
+}
+
+void registration_obstacle(struct agent_group *group, const json_t *body, struct response *response)
+{
+    if (json_is_null(body) || abilities_is_text(body, CAUSE_MAX_BYTES)) {
+        runners_set_obstacle(group, json_string_value(body));
+        response->body = strdup("{}");
+    } else {
+        response_error(response, 400, "the body must be null, or one line of up to %d bytes",
+                       CAUSE_MAX_BYTES);
+    }
 }

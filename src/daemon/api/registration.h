@@ -20,4 +20,8 @@ const char *registration_open(struct agent_group *group, const struct request *r
 void registration_report(struct agent_group *group, const struct json_t *body,
                          struct response *response);
 
+// Handles the request that says why a runner cannot register on this host. Has the type control_fn.
+void registration_obstacle(struct agent_group *group, const struct json_t *body,
+                           struct response *response);
+
 #endif

@@ -3,10 +3,12 @@
 // members' announcements and the reports of the local runners, and executes its effects.
 #include "runners.h"
 
+#include "abilities.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "os/clock.h"
 #include "placement/placer.h"
+#include "util/hash.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -19,54 +21,115 @@
 // that other programs send through actor_tell().
 static const char message_prefix[] = "runners:";
 
+struct group_runners {
+    struct placer placer;
+    json_t *abilities;
+    char obstacle[CAUSE_MAX_BYTES + 1];
+};
+
 struct runners {
     struct agent *agent;
     struct runner_table table;
-    void (*send[RUNNERS_MAX])(void *connection, const char *json); // for each entry of the table
-    struct placer *placers[GROUPS_MAX];                            // NULL while not in the group
+    struct {
+        void (*send)(void *connection, const char *json);
+        char name[RUNNER_NAME_MAX + 1];
+    } clients[RUNNERS_MAX];                   // for each entry of the table
+    struct group_runners *groups[GROUPS_MAX]; // NULL while not in the group
     uv_timer_t timer;
 };
 
+static struct group_runners *state_of(const struct agent_group *group)
+{
+    return group->agent->runners->groups[group->number];
+}
+
 static struct placer *placer_of(const struct agent_group *group)
 {
-    return group->agent->runners->placers[group->number];
+    return state_of(group) != NULL ? &state_of(group)->placer : NULL;
+}
+
+// Returns a new array with the names of the group's connected runners.
+static json_t *names_of(const struct agent_group *group)
+{
+    const struct runners *runners = group->agent->runners;
+    json_t *names = json_array();
+    for (int i = -1; (i = runner_table_next(&runners->table, group->settings->name, i)) >= 0;) {
+        const struct runner_entry *item = &runners->table.list[i];
+        if (item->connection != NULL && !item->is_once && !item->is_unresponsive &&
+            runners->clients[i].name[0] != '\0') {
+            json_array_append_new(names, json_string(runners->clients[i].name));
+        }
+    }
+    return names;
+}
+
+// Returns why this node cannot run its service, or NULL. A check is not named, because its command
+// may contain a secret.
+static const char *cause_of(const struct agent_group *group)
+{
+    const struct group_runners *state = state_of(group);
+    if (state == NULL) {
+        return NULL;
+    }
+    if (state->obstacle[0] != '\0') {
+        return state->obstacle;
+    }
+    return state->placer.placement.runners == 0 || agent_group_is_enabled(group) ? NULL
+           : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0                ? "it is disabled"
+           : (group->disable_reasons & DISABLED_BY_HEALTH) != 0 ? "a health check fails there"
+                                                                : "its agent is stopping";
 }
 
 // The result points to `leader`, which receives the leader's name.
 static struct group_view view_of(const struct agent_group *group, char leader[static 65])
 {
     struct actor_params params = {0};
+    const char *cause = cause_of(group);
     actor_params(group->actor, &params);
     if (actor_steady_leader(group->actor, leader, 65) <= 0) {
         leader[0] = '\0';
     }
-    return (struct group_view){.name = group->settings->name,
-                               .now_ns = clock_boottime_ns(),
-                               .gap_ns = params.gap_ns,
-                               .cycle_ns = params.cycle_ns,
-                               .election_ns =
-                                   group->settings->is_strict ? group->settings->election_ns : 0,
-                               .is_steady = group->is_steady,
-                               .is_enabled = agent_group_is_enabled(group),
-                               .retains_lease = group->retains_lease,
-                               .prefer = actor_config_prefer(group->settings->config),
-                               .leader = leader};
+    return (struct group_view){
+        .name = group->settings->name,
+        .node = actor_link_name(group->agent->link),
+        .now_ns = clock_boottime_ns(),
+        .gap_ns = params.gap_ns,
+        .cycle_ns = params.cycle_ns,
+        .election_ns = group->settings->is_strict ? group->settings->election_ns : 0,
+        .is_steady = group->is_steady,
+        .is_enabled = agent_group_is_enabled(group),
+        .retains_lease = group->retains_lease,
+        .prefer = actor_config_prefer(group->settings->config),
+        .leader = leader,
+        .cause = cause != NULL ? fnv1a(FNV1A_BASIS, cause, strlen(cause)) : 0};
 }
 
 // --- Steps and their effects ---------------------------------------------------------------------
 
+// Names, and then the cause, are left out if the message would not fit into a packet.
 static void announce(const struct agent_group *group, const struct announcement *status)
 {
-    char text[160];
-    int len =
-        snprintf(text, sizeof text, "%s{\"count\":%d,\"prefer\":%d,\"backoff\":%d,\"for\":%d}",
-                 message_prefix, status->count, status->prefer, status->backoff_ms, status->for_ms);
-    actor_tell(group->actor, text, (size_t)len);
+    char text[1024];
+    size_t skip = sizeof message_prefix - 1, len = 0;
+    size_t room = MAX(MIN(sizeof text, actor_tell_max(group->actor)), skip) - skip;
+    json_t *message = json_pack("{s:i, s:i, s:i, s:i, s:s*, s:s*, s:o}", "count", status->count,
+                                "prefer", status->prefer, "backoff", status->backoff_ms, "for",
+                                status->for_ms, "ask", status->asks ? status->asked : NULL, "cause",
+                                cause_of(group), "names", names_of(group));
+    json_t *names = json_object_get(message, "names");
+    memcpy(text, message_prefix, skip);
+    while ((len = json_dumpb(message, text + skip, room, JSON_COMPACT)) > room &&
+           (json_array_remove(names, 0) == 0 || json_object_del(message, "cause") == 0)) {
+    }
+    if (len > 0 && len <= room) {
+        actor_tell(group->actor, text, skip + len);
+    }
+    json_decref(message);
 }
 
-static void step(const struct agent_group *group, struct placer_input input);
+static void step(struct agent_group *group, struct placer_input input);
 
-static void hand_over(const struct agent_group *group, const char *node, const char *cause)
+static void hand_over(struct agent_group *group, const char *node, const char *cause)
 {
     bool is_named = node[0] != '\0';
     bool is_accepted = actor_hand_over_steady(group->actor, is_named ? node : NULL) == ACTOR_OK;
@@ -78,7 +141,7 @@ static void hand_over(const struct agent_group *group, const char *node, const c
          (struct placer_input){is_accepted ? PLACER_ACCEPTED : PLACER_REFUSED, .node = node});
 }
 
-static void step(const struct agent_group *group, struct placer_input input)
+static void step(struct agent_group *group, struct placer_input input)
 {
     struct runner_table *table = &group->agent->runners->table;
     char leader[65];
@@ -121,7 +184,7 @@ static void review(uv_timer_t *timer)
 
 // Passes on an input without effects. The review that it may ask for runs from a timer, so that it
 // does not run inside a callback of the library.
-static void notify(const struct agent_group *group, struct placer_input input)
+static void notify(struct agent_group *group, struct placer_input input)
 {
     uv_timer_t *timer = &group->agent->runners->timer;
     if (placer_of(group) == NULL) {
@@ -148,6 +211,38 @@ bool runners_would_strand(const struct agent_group *group, const char *node)
     return placer != NULL && placement_would_strand(&placer->placement, node, clock_boottime_ns());
 }
 
+void runners_explain(const struct agent_group *group, const char *node, char *text, size_t size)
+{
+    json_t *names = names_of(group);
+    abilities_explain(state_of(group)->abilities, node, names, text, size);
+    json_decref(names);
+}
+
+bool runners_hand_over(const struct agent_group *group)
+{
+    const char *node = NULL;
+    uint32_t tried = 0;
+    while ((node = placement_next_substitute(&placer_of(group)->placement, &tried,
+                                             clock_boottime_ns())) != NULL &&
+           actor_hand_over_steady(group->actor, node) != ACTOR_OK) {
+    }
+    return node != NULL;
+}
+
+json_t *runners_of_members(const struct agent_group *group)
+{
+    return state_of(group) != NULL ? json_deep_copy(state_of(group)->abilities) : json_object();
+}
+
+void runners_set_obstacle(struct agent_group *group, const char *cause)
+{
+    struct group_runners *state = state_of(group);
+    if (state != NULL) {
+        snprintf(state->obstacle, sizeof state->obstacle, "%s", cause != NULL ? cause : "");
+        notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+    }
+}
+
 bool runners_await_successor(struct agent_group *group)
 {
     char leader[65];
@@ -169,9 +264,11 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
     if (index < 0) {
         return false;
     }
-    runners->send[index] = options->send;
+    runners->clients[index].send = options->send;
+    snprintf(runners->clients[index].name, sizeof runners->clients[index].name, "%s",
+             options->name);
     agent_group_retain_lease(group);
-    notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+    runners_set_obstacle(group, NULL);
     return true;
 }
 
@@ -182,7 +279,7 @@ void runners_disconnect(struct agent *agent, const void *connection)
         if (item->connection != connection) {
             continue;
         }
-        const struct agent_group *group = agent_find_group(agent, item->group);
+        struct agent_group *group = agent_find_group(agent, item->group);
         if (group == NULL) {
             runner_table_disconnect(item, NULL);
             continue;
@@ -229,6 +326,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 {
     (void)self;
     (void)json;
+    if (event->type == ACTOR_EVENT_LEAVE && state_of(group) != NULL) {
+        json_object_del(state_of(group)->abilities, event->member);
+    }
     notify(group, (struct placer_input){input_type_of(event->type), .node = event->member,
                                         .epoch = event->epoch, .until_ns = event->until_ns});
 }
@@ -248,10 +348,16 @@ static void on_message(void *self, struct agent_group *group, const char *sender
         return;
     }
     json_t *json = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
-    const struct announcement status = {.count = number_of(json, "count"),
-                                        .prefer = number_of(json, "prefer"),
-                                        .backoff_ms = number_of(json, "backoff"),
-                                        .for_ms = number_of(json, "for")};
+    const char *asked = json_string_value(json_object_get(json, "ask"));
+    struct announcement status = {.count = number_of(json, "count"),
+                                  .prefer = number_of(json, "prefer"),
+                                  .backoff_ms = number_of(json, "backoff"),
+                                  .for_ms = number_of(json, "for"),
+                                  .asks = asked != NULL};
+    snprintf(status.asked, sizeof status.asked, "%s", asked != NULL ? asked : "");
+    if (state_of(group) != NULL) {
+        abilities_update(state_of(group)->abilities, sender, status.count, json);
+    }
     json_decref(json);
     notify(group,
            (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
@@ -272,7 +378,7 @@ static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
                                   (double)stop_ns / 1e9);
         char *text = json_dumps(event, 0);
         if (text != NULL) {
-            runners->send[i](item->connection, text);
+            runners->clients[i].send(item->connection, text);
         }
         free(text);
         json_decref(event);
@@ -288,13 +394,15 @@ static bool is_stopping(const void *self, const struct agent_group *group)
 static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct runners *runners = self;
-    struct placer *placer = malloc(sizeof *placer);
-    runners->placers[group->number] = placer;
-    if (placer == NULL) {
+    struct group_runners *state = calloc(1, sizeof *state);
+    runners->groups[group->number] = state;
+    if (state == NULL) {
         *has_memory = false;
         return;
     }
-    placer_init(placer);
+    placer_init(&state->placer);
+    state->abilities = json_object();
+    *has_memory &= state->abilities != NULL;
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group);
     }
@@ -303,8 +411,11 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
 static void on_part(void *self, struct agent_group *group)
 {
     struct runners *runners = self;
-    free(runners->placers[group->number]);
-    runners->placers[group->number] = NULL;
+    if (state_of(group) != NULL) {
+        json_decref(state_of(group)->abilities);
+    }
+    free(state_of(group));
+    runners->groups[group->number] = NULL;
 }
 
 static enum status open_runners(struct agent *agent, void **self)

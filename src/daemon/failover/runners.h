@@ -8,7 +8,10 @@
 #include "daemon/agent/module.h"
 #include "placement/runner_table.h"
 
+#include <jansson.h>
+
 struct runner_options {
+    const char *name; // up to RUNNER_NAME_MAX bytes of UTF-8; "": none
     const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
     int64_t grace_ns; // time for the command to stop; negative: the maximum latency (--gap)
     bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
@@ -36,7 +39,21 @@ int runners_count(const struct agent_group *group);
 // times the maximum message latency at most.
 bool runners_await_successor(struct agent_group *group);
 
-// Whether a hand-over to `node` would stop a command that works here and cannot start there.
+// Records why a runner cannot register on this host, until one does. NULL: no such obstacle.
+void runners_set_obstacle(struct agent_group *group, const char *cause);
+
+// Returns a new object with the other members' `runners`, their `names` and `cause`.
+json_t *runners_of_members(const struct agent_group *group);
+
+// Whether a hand-over to `node`, or with "" to any candidate, could stop a command that works here
+// and cannot start there.
 bool runners_would_strand(const struct agent_group *group, const char *node);
+
+// Writes why `node` cannot run everything that runs here.
+void runners_explain(const struct agent_group *group, const char *node, char *text, size_t size);
+
+// Hands the steady role to the best member that can run everything that runs here. Returns false if
+// there is none.
+bool runners_hand_over(const struct agent_group *group);
 
 #endif

@@ -17,7 +17,7 @@ enum { POLL_MS = 10 }; // while anything waits
 
 struct member {
     struct member *next;
-    char id[RUNNER_ID_MAX + 1], group[65];
+    char id[RUNNER_ID_MAX + 1], name[RUNNER_NAME_MAX + 1], group[65];
     struct runner_options options;
     enum runner_order order;
     bool has_started; // it has confirmed its start, and not yet its stop
@@ -138,7 +138,9 @@ void holds_add(struct agent_group *group, const struct runner_options *options,
         .next = holds->members, .options = *options, .order = order, .is_active = group->is_steady};
     snprintf(member->id, sizeof member->id, "%s", options->id);
     snprintf(member->group, sizeof member->group, "%s", group->settings->name);
+    snprintf(member->name, sizeof member->name, "%s", options->name);
     member->options.id = member->id;
+    member->options.name = member->name;
     holds->members = member;
     review(group, false);
 }

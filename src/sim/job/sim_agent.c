@@ -15,6 +15,7 @@ static struct group_view view_of(const struct host *host)
     const struct sim_agent *agent = &host->agent;
     const struct fleet *fleet = host->fleet;
     return (struct group_view){.name = JOB_GROUP,
+                               .node = job_host_name(host->number),
                                .now_ns = fleet->now_ns,
                                .gap_ns = fleet->config.gap_ns,
                                .cycle_ns = fleet->config.cycle_ns,
@@ -128,10 +129,16 @@ static void take_report(struct host *host, const struct mail *mail)
 void sim_agent_hand_over(struct host *host, int successor)
 {
     struct job_election *election = host->fleet->election;
-    if (successor == NO_HOST ||
-        !placement_would_strand(&host->agent.placer.placement, job_host_name(successor),
-                                host->fleet->now_ns)) {
+    const struct placement *placement = &host->agent.placer.placement;
+    int64_t now_ns = host->fleet->now_ns;
+    if (!placement_would_strand(placement, job_host_name(successor), now_ns)) {
         election->hand_over(election, host->number, successor);
+    } else if (successor == NO_HOST) {
+        const char *node = NULL;
+        uint32_t tried = 0;
+        while ((node = placement_next_substitute(placement, &tried, now_ns)) != NULL &&
+               !election->hand_over(election, host->number, host_named(host->fleet, node))) {
+        }
     }
 }
 

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: MIT
+// What the other members have announced about their runners: the names, and why they cannot lead
+// (PROTOCOL.md L10). This only explains the decisions of placement/, which needs just the counts.
+#ifndef DAEMON_FAILOVER_ABILITIES_H
+#define DAEMON_FAILOVER_ABILITIES_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+enum { CAUSE_MAX_BYTES = 200 };
+
+// Whether `text` is a string of 1 to `max_bytes` bytes without control characters.
+bool abilities_is_text(const json_t *text, size_t max_bytes);
+
+// Records a member's announcement in the object `abilities`, which has a limited size.
+void abilities_update(json_t *abilities, const char *node, int runners, const json_t *announcement);
+
+// Writes why `node` cannot run all runners in the array `names`.
+void abilities_explain(const json_t *abilities, const char *node, const json_t *names, char *text,
+                       size_t size);
+
+#endif
