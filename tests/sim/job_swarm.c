@@ -19,13 +19,15 @@ enum { WORLDS = 500 };
 
 static const struct kind {
     const char *name;
-    bool has_acks, has_presence, is_strict;
+    bool has_acks, has_presence, is_strict, is_declared;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
     {.name = "broker", .has_acks = true, .has_presence = true},
     {.name = "slot", .has_acks = true, .has_presence = true, .takeover = TAKEOVER_SLOT},
     {.name = "strict", .is_strict = true},
+    {.name = "service-udp", .is_declared = true},
+    {.name = "service-broker", .has_acks = true, .has_presence = true, .is_declared = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
@@ -59,6 +61,7 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
                                 .has_acks = kind->has_acks,
                                 .has_presence = kind->has_presence,
                                 .takeover = kind->takeover,
+                                .is_declared = kind->is_declared,
                                 .election_ns = NS_PER_S,
                                 .trace = trace};
     if (prng_below(&prng, 3) == 0) {

@@ -205,6 +205,7 @@ static struct fleet_config draw_fleet(struct episode *e)
                                   .cycle_ns = plan->params.cycle_ns,
                                   .election_ns = plan->strict != NULL ? plan->election_ns : 0,
                                   .prefer = {plan->has_preemption ? 50 : 0},
+                                  .is_declared = plan->is_declared,
                                   .watch = job_referee_observe,
                                   .trace = plan->trace};
     config.grace_ns = draw_below(e, 2) == 0 ? -1 : 4 * gap_ns;

@@ -15,6 +15,7 @@ struct episode_plan {
     bool has_presence; // the transport sends presence notifications
     enum takeover takeover;
     bool has_preemption; // the first host has the highest priority, and `preempt`
+    bool is_declared;    // as in struct fleet_config
     // A strict group's election model, which the episode frees; NULL: the engine's lease.
     struct job_election *strict;
     int64_t election_ns;

@@ -179,7 +179,7 @@ static bool has_target(const struct host *host, enum fault fault)
     case FAULT_SUSPEND:
         return is_awake && host->runner.is_running;
     case FAULT_CRASH:
-        return is_awake && host->supervisor.is_busy;
+        return is_awake && host->task.runs_job;
     case FAULT_POWER:
     case FAULT_PAUSE:
     case FAULT_DISABLE:
@@ -199,7 +199,7 @@ static void cut_power(struct host *host)
         sim_agent_end(host, ELECTION_POWER_OFF);
     }
     if (host->supervisor.is_busy) {
-        sim_command_exit(host);
+        sim_supervisor_end_task(host);
     }
     sim_runner_kill(host);
     host->fault_until_ns[FAULT_PAUSE] = host->runner_due_ns = 0;
@@ -209,7 +209,7 @@ static void begin_fault(struct host *host, enum fault fault)
 {
     if (fault == FAULT_POWER) {
         cut_power(host);
-    } else if (fault == FAULT_PAUSE && host->supervisor.is_busy && !host->is_paused) {
+    } else if (fault == FAULT_PAUSE && host->task.runs_job && !host->is_paused) {
         host->is_paused = true;
         host_emit(host, (struct job_event){.type = JOB_PAUSED});
     } else if (fault == FAULT_KILL_AGENT) {
@@ -221,7 +221,7 @@ static void begin_fault(struct host *host, enum fault fault)
     } else if (fault == FAULT_STOP_RUNNER) {
         host->runner.control.is_leaving = true;
     } else if (fault == FAULT_CRASH) {
-        sim_command_exit(host);
+        sim_task_kill_job(host);
     }
 }
 
@@ -265,7 +265,7 @@ bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host)
 
 bool fleet_runs_job(const struct fleet *fleet, int host)
 {
-    return fleet->hosts[host].supervisor.is_busy && !fleet->hosts[host].is_paused;
+    return fleet->hosts[host].task.runs_job && !fleet->hosts[host].is_paused;
 }
 
 int fleet_job_host(const struct fleet *fleet)

@@ -58,7 +58,8 @@ struct fleet_config {
     int64_t gap_ns, cycle_ns;
     int64_t election_ns; // of a strict group; otherwise 0
     int prefer[JOB_HOSTS_MAX];
-    int64_t grace_ns;   // `actorctl run --grace`; negative: the gap
+    bool is_declared;   // the job is part of a service under `actorctl serve`
+    int64_t grace_ns;   // `actorctl run --grace`, or the service's; negative: the gap
     int64_t stop_ns;    // from SIGTERM to the command's exit
     int64_t restart_ns; // the service manager's delay before it restarts a runner
     void (*watch)(void *context, const struct job_event *event);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-// The state of a simulated host, shared by fleet.c, sim_agent.c and sim_runner.c.
+// The state of a simulated host, shared by fleet.c and the files sim_*.c.
 #ifndef SIM_JOB_JOB_HOST_H
 #define SIM_JOB_JOB_HOST_H
 
 #include "ctl/run/role.h"
+#include "ctl/service/sequence.h"
 #include "fleet.h"
 
 #include <stddef.h>
@@ -66,13 +67,20 @@ struct sim_runner {
 
 // The supervisor and the command; see ctl/run/supervisor.c.
 struct sim_supervisor {
-    bool is_busy; // the command is alive
+    bool is_busy; // the task is alive
     struct deadline deadline;
     int64_t limit_ns;
-    int64_t exit_ns; // when the command has exited, or will after its SIGTERM
+    int64_t exit_ns; // when the task has exited
     uint32_t held;   // its copy of the runner's connection; 0: none
     bool is_overdue, was_terminated;
     bool has_report; // the runner has not read REPORT_ENDED yet
+};
+
+struct sim_task {
+    bool runs_job;
+    int64_t exit_ns;          // when the job exits after its SIGTERM, or JOB_NEVER
+    struct sequence sequence; // of a declared service
+    int64_t disk_ns;          // when the action on its OCF resource ends
 };
 
 struct host {
@@ -89,6 +97,7 @@ struct host {
     struct sim_agent agent;
     struct sim_runner runner;
     struct sim_supervisor supervisor;
+    struct sim_task task;
     struct mailbox agent_mail, runner_mail;
 };
 
@@ -119,10 +128,17 @@ void sim_agent_run(struct host *host);
 void sim_agent_hand_over(struct host *host, int successor);
 
 // Defined in sim_runner.c.
+int64_t sim_runner_grace_ns(const struct fleet_config *config);
 void sim_runner_start(struct host *host);
 void sim_runner_kill(struct host *host);
 void sim_runner_run(struct host *host);
 void sim_supervisor_run(struct host *host);
-void sim_command_exit(struct host *host);
+void sim_supervisor_end_task(struct host *host);
+
+// Defined in sim_task.c.
+void sim_task_start(struct host *host);
+void sim_task_stop(struct host *host);
+bool sim_task_run(struct host *host); // returns whether the task has ended
+void sim_task_kill_job(struct host *host);
 
 #endif

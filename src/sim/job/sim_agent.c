@@ -84,7 +84,7 @@ static void add_runner(struct host *host, const struct mail *mail)
     struct sim_agent *agent = &host->agent;
     const struct group_view view = view_of(host);
     struct runner_entry runner = entry_of(mail);
-    runner.grace_ns = host->fleet->config.grace_ns;
+    runner.grace_ns = sim_runner_grace_ns(&host->fleet->config);
     runner.connection = host;
     agent->connection = mail->connection;
     runner_table_add(&agent->table, &view, &runner);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A simulated `actorctl run`: the runner, its supervisor and the command. The decisions are those
+// A simulated `actorctl run` or `serve`: the runner and its supervisor. The decisions are those
 // of ctl/run/role.c and deadline.c; this file stands for the processes and sockets around them.
 #include "job_host.h"
 
@@ -12,18 +12,23 @@
 // The delays between connection attempts, as in ctl/client/subscribe.c.
 #define BACKOFF_MIN_NS (5 * NS_PER_MS)
 #define BACKOFF_MAX_NS (320 * NS_PER_MS)
-#define ACKNOWLEDGE_NS NS_PER_S // as in ctl/run/supervisor.c
+#define ACKNOWLEDGE_NS NS_PER_S      // as in ctl/run/supervisor.c
+#define RETAIN_NS (86400 * NS_PER_S) // as in ctl/service/cmd_serve.c
 
-// --- The supervisor and the command --------------------------------------------------------------
+int64_t sim_runner_grace_ns(const struct fleet_config *config)
+{
+    return config->is_declared ? RETAIN_NS : config->grace_ns;
+}
+
+// --- The supervisor ------------------------------------------------------------------------------
 
 static void terminate(struct host *host)
 {
     struct sim_supervisor *watch = &host->supervisor;
     if (watch->deadline.term_sent_ns == 0) {
         watch->deadline.term_sent_ns = host->fleet->now_ns;
-        watch->exit_ns = host->fleet->now_ns + host->fleet->config.stop_ns;
         watch->was_terminated = true;
-        host_emit(host, (struct job_event){.type = JOB_ENDING});
+        sim_task_stop(host);
     }
 }
 
@@ -34,16 +39,16 @@ static void limit_deadline(struct host *host)
     watch->deadline.until_ns = MIN(watch->deadline.until_ns, watch->limit_ns);
 }
 
-void sim_command_exit(struct host *host)
+void sim_supervisor_end_task(struct host *host)
 {
     struct sim_supervisor *watch = &host->supervisor;
-    watch->is_busy = host->is_paused = false;
+    watch->is_busy = false;
     watch->has_report = true;
     if (watch->is_overdue || !host->runner.is_running) {
         host_close(host, watch->held);
     }
     watch->exit_ns = host->fleet->now_ns;
-    host_emit(host, (struct job_event){.type = JOB_ENDED});
+    sim_task_kill_job(host);
     host_wake_at(host, host->fleet->now_ns);
 }
 
@@ -54,9 +59,8 @@ static void execute_order(struct host *host, const struct order *order, uint32_t
         *watch = (struct sim_supervisor){.is_busy = true,
                                          .deadline = order->deadline,
                                          .limit_ns = JOB_NEVER,
-                                         .exit_ns = JOB_NEVER,
                                          .held = connection};
-        host_emit(host, (struct job_event){.type = JOB_STARTED});
+        sim_task_start(host);
         return;
     }
     if (!watch->is_busy) {
@@ -92,10 +96,10 @@ void sim_supervisor_run(struct host *host)
         watch->is_overdue |= watch->deadline.term_sent_ns == 0;
         terminate(host);
     }
-    if (action == DEADLINE_KILL || now_ns >= watch->exit_ns) {
-        sim_command_exit(host);
+    if (action == DEADLINE_KILL || sim_task_run(host)) {
+        sim_supervisor_end_task(host);
     } else {
-        host_wake_at(host, MIN(next_ns, watch->exit_ns));
+        host_wake_at(host, next_ns);
     }
 }
 
@@ -105,6 +109,9 @@ static void send_orders(struct host *host)
 {
     struct sim_runner *runner = &host->runner;
     struct order order;
+    if (host->fleet->config.is_declared) {
+        runner->control.epoch = runner->role.epoch; // the keeper outlasts a new epoch
+    }
     while ((order = role_control_next(&runner->control, &runner->role, host->fleet->now_ns)).kind !=
            ORDER_NONE) {
         execute_order(host, &order, runner->has_response ? runner->connection : 0);
@@ -240,7 +247,7 @@ void sim_runner_start(struct host *host)
     host->runner = (struct sim_runner){
         .is_running = true,
         .role = {.kind = ROLE_STEADY},
-        .control = {.grace_ns = host->fleet->config.grace_ns},
+        .control = {.grace_ns = sim_runner_grace_ns(&host->fleet->config)},
         .backoff_ns = BACKOFF_MIN_NS,
     };
     host->supervisor = (struct sim_supervisor){0};
