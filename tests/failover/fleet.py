@@ -57,6 +57,7 @@ class Row:
     options: tuple[str, ...] = ()  # of actord; {dir} and {name} are filled in
     advert: float = 0.0  # keepalived's interval
     hooks: bool = False  # the agent's hooks start and stop the job, and there is no runner
+    is_declared: bool = False  # the job is the `exec` of a service under actorctl serve
     second: str = ""  # the transport of --link: udp, unicast, or mqtt2 for a second broker
     broker_on_leader: bool = False  # the first host runs the broker, and leads
 
@@ -244,7 +245,19 @@ class Fleet:
             command[:1] = [*AS_NOBODY, copy_program(build / "actord", copy)]
         member.agent = self.spawn(member.host, command, member.log, member.event_file)
 
+    def start_server(self, member: Member, build: pathlib.Path) -> None:
+        file = self.directory / f"{member.name}.service"
+        grace = "" if self.grace is None else f"grace = {self.grace}"
+        words = ", ".join(map(json.dumps, self.job_command(member)))
+        file.write_text(f"group g {{ service {{ exec = {{ {words} }} {grace} }} }}\n")
+        file.chmod(0o644)
+        command = ["env", f"RUNTIME_DIRECTORY={self.directory}", str(build / "actorctl"), "-s", str(member.socket)]
+        member.runner = self.spawn(member.host, [*command, "serve", "-c", str(file)], member.log)
+
     def start_runner(self, member: Member, build: pathlib.Path) -> None:
+        if self.row.is_declared:
+            self.start_server(member, build)
+            return
         command = [str(build / "actorctl")]
         if self.setup.unprivileged:
             self.expect(f"the socket of {member.name}", FORMING, member.socket.exists)

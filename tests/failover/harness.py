@@ -36,6 +36,7 @@ SAMPLE = (
     "strict/3/frozen",
     "mqtt/2/term",
     "udp/3/crash",
+    "udp-serve/2/crash",
 )
 SAMPLE_PHASES = 4  # the sample stays in the first quarter of a turn, to end sooner
 STAGGER = 0.3  # seconds between the starts of two fleets; only the start needs the CPU

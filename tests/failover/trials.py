@@ -39,6 +39,7 @@ LINK_ROWS = (
     Row("broker-on-leader", "mqtt", (2,), KEY, second="unicast", broker_on_leader=True),
 )
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
+SERVE_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-serve", sizes=(2,), is_declared=True) for row in (UDP, MQTT))
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
 KEEPALIVED = Row("keepalived", "vrrp", advert=1.0)
 KEEPALIVED_FAST = Row("keepalived-fast", "vrrp", advert=0.1)
@@ -150,7 +151,7 @@ def play_loss(fleet: Fleet, _number: int, _count: int) -> Figure:
 def matrix() -> list[Cell]:
     return [
         fault_cell(row, size, fault)
-        for row in (*ROWS, *LINK_ROWS)
+        for row in (*ROWS, *LINK_ROWS, *SERVE_ROWS)
         for size in row.sizes
         for fault in FAULTS
         if fault.applies_to(row)
@@ -161,7 +162,7 @@ def services() -> list[Cell]:
     """The smallest fleet of each row, and for `run` one of three, where the leader has a choice."""
     return [
         fault_cell(row, size, fault)
-        for row in (*ROWS, *HOOK_ROWS)
+        for row in (*ROWS, *HOOK_ROWS, *SERVE_ROWS)
         for size in sorted({row.sizes[0], row.sizes[0] if row.hooks else 3})
         for fault in SERVICE_FAULTS
         if fault.applies_to(row)
