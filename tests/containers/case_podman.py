@@ -74,8 +74,9 @@ def check_move(world: World, fault: Callable[[Pair], object], last_word: str) ->
 
     world.wait("mount and route on the new host only", 10, lambda: all(holds(new)) and not any(holds(old)))
     shell(world, old, '"$DIR/engine" start box; "$DIR/engine" kill box')  # the old host can lead again
-    pair.servers[new].terminate()
-    check(pair.servers[new].wait(deadline(10)) == 0, "actorctl serve has not exited with 0")
+    for name in (old, new):  # in this order, the service does not move again
+        pair.servers[name].terminate()
+        check(pair.servers[name].wait(deadline(10)) == 0, "actorctl serve has not exited with 0")
     return pair
 
 

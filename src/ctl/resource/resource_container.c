@@ -2,6 +2,7 @@
 // An existing Docker or Podman container, controlled through the engine's command line.
 #include "resource.h"
 
+#include "ctl/run/cgroup.h"
 #include "ctl/run/subprocess.h"
 #include "util/time_units.h"
 
@@ -104,7 +105,9 @@ static void init(struct resource *resource)
 static enum resource_status start(struct resource *resource)
 {
     const char *words[] = {resource->container.engine, "start", resource->name, NULL};
-    // With this variable, Podman leaves its monitor in the cgroup of the service, which is killed.
+    // Podman's monitor must survive the kill of this service, to record the container's end. With
+    // this variable, or with cgroups of version 1, Podman leaves it in the caller's cgroup.
+    cgroup_leave();
     unsetenv("INVOCATION_ID");
     return subprocess_run(&(struct subprocess){.words = words}) == 0
                ? inspect(resource)

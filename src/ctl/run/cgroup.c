@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define NAME_PREFIX "/actorctl-"
+
 enum { PATH_BYTES = 2048 };
 
 // Finds the cgroup2 mount point in lines of the form "DEVICE MOUNT_POINT cgroup2 OPTIONS 0 0".
@@ -48,7 +50,7 @@ void cgroup_create(struct cgroup *cgroup)
     if (!find_mount(mount_point) || !find_current(current)) {
         return;
     }
-    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s/actorctl-%d", mount_point,
+    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s" NAME_PREFIX "%d", mount_point,
                        strcmp(current, "/") != 0 ? current : "", (int)getpid());
     if (len < (int)sizeof cgroup->path && mkdir(cgroup->path, 0755) == 0) {
         cgroup->fd = open(cgroup->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -68,6 +70,23 @@ static void write_file(const struct cgroup *cgroup, const char *name, const char
 void cgroup_enter(const struct cgroup *cgroup)
 {
     write_file(cgroup, "cgroup.procs", "0");
+}
+
+void cgroup_leave(void)
+{
+    char mount_point[PATH_BYTES], current[PATH_BYTES];
+    char *name = find_mount(mount_point) && find_current(current) ? strrchr(current, '/') : NULL;
+    if (name == NULL || strncmp(name, NAME_PREFIX, strlen(NAME_PREFIX)) != 0) {
+        return;
+    }
+    struct cgroup parent;
+    *name = '\0';
+    snprintf(parent.path, sizeof parent.path, "%s%s", mount_point, current);
+    parent.fd = open(parent.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (parent.fd >= 0) {
+        cgroup_enter(&parent);
+        close(parent.fd);
+    }
 }
 
 void cgroup_kill(const struct cgroup *cgroup)

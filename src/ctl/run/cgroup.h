@@ -18,6 +18,9 @@ void cgroup_create(struct cgroup *cgroup);
 // Moves this process into the cgroup. Does nothing without a cgroup.
 void cgroup_enter(const struct cgroup *cgroup);
 
+// Moves this process out of a cgroup that cgroup_create() has made, if it is in one.
+void cgroup_leave(void);
+
 // Kills all processes in the cgroup. Does nothing without a cgroup, or before Linux 5.14.
 void cgroup_kill(const struct cgroup *cgroup);
 
