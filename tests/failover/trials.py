@@ -39,7 +39,7 @@ LINK_ROWS = (
     Row("broker-on-leader", "mqtt", (2,), KEY, second="unicast", broker_on_leader=True),
 )
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
-SERVE_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-serve", sizes=(2,), is_declared=True) for row in (UDP, MQTT))
+SERVE_ROWS = (Row("udp-serve", "udp", (2,), is_declared=True), Row("mqtt-serve", "mqtt", (2,), is_declared=True))
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
 KEEPALIVED = Row("keepalived", "vrrp", advert=1.0)
 KEEPALIVED_FAST = Row("keepalived-fast", "vrrp", advert=0.1)

@@ -198,7 +198,7 @@ def serve_watches_the_standby(world: World) -> None:
     pair.servers[pair.second].send_signal(signal.SIGHUP)
     pair.await_runners(pair.second, 0)
     leader = pair.agents[pair.first]
-    world.wait("the cause at the leader", 5, lambda: ask(leader, "status")["groups"][0]["standbys"][pair.second]["cause"])
+    world.wait("the cause", 5, lambda: ask(leader, "status")["groups"][0]["standbys"][pair.second]["cause"])
     done = ctl(leader, "handover", "--steady", pair.second)
     check(done.returncode == 1 and "cannot run (10.78.0.9/24 on eth1: waiting for the device" in done.stderr, done)
     host.ip("link set cable up")
