@@ -185,6 +185,18 @@ def serve_keeps_lease_while_stop_fails(world: World) -> None:
 
 
 @case(seconds=14, timing=STEADY)
+def serve_moves_although_an_unstarted_resource_does_not_stop(world: World) -> None:
+    """An agent with wrong parameters may fail both its start and its stop. Its monitor shows that nothing runs."""
+    pair = Pair(world, ocf("disk"))
+    pair.await_log((pair.first, ["start:disk"], 0))
+    for action in ("start", "stop"):
+        (world.dir / f"{pair.first}.route.{action}").touch()
+    pair.write(pair.first, ocf("disk"), ocf("route"))
+    pair.servers[pair.first].send_signal(signal.SIGHUP)
+    pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
+
+
+@case(seconds=14, timing=STEADY)
 def serve_watches_the_standby(world: World) -> None:
     """A resource that runs on the standby is stopped. A standby whose device is down withdraws its runner."""
     pair = Pair(world, ocf("disk"))

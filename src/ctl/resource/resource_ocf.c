@@ -89,11 +89,20 @@ static enum resource_status monitor(struct resource *resource)
     return code == OCF_SUCCESS || code == OCF_DEGRADED ? RESOURCE_RUNNING : RESOURCE_FAILED;
 }
 
+// Some agents fail to stop a resource that has never started, or that was stopped by hand, so a
+// probe has the last word.
 static enum resource_status stop(struct resource *resource)
 {
     int code = run_agent(resource, "stop", 0);
-    return code == OCF_SUCCESS || (is_refusal(code) && !resource->has_run) ? RESOURCE_STOPPED
-                                                                           : RESOURCE_FAILED;
+    if (code == OCF_SUCCESS || (is_refusal(code) && !resource->has_run)) {
+        return RESOURCE_STOPPED;
+    }
+    int state = run_agent(resource, "monitor", 0);
+    if (state == OCF_NOT_RUNNING || (is_refusal(state) && !resource->has_run)) {
+        return RESOURCE_STOPPED;
+    }
+    return resource_explain(resource, RESOURCE_FAILED, "`%s stop` has returned %d",
+                            resource_text(resource, "path"), code);
 }
 
 // A refusal is normal on a standby, where a device or program may lie on an earlier resource.
