@@ -159,8 +159,8 @@ static void check_addresses(const json_t *resource, const char *where, struct di
         const char *text = json_string_value(json_array_get(list, i));
         if (ip_prefix_parse(&address, text) == NULL && !is_in_subnet(interfaces, &address)) {
             diagnostics_add(errors, where,
-                            "vip %s: no device of this host is in that subnet; correct the "
-                            "address, or set device",
+                            "vip %s: no device of this host is in that subnet with another "
+                            "address; correct the address, or set device",
                             text);
         }
     }

@@ -123,7 +123,7 @@ static const char *hand_over_cause(const struct placement *placement, int64_t no
            : now_ns < placement->backoff_end_ns ? "a command has failed on this node"
            : placement->runners > 0
                ? "another node has a runner that this node lacks"
-               : "no runner (actorctl run, vip or unit) is connected on this node";
+               : "no runner (actorctl serve, run, vip or unit) is connected on this node";
 }
 
 // Requests a hand-over to a better member, if there is one and no hand-over is in progress.

@@ -43,7 +43,8 @@ enum placer_input_type {
     PLACER_ACCEPTED,
     PLACER_REFUSED,
     PLACER_ANNOUNCEMENT,    // fields: node, announcement
-    PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected
+    PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected, or `is_enabled`
+                            // changed
     PLACER_COMMAND_FINISHED,
     PLACER_COMMAND_FAILED,
     // Events of the group.

@@ -383,3 +383,5 @@ def service_follows_all_runners(world: World) -> None:
     check(named.returncode == 1 and "no waiting runner `run sleep`" in named.stderr, named)
     check(unnamed.returncode == 1 and "no other member can run the whole service" in unnamed.stderr, unnamed)
     check(not world.events("unsteady", node=new), "the role has moved")
+    ctl(old, "disable")
+    world.wait("the cause", 3, lambda: "it is disabled" in ctl(new, "handover", "--steady", old.name).stderr)

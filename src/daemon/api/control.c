@@ -53,6 +53,7 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
         response_error(response, CONFLICT, "cannot drain: this group serves the --bloc listener");
     } else {
         agent_group_set_disabled(group, DISABLED_BY_OPERATOR, !json_is_true(body));
+        runners_reconsider(group);
         if (!group->agent->set_drained(group, drained)) {
             response_error(response, 503, "cannot rejoin the group; the agent's log has the cause");
         }

@@ -234,12 +234,17 @@ json_t *runners_of_members(const struct agent_group *group)
     return state_of(group) != NULL ? json_deep_copy(state_of(group)->abilities) : json_object();
 }
 
+void runners_reconsider(struct agent_group *group)
+{
+    notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+}
+
 void runners_set_obstacle(struct agent_group *group, const char *cause)
 {
     struct group_runners *state = state_of(group);
     if (state != NULL) {
         snprintf(state->obstacle, sizeof state->obstacle, "%s", cause != NULL ? cause : "");
-        notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+        runners_reconsider(group);
     }
 }
 

@@ -39,6 +39,10 @@ int runners_count(const struct agent_group *group);
 // times the maximum message latency at most.
 bool runners_await_successor(struct agent_group *group);
 
+// Call when this node has been disabled or enabled, or its health has changed. A follower gets no
+// event for that.
+void runners_reconsider(struct agent_group *group);
+
 // Records why a runner cannot register on this host, until one does. NULL: no such obstacle.
 void runners_set_obstacle(struct agent_group *group, const char *cause);
 

@@ -8,6 +8,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
+#include "daemon/failover/runners.h"
 #include "daemon/http/client.h"
 #include "util/time_units.h"
 
@@ -83,6 +84,7 @@ static void record_result(struct checker *checker, bool has_passed, const char *
                                                    "passes", is_healthy));
         }
         update_group_health(group, checker->health->per_group[group->number]);
+        runners_reconsider(group);
     }
     schedule(checker);
 }

@@ -234,10 +234,12 @@ static void follow_conditions(struct host *host)
     if (agent->is_disabled != (agent->has_departed || host_has(host, FAULT_DISABLE))) {
         agent->is_disabled = !agent->is_disabled;
         host_request(host, agent->is_disabled ? ELECTION_DISABLE : ELECTION_ENABLE);
+        step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
     if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY)) {
         agent->is_unhealthy = !agent->is_unhealthy;
         host_request(host, agent->is_unhealthy ? ELECTION_UNHEALTHY : ELECTION_HEALTHY);
+        step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
     read_mail(host);
 }
