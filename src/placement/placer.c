@@ -151,6 +151,7 @@ static void await_hand_over(struct placer *placer, const struct group_view *grou
 {
     int64_t timeout_ns = group->election_ns != 0 ? group->election_ns : 2 * group->gap_ns;
     placer->move_ns = group->now_ns + 9 * timeout_ns / 8;
+    placer->pending_ns = group->now_ns + 6 * group->gap_ns;
     placement_defer(&placer->placement, node,
                     placer->placement.is_departing ? placer->move_ns
                                                    : group->now_ns + 4 * group->gap_ns);
@@ -200,6 +201,10 @@ static void review(struct placer *placer, struct runner_table *table,
     placer->is_suspended = fx->is_suspended;
     if (placement_is_unsettled(&placer->placement, group->now_ns)) {
         next_ns = MIN(next_ns, group->now_ns + POLL_NS);
+    } else if (group->now_ns < placer->pending_ns && !placer->placement.is_departing) {
+        // The missing runner has returned, and its command must not be stopped for nothing.
+        fx->cancels = true;
+        placer->move_ns = placer->pending_ns = 0;
     }
     if (!group->is_enabled && placer->placement.runners > 0) {
         // No event need follow when this node is enabled, but the leader must learn of its runners.
@@ -214,7 +219,7 @@ static void follow_role(struct placer *placer, struct runner_table *table,
     if (group->is_steady) {
         placer->until_ns = until_ns;
     } else {
-        placer->move_ns = 0;
+        placer->move_ns = placer->pending_ns = 0;
     }
     runner_table_follow_role(table, group, placer->until_ns);
     placement_set_leader(&placer->placement, group->is_steady, group->now_ns);

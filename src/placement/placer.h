@@ -23,6 +23,7 @@ struct placer {
     int64_t until_ns;   // end of this node's last lease as the steady leader
     uint64_t epoch;     // fencing token of the last leader seen; a change means a new leader
     int64_t move_ns;    // a hand-over is in progress until then
+    int64_t pending_ns; // the library may still complete it until then
     int64_t changed_ns; // when a member last joined or left
     int64_t depart_ns;  // a stopping agent waits for a successor until then
     int announced;      // number of local runners, as last announced
@@ -76,6 +77,7 @@ struct placer_effects {
     bool hands_over;
     char successor[65];
     const char *cause; // static text for the log
+    bool cancels;      // withdraw the last hand-over, unless it has taken place
 };
 
 void placer_init(struct placer *placer);

@@ -249,7 +249,8 @@ static void execute(struct cluster_election *self, uint32_t node, enum election_
         return;
     case ELECTION_SUSPEND_PREEMPT:
     case ELECTION_RESUME_PREEMPT:
-        return; // a strict group has no preemption
+    case ELECTION_CANCEL_HAND_OVER:
+        return; // a strict group has neither preemption nor cancellation
     }
 }
 

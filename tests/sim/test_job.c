@@ -209,6 +209,18 @@ START_TEST(hand_over_without_a_name_skips_a_deputy_without_a_runner)
 }
 END_TEST
 
+// The standby has just restarted, so it has not confirmed when the leader's runner returns.
+START_TEST(returning_runner_cancels_the_hand_over)
+{
+    serve(_i, 2, _i % 2);
+    suffer(FAULT_STOP_AGENT, 1, 50 * MS);
+    pass(500 * MS);
+    fleet_inject(fleet, FAULT_KILL_RUNNER, 0, 2500 * MS);
+    expect(1, 3 * S);
+    ck_assert_int_eq(fleet_job_host(fleet), 0);
+}
+END_TEST
+
 START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
 {
     serve(_i, 2, _i % 2);
@@ -304,6 +316,7 @@ int main(void)
         hand_over_to_a_restarted_host_leaves_no_pause,
         hand_over_reaches_a_member_that_was_dropped,
         hand_over_without_a_name_skips_a_deputy_without_a_runner,
+        returning_runner_cancels_the_hand_over,
         rolling_restart_of_a_pair_leaves_no_pause,
         stopping_leader_waits_for_a_standby_that_has_just_left,
         crash_loop_of_the_old_leader_does_not_disturb_its_successor,

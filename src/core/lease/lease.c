@@ -419,8 +419,7 @@ void lease_expire(struct engine *e, struct effects *fx)
         lease_abandon(e, has_slept ? UNTAG_SUSPEND : reason, fx);
     } else if (e->now_ns >= lease->confirm_by_ns) {
         emit_note(fx, NOTE_NO_SUCCESSOR, nodes_name(&e->nodes, lease->successor));
-        lease->successor = NODE_ABSENT;
-        lease->confirm_by_ns = NEVER;
+        lease_cancel_hand_over(e);
     }
     deputy_expire(e, fx);
 }
@@ -438,6 +437,14 @@ void lease_hand_over(struct engine *e, node_id successor)
         lease->confirm_by_ns = e->now_ns + deputy_timeout_ns(e);
         lease->is_extended = false;
         lease->send_ns = e->now_ns;
+    }
+}
+
+void lease_cancel_hand_over(struct engine *e)
+{
+    if (e->lease.confirm_by_ns != NEVER) {
+        e->lease.successor = NODE_ABSENT;
+        e->lease.confirm_by_ns = NEVER;
     }
 }
 

@@ -28,6 +28,9 @@ void lease_retain(struct engine *e, bool retains, struct effects *fx);
 // (rule L5).
 void lease_hand_over(struct engine *e, node_id successor);
 
+// Withdraws a hand-over that the successor has not confirmed yet.
+void lease_cancel_hand_over(struct engine *e);
+
 // Sends a `release` message, which gives up a lease or carries a follower's reply to the leader.
 // The caller may fill in more fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);

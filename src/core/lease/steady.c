@@ -199,6 +199,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         raise_epoch(e, input->number, fx);
     } else if (input->type == INPUT_HAND_OVER_STEADY && steady_may_hand_over(e, input->name)) {
         lease_hand_over(e, find_successor(e, input->name));
+    } else if (input->type == INPUT_HAND_OVER_STEADY && name_equal(input->name, e->config.name)) {
+        lease_cancel_hand_over(e);
     } else if (input->type == INPUT_RETAIN) {
         lease_retain(e, input->number != 0, fx);
     } else if (input->type == INPUT_VOLUNTEER) {

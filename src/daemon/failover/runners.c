@@ -161,6 +161,9 @@ static void step(struct agent_group *group, struct placer_input input)
     if (effects.changes_preemption) {
         agent_group_suspend_preempt(group, PREEMPT_PLACEMENT, effects.is_suspended);
     }
+    if (effects.cancels) {
+        actor_cancel_hand_over(group->actor);
+    }
     if (effects.hands_over) {
         hand_over(group, effects.successor, effects.cause);
     }

@@ -31,6 +31,7 @@ enum election_request {
     ELECTION_RELEASE,
     ELECTION_SUSPEND_PREEMPT,
     ELECTION_RESUME_PREEMPT,
+    ELECTION_CANCEL_HAND_OVER,
 };
 
 // The first member of each election model's state.

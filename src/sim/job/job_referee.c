@@ -222,12 +222,12 @@ static bool names_dead_host(const struct job_referee *r, const struct hit *reque
     return request->fault == FAULT_HAND_OVER && is_dead;
 }
 
-// A connection can fail at any time until the end of a cut. A leader without a runner requests a
-// hand-over until the runner returns, and cannot withdraw that request.
+// A connection can fail at any time until the end of a cut. A strict leader without a runner
+// requests a hand-over until the runner returns, and cannot withdraw that request.
 static int64_t last_effect_ns(const struct job_rules *rules, const struct hit *hit)
 {
     if (hit->fault == FAULT_KILL_RUNNER || hit->fault == FAULT_STOP_RUNNER) {
-        return MAX(hit->until_ns, hit->at_ns + rules->grace_ns);
+        return MAX(rules->is_strict ? hit->until_ns : 0, hit->at_ns + rules->grace_ns);
     }
     return hit->fault == FAULT_CUT || hit->fault == FAULT_SUSPEND ? hit->until_ns : hit->at_ns;
 }

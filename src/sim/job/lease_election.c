@@ -214,6 +214,11 @@ static void request(struct job_election *base, int host, enum election_request w
     case ELECTION_RETAIN:
         world_retain(world, host, true);
         return;
+    case ELECTION_CANCEL_HAND_OVER:
+        world_input(
+            world, host,
+            (struct input){.type = INPUT_HAND_OVER_STEADY, .name = name_of(job_host_name(host))});
+        return;
     case ELECTION_SUSPEND_PREEMPT:
     case ELECTION_RESUME_PREEMPT:
         self->hosts[host].withholds_offers = what == ELECTION_SUSPEND_PREEMPT;

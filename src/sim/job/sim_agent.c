@@ -54,6 +54,10 @@ static void step(struct host *host, struct placer_input input)
     if (fx.changes_preemption) {
         host_request(host, fx.is_suspended ? ELECTION_SUSPEND_PREEMPT : ELECTION_RESUME_PREEMPT);
     }
+    if (fx.cancels) {
+        host_trace(host, "cancels the hand-over", "");
+        host_request(host, ELECTION_CANCEL_HAND_OVER);
+    }
     if (fx.hands_over) {
         bool is_accepted =
             election->hand_over(election, host->number, host_named(host->fleet, fx.successor));
