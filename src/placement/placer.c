@@ -43,10 +43,10 @@ static bool has_news(const struct placer *placer)
 // The leader has forgotten the runners of a member that left, and the member may not know that.
 static void ask_member(struct placer *placer, const char *node)
 {
-    bool is_alone = !placer->asks || strcmp(placer->asked, node) == 0;
+    bool is_alone = placer->asks == 0 || strcmp(placer->asked, node) == 0;
     memset(placer->asked, 0, sizeof placer->asked);
     memcpy(placer->asked, node, is_alone ? MIN(strlen(node), sizeof placer->asked - 1) : 0);
-    placer->asks = true;
+    placer->asks = 2;
     announce_now(placer);
 }
 
@@ -81,9 +81,9 @@ static void announce(struct placer *placer, const struct group_view *group, uint
         .prefer = group->prefer,
         .backoff_ms = (int)(MAX(placer->placement.backoff_end_ns - now_ns, 0) / NS_PER_MS),
         .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
-        .asks = placer->asks};
+        .asks = placer->asks > 0};
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
-    placer->asks &= placer->repeats;
+    placer->asks -= placer->asks > 0;
     placer->announced = count;
     placer->cause = group->cause;
     placer->sent_ns = now_ns;

@@ -28,7 +28,7 @@ struct placer {
     int64_t depart_ns;  // a stopping agent waits for a successor until then
     int announced;      // number of local runners, as last announced
     uint64_t cause;     // as in struct group_view, when it was last announced
-    bool asks;          // for the next announcement
+    int asks;           // so many further announcements ask `asked`
     char asked[65];
     int64_t announce_ns; // when the next announcement is due
     int64_t sent_ns;     // when the last announcement was sent
