@@ -82,9 +82,9 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     wait->end_ns = later(wait->end_ns, e->now_ns + length_ns + (is_deputy ? 0 : e->params.gap_ns));
     wait->is_leader = m->type == MESSAGE_BEAT;
     e->lease_waits.length_ns = length_ns;
-    if (e->now_ns - e->params.gap_ns > wait->gone_ns) {
-        // The sender is alive after all: it sent this message after it was reported as gone
-        // (rule H1).
+    if (e->now_ns - e->params.gap_ns > wait->gone_ns || !nodes_get(&e->nodes, wait->who)->gone) {
+        // The sender is alive after all: it sent this message after it was reported as gone, or it
+        // has returned (rule H1). A node that was stalled reads all that within one gap.
         wait->gone_ns = NEVER;
     }
 }
