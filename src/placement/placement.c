@@ -234,13 +234,19 @@ static bool is_improvement(const struct placement *placement, const struct stand
 }
 
 // A member that has not confirmed a hand-over comes after those that were not asked since, so that
-// dead members cannot keep a live one from being asked. Of two equal members the one that has been
-// known longer comes first, because a member that has just started cannot lead yet.
+// dead members cannot keep a live one from being asked. A newcomer cannot lead yet, so it comes
+// after the others with as many runners. Release 0.3.0 does not say that it is new, so of two equal
+// members the one that has been known longer comes first.
 static bool is_asked_before(const struct standby *a, const struct standby *b, int64_t now_ns)
 {
-    return a->retry_ns != b->retry_ns
-               ? a->retry_ns < b->retry_ns
-               : precedes(a, b, now_ns) || (!precedes(b, a, now_ns) && a->known_ns < b->known_ns);
+    bool is_new = now_ns < a->new_until_ns;
+    if (a->retry_ns != b->retry_ns) {
+        return a->retry_ns < b->retry_ns;
+    }
+    if (a->runners == b->runners && is_new != (now_ns < b->new_until_ns)) {
+        return !is_new;
+    }
+    return precedes(a, b, now_ns) || (!precedes(b, a, now_ns) && a->known_ns < b->known_ns);
 }
 
 struct standby *placement_successor(struct placement *placement, int64_t now_ns)

@@ -19,6 +19,7 @@ struct standby {
     int64_t backoff_end_ns; // the member's command has failed: others are preferred until then
     int64_t expires_ns;     // when this entry expires, unless the member reports again
     int64_t known_ns;       // when the member first reported that it can run the service
+    int64_t new_until_ns;   // the member has just connected, and may be unable to lead until then
     int64_t raised_ns;      // when `runners` last grew
     int64_t retry_ns;       // the earliest time to offer this member the leadership again
 };

@@ -81,7 +81,7 @@ static void announce(struct placer *placer, const struct group_view *group, uint
         .prefer = group->prefer,
         .backoff_ms = (int)(MAX(placer->placement.backoff_end_ns - now_ns, 0) / NS_PER_MS),
         .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
-        .asks = placer->asks > 0};
+        .is_new = now_ns<placer->linked_ns + 3 * group->gap_ns, .asks = placer->asks> 0};
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
     placer->asks -= placer->asks > 0;
     placer->announced = count;
@@ -100,7 +100,9 @@ static void receive_announcement(struct placer *placer, const struct group_view 
     struct standby standby = {.runners = heard->count,
                               .prefer = heard->prefer,
                               .backoff_end_ns = group->now_ns + heard->backoff_ms * NS_PER_MS,
-                              .expires_ns = group->now_ns + heard->for_ms * NS_PER_MS};
+                              .expires_ns = group->now_ns + heard->for_ms * NS_PER_MS,
+                              .new_until_ns =
+                                  heard->is_new ? group->now_ns + 3 * group->gap_ns : 0};
     memcpy(standby.node, input->node, MIN(strlen(input->node), sizeof standby.node - 1));
     bool had_runners = leader_has_runners(placer, group);
     placement_update_standby(&placer->placement, &standby, group->now_ns);
@@ -244,6 +246,8 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         } else {
             placer->changed_ns = group->now_ns; // the member may be restarting
         }
+    } else if (event->type == PLACER_LINK_UP) {
+        placer->linked_ns = group->now_ns;
     } else if (event->type == PLACER_JOIN) {
         placer->changed_ns = group->now_ns;
         if (group->is_steady && placer->announced > 0) {

@@ -13,8 +13,9 @@ enum { ANNOUNCEMENT_NUMBER_MAX = 2000000000 };
 // The part of a `runners:` message that affects decisions.
 struct announcement {
     int count, prefer, backoff_ms, for_ms; // each from 0 to ANNOUNCEMENT_NUMBER_MAX
-    bool asks;                             // `asked` is to announce its runners again
-    char asked[65];                        // "": every member
+    bool is_new;    // the sender has connected so recently that it cannot lead yet
+    bool asks;      // `asked` is to announce its runners again
+    char asked[65]; // "": every member
 };
 
 struct placer {
@@ -25,6 +26,7 @@ struct placer {
     int64_t move_ns;    // a hand-over is in progress until then
     int64_t pending_ns; // the library may still complete it until then
     int64_t changed_ns; // when a member last joined or left
+    int64_t linked_ns;  // when this node last connected
     int64_t depart_ns;  // a stopping agent waits for a successor until then
     int announced;      // number of local runners, as last announced
     uint64_t cause;     // as in struct group_view, when it was last announced

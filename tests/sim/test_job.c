@@ -221,6 +221,18 @@ START_TEST(returning_runner_cancels_the_hand_over)
 }
 END_TEST
 
+// On UDP the leader sees neither a leave nor a join.
+START_TEST(failed_leader_passes_over_a_standby_that_has_restarted)
+{
+    serve(_i, 3, false);
+    suffer(FAULT_KILL_AGENT, 1, 50 * MS);
+    pass(500 * MS);
+    fleet_inject(fleet, FAULT_CRASH, 0, 0);
+    expect(1, 300 * MS);
+    ck_assert_int_eq(fleet_job_host(fleet), 2);
+}
+END_TEST
+
 START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
 {
     serve(_i, 2, _i % 2);
@@ -317,6 +329,7 @@ int main(void)
         hand_over_reaches_a_member_that_was_dropped,
         hand_over_without_a_name_skips_a_deputy_without_a_runner,
         returning_runner_cancels_the_hand_over,
+        failed_leader_passes_over_a_standby_that_has_restarted,
         rolling_restart_of_a_pair_leaves_no_pause,
         stopping_leader_waits_for_a_standby_that_has_just_left,
         crash_loop_of_the_old_leader_does_not_disturb_its_successor,

@@ -117,6 +117,9 @@ static void announce(const struct agent_group *group, const struct announcement 
                                 status->for_ms, "ask", status->asks ? status->asked : NULL, "cause",
                                 cause_of(group), "names", names_of(group));
     json_t *names = json_object_get(message, "names");
+    if (status->is_new) {
+        json_object_set_new(message, "new", json_true());
+    }
     memcpy(text, message_prefix, skip);
     while ((len = json_dumpb(message, text + skip, room, JSON_COMPACT)) > room &&
            (json_array_remove(names, 0) == 0 || json_object_del(message, "cause") == 0)) {
@@ -361,6 +364,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
                                   .prefer = number_of(json, "prefer"),
                                   .backoff_ms = number_of(json, "backoff"),
                                   .for_ms = number_of(json, "for"),
+                                  .is_new = json_is_true(json_object_get(json, "new")),
                                   .asks = asked != NULL};
     snprintf(status.asked, sizeof status.asked, "%s", asked != NULL ? asked : "");
     if (state_of(group) != NULL) {
