@@ -148,10 +148,14 @@ static void seek_successor(struct placer *placer, const struct group_view *group
 
 // The next attempt waits until the library has given up on this one, which it does if the successor
 // does not answer within 2.125 gap (rule L5), or in a strict group within an election timeout (rule
-// Q25).
+// Q25). A leader that has just been elected tries the next member sooner, because its first choice
+// may have failed together with the previous leader.
 static void await_hand_over(struct placer *placer, const struct group_view *group, const char *node)
 {
-    int64_t timeout_ns = group->election_ns != 0 ? group->election_ns : 2 * group->gap_ns;
+    bool is_elected = group->now_ns < placer->led_ns + group->gap_ns / 4;
+    int64_t timeout_ns = group->election_ns != 0 ? group->election_ns
+                         : is_elected            ? group->gap_ns / 3
+                                                 : 2 * group->gap_ns;
     placer->move_ns = group->now_ns + 9 * timeout_ns / 8;
     placer->pending_ns = group->now_ns + 6 * group->gap_ns;
     placement_defer(&placer->placement, node,
@@ -219,6 +223,7 @@ static void follow_role(struct placer *placer, struct runner_table *table,
                         const struct group_view *group, int64_t until_ns)
 {
     if (group->is_steady) {
+        placer->led_ns = placer->placement.is_leader ? placer->led_ns : group->now_ns;
         placer->until_ns = until_ns;
     } else {
         placer->move_ns = placer->pending_ns = 0;

@@ -23,6 +23,7 @@ struct placer {
     int64_t review_ns;  // the deadline: when PLACER_REVIEW is due; 0: at once
     int64_t until_ns;   // end of this node's last lease as the steady leader
     uint64_t epoch;     // fencing token of the last leader seen; a change means a new leader
+    int64_t led_ns;     // when this node last became the steady leader
     int64_t move_ns;    // a hand-over is in progress until then
     int64_t pending_ns; // the library may still complete it until then
     int64_t changed_ns; // when a member last joined or left

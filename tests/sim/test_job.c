@@ -233,6 +233,18 @@ START_TEST(failed_leader_passes_over_a_standby_that_has_restarted)
 }
 END_TEST
 
+START_TEST(elected_host_without_a_runner_passes_over_a_dead_standby)
+{
+    serve(_i, 4, false);
+    fleet_inject(fleet, FAULT_STOP_RUNNER, 1, FOR_GOOD);
+    pass(10 * S);
+    fleet_inject(fleet, FAULT_POWER, 0, FOR_GOOD);
+    fleet_inject(fleet, FAULT_POWER, 2, FOR_GOOD);
+    expect(1, SILENT_NS);
+    ck_assert_int_eq(fleet_job_host(fleet), 3);
+}
+END_TEST
+
 START_TEST(rolling_restart_of_a_pair_leaves_no_pause)
 {
     serve(_i, 2, _i % 2);
@@ -330,6 +342,7 @@ int main(void)
         hand_over_without_a_name_skips_a_deputy_without_a_runner,
         returning_runner_cancels_the_hand_over,
         failed_leader_passes_over_a_standby_that_has_restarted,
+        elected_host_without_a_runner_passes_over_a_dead_standby,
         rolling_restart_of_a_pair_leaves_no_pause,
         stopping_leader_waits_for_a_standby_that_has_just_left,
         crash_loop_of_the_old_leader_does_not_disturb_its_successor,
