@@ -93,6 +93,14 @@ static void announce(struct placer *placer, const struct group_view *group, uint
     placer->repeats = false;
 }
 
+// The next attempt waits until the library has given up on a hand-over, which it does if the
+// successor does not answer within 2.125 gap (rule L5), or in a strict group within an election
+// timeout (rule Q25).
+static int64_t hand_over_ns(const struct group_view *group)
+{
+    return 9 * (group->election_ns != 0 ? group->election_ns : 2 * group->gap_ns) / 8;
+}
+
 static void receive_announcement(struct placer *placer, const struct group_view *group,
                                  const struct placer_input *input)
 {
@@ -104,6 +112,11 @@ static void receive_announcement(struct placer *placer, const struct group_view 
                               .new_until_ns =
                                   heard->is_new ? group->now_ns + 3 * group->gap_ns : 0};
     memcpy(standby.node, input->node, MIN(strlen(input->node), sizeof standby.node - 1));
+    placer->is_elected = false;
+    if (group->now_ns < placer->move_ns && strcmp(input->node, placer->successor) == 0) {
+        placer->move_ns = group->now_ns + hand_over_ns(group);
+        placer->successor[0] = '\0';
+    }
     bool had_runners = leader_has_runners(placer, group);
     placement_update_standby(&placer->placement, &standby, group->now_ns);
     if (had_runners && !leader_has_runners(placer, group) && placer->announced > 0) {
@@ -146,17 +159,15 @@ static void seek_successor(struct placer *placer, const struct group_view *group
     }
 }
 
-// The next attempt waits until the library has given up on this one, which it does if the successor
-// does not answer within 2.125 gap (rule L5), or in a strict group within an election timeout (rule
-// Q25). A leader that has just been elected tries the next member sooner, because its first choice
-// may have failed together with the previous leader.
+// A new leader tries the next member early unless its first choice announces itself, because that
+// one may have failed together with the previous leader.
 static void await_hand_over(struct placer *placer, const struct group_view *group, const char *node)
 {
-    bool is_elected = group->now_ns < placer->led_ns + group->gap_ns / 4;
-    int64_t timeout_ns = group->election_ns != 0 ? group->election_ns
-                         : is_elected            ? group->gap_ns / 3
-                                                 : 2 * group->gap_ns;
-    placer->move_ns = group->now_ns + 9 * timeout_ns / 8;
+    bool is_doubtful = placer->is_elected && group->election_ns == 0;
+    placer->move_ns = group->now_ns + (is_doubtful ? group->gap_ns / 3 : hand_over_ns(group));
+    memset(placer->successor, 0, sizeof placer->successor);
+    memcpy(placer->successor, node,
+           is_doubtful ? MIN(strlen(node), sizeof placer->successor - 1) : 0);
     placer->pending_ns = group->now_ns + 6 * group->gap_ns;
     placement_defer(&placer->placement, node,
                     placer->placement.is_departing ? placer->move_ns
@@ -223,7 +234,7 @@ static void follow_role(struct placer *placer, struct runner_table *table,
                         const struct group_view *group, int64_t until_ns)
 {
     if (group->is_steady) {
-        placer->led_ns = placer->placement.is_leader ? placer->led_ns : group->now_ns;
+        placer->is_elected |= !placer->placement.is_leader;
         placer->until_ns = until_ns;
     } else {
         placer->move_ns = placer->pending_ns = 0;
