@@ -84,11 +84,12 @@ static int64_t reach_ns(const struct job_rules *rules)
 }
 
 // Whether a fault is a stall or blackout that the job must outlast, because no other fault is near
-// it. The leader needs a lease and 2.125 gap to replace a dead deputy (rule L11).
+// it. The leader needs a lease, a heartbeat interval and 2.125 gap to replace a dead deputy (rule
+// L11).
 static bool is_tolerated(const struct job_referee *r, const struct hit *hit)
 {
     const struct job_rules *rules = &r->rules;
-    int64_t quiet_ns = rules->lease_ns + 17 * rules->gap_ns / 8;
+    int64_t quiet_ns = rules->lease_ns * 23 / 20 + 17 * rules->gap_ns / 8;
     bool is_short = hit->until_ns - hit->at_ns <= rules->tolerated_ns &&
                     (hit->fault == FAULT_STALL || hit->fault == FAULT_PAUSE ||
                      (hit->fault == FAULT_CUT && rules->may_split));
