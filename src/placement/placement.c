@@ -13,8 +13,8 @@
 #define BACKOFF_NS (10 * NS_PER_S)
 // A command that has run for this long counts as working, which resets the backoff.
 #define SUCCESS_NS (10 * NS_PER_S)
-// The leader waits this long before it hands over to a member whose own command has recently
-// failed. This limits the rate of hand-overs when the command fails everywhere.
+// A leader in backoff waits this long before it hands over to a member that is in backoff too.
+// This limits the rate of hand-overs when the command fails everywhere.
 #define LAST_RESORT_NS NS_PER_S
 // A leader waits this long before it hands over to a member that has just reported a runner that
 // the leader has never had. Runners are often started on all hosts at once, so the leader's own may
@@ -227,7 +227,8 @@ static bool is_improvement(const struct placement *placement, const struct stand
         return false;
     }
     if (lacks_runners(placement, standby->runners)) {
-        return is_healthy || now_ns - placement->degraded_ns >= LAST_RESORT_NS;
+        return is_healthy || now_ns >= placement->backoff_end_ns ||
+               now_ns - placement->degraded_ns >= LAST_RESORT_NS;
     }
     return is_healthy && !placement->has_failed && now_ns < placement->backoff_end_ns &&
            standby->runners >= placement->runners;

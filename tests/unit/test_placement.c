@@ -180,6 +180,15 @@ START_TEST(lost_runner_moves_the_role_at_once)
 }
 END_TEST
 
+START_TEST(leader_that_has_not_failed_does_not_delay_the_last_resort)
+{
+    hear("failed", 1, 0, 10 * S);
+    now_ns += 5 * S;
+    lead_with(0);
+    ck_assert_str_eq(successor(), "failed");
+}
+END_TEST
+
 START_TEST(status_0_moves_nothing)
 {
     hear("b", 1, 0, 0);
@@ -293,6 +302,7 @@ int main(void)
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
     tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);
     tcase_add_test(tests, newcomer_and_unconfirmed_standby_are_asked_last);
+    tcase_add_test(tests, leader_that_has_not_failed_does_not_delay_the_last_resort);
     tcase_add_test(tests, status_0_moves_nothing);
     tcase_add_test(tests, quick_restarts_do_not_postpone_the_last_resort);
     tcase_add_test(tests, the_backoff_doubles_until_the_command_succeeds);
