@@ -16,10 +16,6 @@
 // A leader in backoff waits this long before it hands over to a member that is in backoff too.
 // This limits the rate of hand-overs when the command fails everywhere.
 #define LAST_RESORT_NS NS_PER_S
-// A leader waits this long before it hands over to a member that has just reported a runner that
-// the leader has never had. Runners are often started on all hosts at once, so the leader's own may
-// be about to register.
-#define START_NS (2 * NS_PER_S)
 
 enum { DOUBLINGS_MAX = 4 };
 
@@ -222,8 +218,8 @@ static bool is_improvement(const struct placement *placement, const struct stand
         return true;
     }
     bool has_lost = placement->has_failed || placement->runners < placement->expected;
-    if (!has_lost && standby->runners > placement->runners &&
-        now_ns - standby->raised_ns < START_NS && now_ns >= placement->backoff_end_ns) {
+    if (!has_lost && standby->runners > placement->runners && !standby->is_settled &&
+        now_ns - standby->raised_ns < RUNNER_START_NS && now_ns >= placement->backoff_end_ns) {
         return false;
     }
     if (lacks_runners(placement, standby->runners)) {

@@ -5,10 +5,17 @@
 #ifndef PLACEMENT_PLACEMENT_H
 #define PLACEMENT_PLACEMENT_H
 
+#include "util/time_units.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
 enum { STANDBYS_MAX = 32 };
+
+// A leader waits this long before it hands over to a member that has just gained a runner that the
+// leader has never had. Runners are often started on all hosts at once, so the leader's own may be
+// about to register.
+#define RUNNER_START_NS (2 * NS_PER_S)
 
 // Another member that has reported waiting `actorctl run` processes, and so could take over the
 // service.
@@ -21,6 +28,7 @@ struct standby {
     int64_t known_ns;       // when the member first reported that it can run the service
     int64_t new_until_ns;   // the member has just connected, and may be unable to lead until then
     int64_t raised_ns;      // when `runners` last grew
+    bool is_settled;        // the member says that this was at least RUNNER_START_NS ago
     int64_t retry_ns;       // the earliest time to offer this member the leadership again
 };
 

@@ -75,13 +75,16 @@ static void announce(struct placer *placer, const struct group_view *group, uint
         placer->announce_ns = now_ns + period_ns;
         return;
     }
+    placer->raised_ns = count > placer->announced ? now_ns : placer->raised_ns;
     fx->announces = true;
     fx->announcement = (struct announcement){
         .count = count,
         .prefer = group->prefer,
         .backoff_ms = (int)(MAX(placer->placement.backoff_end_ns - now_ns, 0) / NS_PER_MS),
         .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
-        .is_new = now_ns<placer->linked_ns + 3 * group->gap_ns, .asks = placer->asks> 0};
+        .is_new = (now_ns < placer->linked_ns + 3 * group->gap_ns),
+        .is_settled = now_ns - placer->raised_ns >= RUNNER_START_NS,
+        .asks = placer->asks != 0};
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
     placer->asks -= placer->asks > 0;
     placer->announced = count;
@@ -107,6 +110,7 @@ static void receive_announcement(struct placer *placer, const struct group_view 
     const struct announcement *heard = &input->announcement;
     struct standby standby = {.runners = heard->count,
                               .prefer = heard->prefer,
+                              .is_settled = heard->is_settled,
                               .backoff_end_ns = group->now_ns + heard->backoff_ms * NS_PER_MS,
                               .expires_ns = group->now_ns + heard->for_ms * NS_PER_MS,
                               .new_until_ns =

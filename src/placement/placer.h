@@ -13,9 +13,10 @@ enum { ANNOUNCEMENT_NUMBER_MAX = 2000000000 };
 // The part of a `runners:` message that affects decisions.
 struct announcement {
     int count, prefer, backoff_ms, for_ms; // each from 0 to ANNOUNCEMENT_NUMBER_MAX
-    bool is_new;    // the sender has connected so recently that it cannot lead yet
-    bool asks;      // `asked` is to announce its runners again
-    char asked[65]; // "": every member
+    bool is_new;     // the sender has connected so recently that it cannot lead yet
+    bool is_settled; // `count` has not grown within RUNNER_START_NS
+    bool asks;       // `asked` is to announce its runners again
+    char asked[65];  // "": every member
 };
 
 struct placer {
@@ -31,6 +32,7 @@ struct placer {
     int64_t linked_ns;  // when this node last connected
     int64_t depart_ns;  // a stopping agent waits for a successor until then
     int announced;      // number of local runners, as last announced
+    int64_t raised_ns;  // when that number last grew
     uint64_t cause;     // as in struct group_view, when it was last announced
     int asks;           // so many further announcements ask `asked`
     char asked[65];

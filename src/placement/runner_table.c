@@ -6,9 +6,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-// The minimum time for a runner to report its command's start.
-#define CONFIRM_MIN_NS (2 * NS_PER_S)
-
 int runner_table_next(const struct runner_table *table, const char *group, int after)
 {
     for (int i = after + 1; i < table->used; i++) {
@@ -58,6 +55,7 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     memcpy(item->group, group->name, MIN(strlen(group->name), sizeof item->group - 1));
     item->grace_ns = runner->grace_ns;
     item->is_once = runner->is_once;
+    item->is_prompt = runner->is_prompt;
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
     item->is_unresponsive = false;
@@ -121,7 +119,9 @@ static int64_t expire(struct runner_entry *runner, const struct group_view *grou
         return PLACEMENT_NEVER;
     }
     if (runner->confirm_by_ns == 0) {
-        runner->confirm_by_ns = group->now_ns + MAX(2 * group->gap_ns, CONFIRM_MIN_NS);
+        // The work waits meanwhile, and then for a lease, in which it may have started after all.
+        int64_t unit_ns = MAX(group->gap_ns, NS_PER_S);
+        runner->confirm_by_ns = group->now_ns + (runner->is_prompt ? 1 : 2) * unit_ns;
     }
     runner->is_unresponsive = group->now_ns >= runner->confirm_by_ns;
     return runner->confirm_by_ns;

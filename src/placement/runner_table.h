@@ -40,6 +40,7 @@ struct runner_entry {
     char group[65];
     int64_t grace_ns; // time for the command to stop; negative: the gap
     bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
+    bool is_prompt;   // it reports its start within one gap instead of two
     void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
     int64_t expires_ns;
     bool is_engaged;       // the runner was told that this node leads; its command may be running
@@ -58,8 +59,9 @@ struct runner_table {
 // Returns the index of the group's first runner after index `after` (-1 to begin), or -1.
 int runner_table_next(const struct runner_table *table, const char *group, int after);
 
-// Registers a runner with the `id`, `grace_ns`, `is_once` and `connection` of `runner`. A known ID
-// is a runner that has reconnected. Returns the index, or -1 if the table is full.
+// Registers a runner with the `id`, `grace_ns`, `is_once`, `is_prompt` and `connection` of
+// `runner`. A known ID is a runner that has reconnected. Returns the index, or -1 if the table is
+// full.
 int runner_table_add(struct runner_table *table, const struct group_view *group,
                      const struct runner_entry *runner);
 

@@ -64,6 +64,16 @@ START_TEST(a_leader_without_a_runner_chooses_the_best_standby)
 }
 END_TEST
 
+START_TEST(leader_does_not_wait_if_the_standby_has_long_had_its_runner)
+{
+    const struct standby standby = {
+        .node = "b", .runners = 1, .is_settled = true, .expires_ns = now_ns + 1000 * S};
+    lead_with(0);
+    placement_update_standby(&placement, &standby, now_ns);
+    ck_assert_str_eq(successor(), "b");
+}
+END_TEST
+
 START_TEST(crash_after_a_long_run_starts_the_backoff)
 {
     lead_with(1);
@@ -294,6 +304,7 @@ int main(void)
     Suite *suite = suite_create("placement");
     TCase *tests = add_case(suite, "L10: runners");
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
+    tcase_add_test(tests, leader_does_not_wait_if_the_standby_has_long_had_its_runner);
     tcase_add_test(tests, leader_leaves_for_a_member_with_a_runner_that_it_never_had);
     tcase_add_test(tests, failed_leader_does_not_choose_a_member_with_a_part_of_the_service);
     tcase_add_test(tests, hand_over_on_request_needs_all_runners);

@@ -28,7 +28,7 @@ void runner_registration_init(struct runner_registration *registration, int64_t 
              grace,
              is_once      ? "&once=1"
              : is_address ? "&order=address"
-                          : "&order=service");
+                          : "&order=service&prompt=1");
 }
 
 void runner_registration_name(struct runner_registration *registration, const char *command,

@@ -52,6 +52,7 @@ static const char *add(struct agent_group *group, const struct request *request,
                                            .id = request_query(request, "runner"),
                                            .grace_ns = grace_ms * NS_PER_MS,
                                            .is_once = request_query(request, "once") != NULL,
+                                           .is_prompt = request_query(request, "prompt") != NULL,
                                            .connection = stream,
                                            .send = send_event};
     if (!is_id(options.id)) {

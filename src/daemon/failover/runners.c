@@ -120,6 +120,9 @@ static void announce(const struct agent_group *group, const struct announcement 
     if (status->is_new) {
         json_object_set_new(message, "new", json_true());
     }
+    if (status->is_settled) {
+        json_object_set_new(message, "settled", json_true());
+    }
     memcpy(text, message_prefix, skip);
     while ((len = json_dumpb(message, text + skip, room, JSON_COMPACT)) > room &&
            (json_array_remove(names, 0) == 0 || json_object_del(message, "cause") == 0)) {
@@ -267,6 +270,7 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
     struct runners *runners = group->agent->runners;
     struct runner_entry runner = {.grace_ns = options->grace_ns,
                                   .is_once = options->is_once,
+                                  .is_prompt = options->is_prompt,
                                   .connection = options->connection};
     char leader[65];
     const struct group_view view = view_of(group, leader);
@@ -365,6 +369,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
                                   .backoff_ms = number_of(json, "backoff"),
                                   .for_ms = number_of(json, "for"),
                                   .is_new = json_is_true(json_object_get(json, "new")),
+                                  .is_settled = json_is_true(json_object_get(json, "settled")),
                                   .asks = asked != NULL};
     snprintf(status.asked, sizeof status.asked, "%s", asked != NULL ? asked : "");
     if (state_of(group) != NULL) {

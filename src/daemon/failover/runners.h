@@ -15,6 +15,7 @@ struct runner_options {
     const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
     int64_t grace_ns; // time for the command to stop; negative: the maximum latency (--gap)
     bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
+    bool is_prompt;   // it reports its start within one gap instead of two
     void *connection;
     void (*send)(void *connection, const char *json);
 };

@@ -27,6 +27,7 @@ struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns
     struct job_rules rules = {.hosts = plan->hosts,
                               .gap_ns = gap_ns,
                               .grace_ns = grace_ns >= 0 ? grace_ns : gap_ns,
+                              .confirm_ns = (plan->is_declared ? 2 : 1) * MAX(gap_ns, NS_PER_S),
                               .is_strict = plan->strict != NULL,
                               .has_preemption = plan->has_preemption};
     if (rules.is_strict) {

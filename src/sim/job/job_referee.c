@@ -150,7 +150,7 @@ static int64_t suspension_ns(const struct job_referee *r)
     for (const struct hit *hit = r->hits; hit < r->hits + r->hit_count; hit++) {
         if (hit->fault == FAULT_SUSPEND && hit->until_ns > r->vacant_ns &&
             hit->host != r->last_host) {
-            total_ns += MAX(2 * rules->gap_ns, 2 * NS_PER_S) + rules->lease_ns;
+            total_ns += rules->confirm_ns + rules->lease_ns;
         }
     }
     return total_ns;

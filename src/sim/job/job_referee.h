@@ -15,6 +15,7 @@ struct job_rules {
     // The failover bounds that `actord --check` prints.
     int64_t killed_ns, silent_ns, orderly_ns;
     int64_t tolerated_ns; // the longest stall that must not stop the job; 0: none is promised
+    int64_t confirm_ns;   // the time in which a runner must report its start
     bool is_strict;
     bool may_split;      // a host that is cut off can lead beside the others
     bool has_preemption; // host 0 takes the role from the others

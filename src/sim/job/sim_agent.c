@@ -89,6 +89,7 @@ static void add_runner(struct host *host, const struct mail *mail)
     const struct group_view view = view_of(host);
     struct runner_entry runner = entry_of(mail);
     runner.grace_ns = sim_runner_grace_ns(&host->fleet->config);
+    runner.is_prompt = !host->fleet->config.is_declared;
     runner.connection = host;
     agent->connection = mail->connection;
     runner_table_add(&agent->table, &view, &runner);
