@@ -234,6 +234,11 @@ int64_t steady_until_ns(const struct engine *e UNUSED)
     return 0;
 }
 
+bool has_promised_heartbeat(const struct engine *e UNUSED)
+{
+    return false;
+}
+
 bool holds_lease(const struct engine *e UNUSED)
 {
     return false;

@@ -8,6 +8,11 @@ bool holds_lease(const struct engine *e)
     return e->lease.state == LEASE_LEADING || e->lease.state == LEASE_STOPPING;
 }
 
+bool has_promised_heartbeat(const struct engine *e)
+{
+    return e->liveness.promised_ms > 0;
+}
+
 int64_t highest_epoch(const struct engine *e)
 {
     return e->epoch.highest;

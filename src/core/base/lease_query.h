@@ -9,6 +9,9 @@
 // waiting for its service to stop (rule L7).
 bool holds_lease(const struct engine *e);
 
+// Whether this node's last `release` has promised another message (rule H5).
+bool has_promised_heartbeat(const struct engine *e);
+
 // The highest epoch (fencing token) that any leader is known to have used; 0 if none.
 int64_t highest_epoch(const struct engine *e);
 

@@ -109,11 +109,13 @@ void vers_introduce_soon(struct engine *e)
 
 // Schedules a status message so that a newly joined node learns of this node (rule M1). To avoid a
 // burst of replies, the message normally waits until this node next becomes leader. It is sent
-// sooner only if this node cannot lead or has just joined too.
+// sooner only if this node has just joined too, or cannot lead although the ring or its heartbeats
+// (rule H5) would make the newcomer expect that.
 void vers_introduce_to_newcomer(struct engine *e)
 {
     bool listens = e->join.phase == PHASE_LISTENING && e->join.listen_end_ns != NEVER;
-    bool has_no_turn = e->self.enabled && !is_ready(e) && ring_find(&e->turn.ring, SELF) >= 0;
+    bool is_on_ring = e->self.enabled && ring_find(&e->turn.ring, SELF) >= 0;
+    bool has_no_turn = !is_ready(e) && (is_on_ring || has_promised_heartbeat(e));
     if ((listens && !group_is_large(e)) || has_no_turn) {
         vers_introduce_soon(e);
     }

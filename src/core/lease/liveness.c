@@ -36,11 +36,12 @@ static bool may_send(const struct engine *e)
 }
 
 // The longest lease is chosen to save traffic. So is `never` on all nodes, which leaves the group
-// without a member list.
+// without a member list. A broker may be busy with many nodes that start together, so there the
+// first list comes first (invariant I18).
 static bool makes_promises(const struct engine *e)
 {
-    bool is_needed = !e->config.preference.never || nodes_get(&e->nodes, SELF)->rank > 0 ||
-                     e->liveness.is_volunteer;
+    bool may_begin = !e->config.preference.never && e->config.lease_ns == 0;
+    bool is_needed = may_begin || nodes_get(&e->nodes, SELF)->rank > 0 || e->liveness.is_volunteer;
     return e->config.lacks_presence && is_needed && may_send(e) &&
            lease_length_ns(e) < params_lease_ns(&e->params, 0);
 }
