@@ -3,9 +3,9 @@
 #include "preflight.h"
 
 #include "daemon/api/listener_check.h"
-#include "daemon/base/secret_file.h"
 #include "daemon/config/raw_values.h"
 #include "format/url.h"
+#include "os/secret_file.h"
 
 #include "asyncactor/transport.h"
 
@@ -139,14 +139,17 @@ void preflight_duplicate_listeners(const struct settings *settings, struct diagn
 
 // --- Files that are used later -------------------------------------------------------------------
 
-static void check_path(const char *name, const char *path, bool is_secret,
+enum content { PEM, PASSWORD, TOKEN };
+
+static void check_path(const char *name, const char *path, enum content content,
                        struct diagnostics *warnings)
 {
-    char secret[4096];
+    char secret[SECRET_MAX];
     if (path == NULL || path[0] == '\0') {
         return;
     }
-    const char *error = is_secret                 ? secret_file_read(path, secret, sizeof secret)
+    const char *error = content == PASSWORD ? secret_file_read_password(path, secret)
+                        : content == TOKEN  ? secret_file_read_token(path, SECRET_NO_WAIT, secret)
                         : access(path, R_OK) != 0 ? strerror(errno)
                                                   : NULL;
     explicit_bzero(secret, sizeof secret);
@@ -155,10 +158,10 @@ static void check_path(const char *name, const char *path, bool is_secret,
     }
 }
 
-static void check_readable(const struct settings *settings, const char *name, bool is_secret,
+static void check_readable(const struct settings *settings, const char *name, enum content content,
                            struct diagnostics *warnings)
 {
-    check_path(name, raw_values_text(settings->raw_values, name), is_secret, warnings);
+    check_path(name, raw_values_text(settings->raw_values, name), content, warnings);
 }
 
 // Checks the files named by the query options of a --link URL, such as ?ca=FILE.
@@ -174,7 +177,7 @@ static void check_link_files(const char *url, struct diagnostics *warnings)
             const char *text = at + 1 + strlen(keys[i]);
             if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")},
                            URL_STRICT)) {
-                check_path("link", path, i == 0, warnings);
+                check_path("link", path, i == 0 ? PASSWORD : PEM, warnings);
             }
         }
     }
@@ -222,12 +225,12 @@ void preflight_files(const struct settings *settings, struct diagnostics *warnin
     for (int i = 0; i < settings->added_link_count; i++) {
         check_link_files(settings->added_links[i], warnings);
     }
-    check_readable(settings, "password-file", true, warnings);
-    check_readable(settings, "redis-password-file", true, warnings);
-    check_readable(settings, "token-file", true, warnings);
-    check_readable(settings, "ca", false, warnings);
-    check_readable(settings, "cert", false, warnings);
-    check_readable(settings, "key", false, warnings);
+    check_readable(settings, "password-file", PASSWORD, warnings);
+    check_readable(settings, "redis-password-file", PASSWORD, warnings);
+    check_readable(settings, "token-file", TOKEN, warnings);
+    check_readable(settings, "ca", PEM, warnings);
+    check_readable(settings, "cert", PEM, warnings);
+    check_readable(settings, "key", PEM, warnings);
 }
 
 // --- Groups --------------------------------------------------------------------------------------

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a strict member's configuration, with their defaults and bounds.
 #include "strict_config.h"
+#include "os/secret_file.h"
 #include "strict/net/mesh_address.h"
 #include "util/time_units.h"
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -111,47 +111,17 @@ int actor_strict_config_set_key(struct actor_strict_config *config, const unsign
     return ACTOR_OK;
 }
 
-// Reads the first line that is neither blank nor a comment. Returns 0, an errno, or -1 if that line
-// is not a key.
-static int read_key(const char *path, unsigned char key[32])
-{
-    char line[256];
-    int error = -1;
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return errno;
-    }
-    while (fgets(line, sizeof line, file) != NULL) {
-        const char *text =
-            strncmp(line, "\xef\xbb\xbf", 3) == 0 ? line + 3 : line; // skip a UTF-8 byte order mark
-        text += strspn(text, " \t");
-        size_t len = strcspn(text, " \t\r\n");
-        if (len > 0 && text[0] != '#') {
-            error = len == 64 ? sodium_hex2bin(key, 32, text, 64, NULL, NULL, NULL) : -1;
-            break;
-        }
-    }
-    error = ferror(file) ? errno : error;
-    sodium_memzero(line, sizeof line);
-    fclose(file);
-    return error;
-}
-
 int actor_strict_config_set_key_file(struct actor_strict_config *config, const char *path)
 {
-    unsigned char key[32];
-    int error = path != NULL ? read_key(path, key) : 0;
-    if (error == 0) {
-        actor_strict_config_set_key(config, path != NULL ? key : NULL);
+    uint8_t key[SECRET_KEY_BYTES];
+    if (path == NULL) {
+        return actor_strict_config_set_key(config, NULL);
     }
+    const struct secret_keys found = secret_file_read_keys(path, &key, 1);
+    int error = found.count > 0 ? actor_strict_config_set_key(config, key)
+                                : set_error(config, "cannot read %s: %s", path, found.error);
     sodium_memzero(key, sizeof key);
-    if (error > 0) {
-        return set_error(config, "cannot read %s: %s", path, strerror(error));
-    }
-    return error == 0
-               ? ACTOR_OK
-               : set_error(config, "%s: the first line must be a key of 64 hexadecimal digits",
-                           path);
+    return error;
 }
 
 int actor_strict_config_set_election(struct actor_strict_config *config, int64_t election_ns)

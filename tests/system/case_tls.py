@@ -82,8 +82,9 @@ def tls_rotation(world: World) -> None:
     node = world.node("a", "--user", "actor", "--password-file", str(password))
     world.await_event("tag", 10)
     changed_at = now()
-    allow("two")
-    password.write_text("two\n")
+    jwt = "eyJ" + "x" * 4000
+    allow(jwt)
+    password.write_text(jwt + "\n")
     world.await_turns(3, after=changed_at)
     check(not world.events("link-down", after=changed_at), "the link was lost")
     world.check_undisturbed([node], changed_at, now())
@@ -93,7 +94,7 @@ def tls_rotation(world: World) -> None:
     password.write_text("\n")
     world.broker.kill()
     world.broker.start()
-    world.wait("sentence", 10, lambda: node.said("the first line must have 1 to 254 bytes"))
+    world.wait("sentence", 10, lambda: node.said("the first line is empty"))
 
 
 @case(seconds=1)

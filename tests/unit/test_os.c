@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: MIT
-// Backoff, the rate limit and time conversions.
+// Backoff, the rate limit, time conversions and secret files.
 #include "os/backoff.h"
 #include "os/clock.h"
 #include "os/ratelimit.h"
+#include "os/secret_file.h"
 
 #include <check.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 START_TEST(the_backoff_doubles_up_to_its_maximum)
 {
@@ -49,6 +53,92 @@ START_TEST(times_are_converted)
 }
 END_TEST
 
+// --- Secret files --------------------------------------------------------------------------------
+
+#define BOM "\xef\xbb\xbf"
+#define KEY_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+#define KEY_B "BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBB"
+
+// Returns the path of a pipe that holds the text, and that one reader can read.
+static const char *pipe_with(const char *text)
+{
+    static char path[32];
+    int fds[2];
+    ck_assert_int_eq(pipe(fds), 0);
+    ck_assert_int_eq(write(fds[1], text, strlen(text)), (ssize_t)strlen(text));
+    close(fds[1]);
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fds[0]);
+    return path;
+}
+
+static const struct {
+    const char *text, *password, *token; // NULL: refused
+    bool begins_with_comment;
+} secrets[] = {
+    {"word", "word", "word", false},
+    {BOM "word\r\nnote\r\n", "word", "word", false},
+    {" two words \t\n", " two words \t", " two words", false},
+    {"#word\n\n# note\n", "#word", "#word", false},
+    {"# note\nword\n", "# note", "# note", true},
+    {" \n", " ", NULL, false},
+    {"", NULL, NULL, false},
+    {"\xff\xfew", NULL, NULL, false},
+};
+
+START_TEST(password_and_token_are_the_first_line)
+{
+    char secret[SECRET_MAX];
+    const char *error = secret_file_read_password(pipe_with(secrets[_i].text), secret);
+    ck_assert_pstr_eq(error == NULL ? secret : NULL, secrets[_i].password);
+    error = secret_file_read_token(pipe_with(secrets[_i].text), SECRET_WAIT, secret);
+    ck_assert_pstr_eq(error == NULL ? secret : NULL, secrets[_i].token);
+    ck_assert_int_eq(secret_file_begins_with_comment(pipe_with(secrets[_i].text)),
+                     secrets[_i].begins_with_comment);
+}
+END_TEST
+
+START_TEST(long_password_is_read_whole_or_refused)
+{
+    char text[SECRET_MAX + 16], secret[SECRET_MAX];
+    snprintf(text, sizeof text, BOM "%0*d\r\n", SECRET_MAX - 1, 7);
+    ck_assert_pstr_eq(secret_file_read_password(pipe_with(text), secret), NULL);
+    ck_assert_uint_eq(strlen(secret), SECRET_MAX - 1);
+    snprintf(text, sizeof text, "%0*d\n", SECRET_MAX, 7);
+    ck_assert_pstr_eq(secret_file_read_password(pipe_with(text), secret),
+                      "the first line is longer than 8191 bytes");
+}
+END_TEST
+
+static const struct {
+    const char *text;
+    int count;       // of a key list; 0: refused
+    bool has_single; // a single key can be read, and is KEY_A
+} key_files[] = {
+    {KEY_A, 1, true},
+    {BOM "# note\r\n\r\n  " KEY_A " \r\n" BOM KEY_B "\r\n", 2, true},
+    {KEY_A " # new\n" KEY_B "# old\n", 2, true},
+    {KEY_A " " KEY_B "\n", 0, true},
+    {KEY_A "\nnote\n", 0, true},
+    {"  note\n" KEY_A "\n", 0, true},
+    {KEY_A "\n" KEY_A "\n" KEY_A "\n", 0, true},
+    {"note\n" KEY_A "\n", 0, false},
+    {KEY_A "a\n", 0, false},
+    {"# " KEY_A "\n", 0, false},
+};
+
+START_TEST(key_files_may_have_comments)
+{
+    uint8_t keys[2][SECRET_KEY_BYTES] = {0};
+    struct secret_keys found = secret_file_read_keys(pipe_with(key_files[_i].text), keys, 1);
+    ck_assert_int_eq(found.count, key_files[_i].has_single);
+    ck_assert(found.count == 0 || (keys[0][0] == 0xaa && keys[0][31] == 0xaa));
+    found = secret_file_read_keys(pipe_with(key_files[_i].text), keys, 2);
+    ck_assert_int_eq(found.count, key_files[_i].count);
+    ck_assert_int_eq(found.error[0] != '\0', found.count == 0);
+    ck_assert(found.count < 2 || (keys[0][31] == 0xaa && keys[1][31] == 0xbb));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("os");
@@ -57,6 +147,11 @@ int main(void)
     tcase_add_test(tests, jitter_stays_within_a_quarter_of_the_delay);
     tcase_add_test(tests, the_rate_limit_allows_one_line_a_minute);
     tcase_add_test(tests, times_are_converted);
+    tcase_add_loop_test(tests, password_and_token_are_the_first_line, 0,
+                        sizeof secrets / sizeof *secrets);
+    tcase_add_test(tests, long_password_is_read_whole_or_refused);
+    tcase_add_loop_test(tests, key_files_may_have_comments, 0,
+                        sizeof key_files / sizeof *key_files);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

@@ -72,13 +72,13 @@ START_TEST(what_is_no_place_is_refused)
 }
 END_TEST
 
-START_TEST(a_part_may_have_255_bytes)
+START_TEST(url_parts_have_length_limits)
 {
-    char url[400];
+    char url[SECRET_MAX + 64];
     struct redis_url place;
-    snprintf(url, sizeof url, "redis://:%0255d@h", 7);
+    snprintf(url, sizeof url, "redis://:%08191d@h", 7);
     ck_assert_ptr_null(redis_url_parse(url, &place));
-    snprintf(url, sizeof url, "redis://:%0256d@h", 7);
+    snprintf(url, sizeof url, "redis://:%08192d@h", 7);
     ck_assert_ptr_nonnull(redis_url_parse(url, &place));
     snprintf(url, sizeof url, "unix:///%0106d", 7);
     ck_assert_ptr_null(redis_url_parse(url, &place));
@@ -222,7 +222,7 @@ int main(void)
     tcase_add_loop_test(tests, a_place_is_read, 0, sizeof places / sizeof *places);
     tcase_add_loop_test(tests, what_is_no_place_is_refused, 0,
                         sizeof no_places / sizeof *no_places);
-    tcase_add_test(tests, a_part_may_have_255_bytes);
+    tcase_add_test(tests, url_parts_have_length_limits);
     tcase_add_test(tests, commands_are_written_one_after_the_other);
     tcase_add_test(tests, answers_are_read_as_they_come);
     tcase_add_test(tests, an_error_within_a_list_is_found);

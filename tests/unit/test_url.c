@@ -151,7 +151,7 @@ START_TEST(a_part_that_is_too_long_is_refused)
                            sizeof limits.password, sizeof limits.options[0].value};
     for (size_t excess = 0; excess < 2; excess++) {
         struct url url;
-        char text[512], part[300] = "", why[512];
+        char text[SECRET_MAX + 64], part[SECRET_MAX + 1] = "", why[512];
         size_t before = strcspn(frames[_i], "%");
         memset(part, 'x', room[_i] - 1 + excess);
         snprintf(text, sizeof text, "%.*s%s%s", (int)before, frames[_i], part,

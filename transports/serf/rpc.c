@@ -4,8 +4,8 @@
 #include "format/msgpack_scan.h"
 #include "os/clock.h"
 #include "os/resolver.h"
+#include "os/secret_file.h"
 #include "os/thread.h"
-#include "transports/common/secret.h"
 
 #include <msgpack.h>
 #include <netdb.h>
@@ -285,7 +285,7 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
 {
     char secret[SECRET_MAX];
     if (file != NULL) {
-        key = secret_read(file, secret) == 0 ? secret : "";
+        key = secret_file_read_password(file, secret) == NULL ? secret : "";
     }
     if (key == NULL) {
         return false;

@@ -2,12 +2,14 @@
 // HTTP requests through libcurl: options, bearer token and error messages.
 #include "http_request.h"
 
+#include "os/secret_file.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { DEFAULT_TIMEOUT_S = 10, TOKEN_MAX_BYTES = 4096 };
+enum { DEFAULT_TIMEOUT_S = 10 };
 
 static bool is_path(const char *endpoint)
 {
@@ -28,29 +30,16 @@ static bool add_token(struct http_request *request, const char *file,
                       char error_text[ERROR_MAX_BYTES])
 {
     static const char scheme[] = "Authorization: Bearer ";
-    char header[sizeof scheme + TOKEN_MAX_BYTES];
-    char *token = header + sizeof scheme - 1;
-    FILE *stream = fopen(file, "re");
+    char header[sizeof scheme + SECRET_MAX];
     memcpy(header, scheme, sizeof scheme);
-    bool is_read = stream != NULL && fgets(token, TOKEN_MAX_BYTES, stream) != NULL;
-    if (is_read) {
-        token[strcspn(token, "\r\n")] = '\0';
-        if (strncmp(token, "\xef\xbb\xbf", 3) == 0) { // skip a UTF-8 byte order mark
-            memmove(token, token + 3, strlen(token + 3) + 1);
-        }
-        for (size_t len = strlen(token); len > 0 && strchr(" \t", token[len - 1]) != NULL; len--) {
-            token[len - 1] = '\0';
-        }
+    const char *error = secret_file_read_token(file, SECRET_WAIT, header + sizeof scheme - 1);
+    if (error == NULL) {
         http_request_add_header(request, header);
     } else {
-        snprintf(error_text, ERROR_MAX_BYTES, "cannot read a token from %s: %s", file,
-                 stream == NULL ? strerror(errno) : "the file is empty");
-    }
-    if (stream != NULL) {
-        fclose(stream);
+        snprintf(error_text, ERROR_MAX_BYTES, "cannot read a token from %s: %s", file, error);
     }
     explicit_bzero(header, sizeof header);
-    return is_read;
+    return error == NULL;
 }
 
 bool http_request_open(struct http_request *request, const struct agent *agent, const char *path,

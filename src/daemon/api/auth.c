@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "auth.h"
 
-#include "daemon/base/secret_file.h"
 #include "daemon/http/http_endpoint.h"
 #include "os/endpoint.h"
+#include "os/secret_file.h"
 
 #include <microhttpd.h>
 #include <netinet/in.h>
@@ -12,8 +12,6 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
-
-enum { TOKEN_MAX = 4096 };
 
 void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent)
 {
@@ -64,20 +62,6 @@ static bool is_loopback(const struct sockaddr *address)
            endpoint_is_local(address);
 }
 
-// Reads the token for every request, so that the file can change at run time. Returns false if
-// there is no token.
-static bool read_token(const char *path, char token[TOKEN_MAX])
-{
-    if (path == NULL || secret_file_read(path, token, TOKEN_MAX) != NULL) {
-        return false;
-    }
-    size_t len = strlen(token);
-    while (len > 0 && (token[len - 1] == ' ' || token[len - 1] == '\t')) {
-        token[--len] = '\0'; // HTTP drops blanks at the end of a header
-    }
-    return len > 0;
-}
-
 // Compares in a time that does not depend on where the strings differ.
 static bool equal_constant_time(const char *a, const char *b)
 {
@@ -89,13 +73,14 @@ static bool equal_constant_time(const char *a, const char *b)
     return differs == 0;
 }
 
-static bool has_token(const struct agent *agent, const struct request *request)
+// Reads the file, which may be NULL, for every request, so that the token can change at run time.
+static bool has_token(const struct request *request, const char *file)
 {
     static const char scheme[] = "Bearer ";
     const char *header = request_header(request, "Authorization");
-    char token[TOKEN_MAX];
+    char token[SECRET_MAX];
     bool is_valid = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
-                    read_token(agent->settings->token_file, token) &&
+                    file != NULL && secret_file_read_token(file, SECRET_NO_WAIT, token) == NULL &&
                     equal_constant_time(header + sizeof scheme - 1, token);
     explicit_bzero(token, sizeof token);
     return is_valid;
@@ -112,7 +97,8 @@ static const struct sockaddr *peer_of(const struct request *request)
 bool auth_may_change(const struct agent *agent, const struct request *request)
 {
     const struct sockaddr *peer = peer_of(request);
-    return (peer != NULL && peer->sa_family == AF_UNIX) || has_token(agent, request);
+    return (peer != NULL && peer->sa_family == AF_UNIX) ||
+           has_token(request, agent->settings->token_file);
 }
 
 bool auth_admit(const void *context, const struct request *request, struct response *response)
@@ -132,7 +118,8 @@ bool auth_admit(const void *context, const struct request *request, struct respo
     const struct sockaddr *peer = peer_of(request);
     bool only_reads = strcmp(request->method, "GET") == 0;
     bool is_page = only_reads && strcmp(request->path, "/") == 0; // the page prompts for the token
-    if (is_page || (only_reads && is_loopback(peer)) || has_token(auth->agent, request)) {
+    if (is_page || (only_reads && is_loopback(peer)) ||
+        has_token(request, auth->agent->settings->token_file)) {
         return true;
     }
     response_error(response, 401,

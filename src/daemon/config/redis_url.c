@@ -23,8 +23,10 @@ static const char *parse_tcp_url(const char *text, struct redis_url *endpoint)
     if (parts.user.at != NULL && parts.password.at == NULL) {
         return "a user needs a password: write USER:PASSWORD@";
     }
-    if (!decode(endpoint->user, parts.user) || !decode(endpoint->password, parts.password)) {
-        return "user and password are limited to 255 bytes each; write special characters as %XX";
+    if (!decode(endpoint->user, parts.user) ||
+        !url_decode(endpoint->password, sizeof endpoint->password, parts.password, URL_LENIENT)) {
+        return "the user is limited to 255 bytes and the password to 8191; write special "
+               "characters as %XX";
     }
     endpoint->db = *db != '\0' ? url_parse_u16(db, strlen(db)) : 0;
     if (endpoint->db < 0) {

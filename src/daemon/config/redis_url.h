@@ -3,11 +3,13 @@
 #ifndef DAEMON_CONFIG_REDIS_URL_H
 #define DAEMON_CONFIG_REDIS_URL_H
 
+#include "os/secret_file.h"
+
 enum { REDIS_PART_MAX = 255 };
 
 struct redis_url {
-    char user[REDIS_PART_MAX + 1], password[REDIS_PART_MAX + 1]; // "": none
-    char host[REDIS_PART_MAX + 1];                               // "": `path` is used
+    char user[REDIS_PART_MAX + 1], password[SECRET_MAX]; // "": none
+    char host[REDIS_PART_MAX + 1];                       // "": `path` is used
     char path[REDIS_PART_MAX + 1];
     int port, db;
 };

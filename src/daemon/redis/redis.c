@@ -2,9 +2,9 @@
 // The state machine of a Redis connection: lookup, connect, handshake, requests and backoff.
 #include "redis.h"
 
-#include "daemon/base/secret_file.h"
 #include "os/backoff.h"
 #include "os/resolver.h"
+#include "os/secret_file.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -267,10 +267,10 @@ static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 // --- Connecting ----------------------------------------------------------------------------------
 
 // Returns NULL, or an error message that is valid until the next call.
-static const char *read_password(const char *path, char password[REDIS_PART_MAX + 1])
+static const char *read_password(const char *path, char password[SECRET_MAX])
 {
     static char message[320];
-    const char *error = secret_file_read(path, password, REDIS_PART_MAX + 1);
+    const char *error = secret_file_read_password(path, password);
     if (error == NULL) {
         return NULL;
     }
@@ -282,7 +282,7 @@ static const char *read_password(const char *path, char password[REDIS_PART_MAX 
 static void start_handshake(struct redis *redis)
 {
     const struct redis_url *endpoint = redis->endpoint;
-    char password[REDIS_PART_MAX + 1];
+    char password[SECRET_MAX];
     const char *error = NULL;
     struct resp_commands commands = {0};
     snprintf(password, sizeof password, "%s", endpoint->password);

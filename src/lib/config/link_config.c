@@ -216,8 +216,8 @@ int actor_link_config_set_login(struct actor_link_config *config, const char *us
     if (strlen(user) >= sizeof config->transports[0].user ||
         strlen(password) >= sizeof config->transports[0].password) {
         return config_error(&config->errors, __func__,
-                            "user and password must be under %zu bytes each",
-                            sizeof config->transports[0].user);
+                            "the user must be under %zu bytes, and the password under %d",
+                            sizeof config->transports[0].user, SECRET_MAX);
     }
     explicit_bzero(config->transports[0].password,
                    sizeof config->transports[0].password); // the old password may be longer

@@ -31,7 +31,7 @@ struct tag {
 struct transport_settings {
     struct url url;
     bool has_login; // `user` and `password` override the URL's
-    char user[128], password[128];
+    char user[128], password[SECRET_MAX];
     char password_file[FILE_MAX + 1]; // this and the following paths are "" if not set
     char ca_file[FILE_MAX + 1], cert_file[FILE_MAX + 1], key_file[FILE_MAX + 1];
     char client_id[CLIENT_ID_MAX + 1]; // "": the default

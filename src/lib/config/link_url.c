@@ -143,7 +143,8 @@ static const char *parse_authority(struct url *url, const char *text)
             return problem;
         }
     } else if (*rest != '\0') {
-        return "only ?OPTIONS may follow the host and port";
+        return "only ?OPTIONS may follow the host and port (in a password, write # as %23 and / as "
+               "%2F)";
     }
     struct url_authority parts = url_split_authority(text, len);
     store_text(url, text, memrchr(text, '@', len));

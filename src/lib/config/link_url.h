@@ -3,6 +3,8 @@
 #ifndef LIB_CONFIG_LINK_URL_H
 #define LIB_CONFIG_LINK_URL_H
 
+#include "os/secret_file.h"
+
 #include <stddef.h>
 
 // The maximum numbers of `peer=` options in a URL, and of all its options together.
@@ -21,7 +23,7 @@ struct url {
     char text[1024]; // the original text, without the password
     char scheme[16];
     char user[128]; // "": none
-    char password[128];
+    char password[SECRET_MAX];
     char address[256]; // host name, or path; "": none
     int port;          // 0: none
     size_t option_count;

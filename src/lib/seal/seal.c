@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Packet encryption: key files and the packet format.
 #include "seal.h"
+#include "os/secret_file.h"
 #include "util/byte_order.h"
 
-#include <ctype.h>
-#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +18,6 @@ enum {
     TAG_BYTES = crypto_aead_xchacha20poly1305_ietf_ABYTES,
     KEY_BYTES = crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
     KEYS_MAX = 8,
-    LINE_MAX_BYTES = 256,
     AAD_MAX = 320,
 };
 _Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES,
@@ -36,73 +34,26 @@ struct seal {
 
 // --- Keys ----------------------------------------------------------------------------------------
 
-static bool parse_key(const char *line, uint8_t key[KEY_BYTES])
-{
-    const char *end = NULL;
-    size_t len = 0;
-    bool is_hex = sodium_hex2bin(key, KEY_BYTES, line, strlen(line), NULL, &len, &end) == 0;
-    while (end != NULL && isspace((unsigned char)*end)) {
-        end++;
-    }
-    return is_hex && len == KEY_BYTES && end != NULL && *end == '\0';
-}
-
-static bool is_blank(const char *line)
-{
-    return line[strspn(line, " \t\r\n")] == '\0' || line[0] == '#';
-}
-
-static int read_keys(FILE *file, uint8_t keys[KEYS_MAX][KEY_BYTES], char *error_text,
-                     size_t error_size)
-{
-    char line[LINE_MAX_BYTES];
-    int count = 0;
-    for (int number = 1; fgets(line, sizeof line, file) != NULL; number++) {
-        const char *text =
-            strncmp(line, "\xef\xbb\xbf", 3) == 0 ? line + 3 : line; // byte order mark
-        text += strspn(text, " \t");
-        if (is_blank(text)) {
-            continue;
-        }
-        if (count == KEYS_MAX || !parse_key(text, keys[count])) {
-            snprintf(error_text, error_size,
-                     "line %d: expected a key of 64 hexadecimal digits (at most %d keys)", number,
-                     KEYS_MAX);
-            count = -1;
-            break;
-        }
-        count++;
-    }
-    if (count == 0) {
-        snprintf(error_text, error_size, "%s",
-                 ferror(file) ? strerror(errno)
-                              : "no key found (expected 64 hexadecimal digits per line)");
-    }
-    sodium_memzero(line, sizeof line);
-    return count > 0 ? count : -1;
-}
-
 int seal_load_keys(struct seal **seal, const char *path, char *error_text, size_t error_size)
 {
-    uint8_t keys[KEYS_MAX][KEY_BYTES];
-    FILE *file = sodium_init() < 0 ? NULL : fopen(path, "re");
-    if (file == NULL) {
-        snprintf(error_text, error_size, "%s", strerror(errno));
+    uint8_t keys[KEYS_MAX][KEY_BYTES] = {0};
+    if (sodium_init() < 0) {
+        snprintf(error_text, error_size, "cannot initialize libsodium");
         return -1;
     }
-    int count = read_keys(file, keys, error_text, error_size);
-    fclose(file);
-    if (count > 0 && *seal == NULL) {
+    const struct secret_keys found = secret_file_read_keys(path, keys, KEYS_MAX);
+    if (found.count > 0 && *seal == NULL) {
         *seal = calloc(1, sizeof **seal);
     }
-    if (count > 0 && *seal != NULL) {
-        (*seal)->key_count = count;
+    bool is_loaded = found.count > 0 && *seal != NULL;
+    if (is_loaded) {
+        (*seal)->key_count = found.count;
         memcpy((*seal)->keys, keys, sizeof keys);
-    } else if (count > 0) {
-        snprintf(error_text, error_size, "out of memory");
+    } else {
+        snprintf(error_text, error_size, "%s", found.count > 0 ? "out of memory" : found.error);
     }
     sodium_memzero(keys, sizeof keys);
-    return count > 0 && *seal != NULL ? 0 : -1;
+    return is_loaded ? 0 : -1;
 }
 
 void seal_free(struct seal *seal)
