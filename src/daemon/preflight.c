@@ -228,6 +228,7 @@ void preflight_files(const struct settings *settings, struct diagnostics *warnin
     check_readable(settings, "password-file", PASSWORD, warnings);
     check_readable(settings, "redis-password-file", PASSWORD, warnings);
     check_readable(settings, "token-file", TOKEN, warnings);
+    check_readable(settings, "read-token-file", TOKEN, warnings);
     check_readable(settings, "ca", PEM, warnings);
     check_readable(settings, "cert", PEM, warnings);
     check_readable(settings, "key", PEM, warnings);

@@ -265,6 +265,10 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "token-file": lambda world: guard_row(
         world, file_with(world, "token", "word"), missing(world), "PUT", {"Authorization": "Bearer word"}
     ),
+    "read-token-file": lambda world: guard_row(
+        world, file_with(world, "token", "word"), missing(world), "GET", {"Authorization": "Bearer word", "Host": "web"}
+    ),
+    "status-listen": port_row,
     "on": task_row("event = steady"),
     "health": task_row(""),
     "bloc": port_row,

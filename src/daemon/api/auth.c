@@ -16,6 +16,7 @@
 void auth_init(struct auth *auth, const char *endpoint, const struct agent *agent)
 {
     *auth = (struct auth){.agent = agent};
+    snprintf(auth->endpoint, sizeof auth->endpoint, "%s", endpoint);
     if (!http_endpoint_is_path(endpoint)) {
         snprintf(auth->host, sizeof auth->host, "%.*s", (int)(strrchr(endpoint, ':') - endpoint),
                  endpoint);
@@ -101,30 +102,70 @@ bool auth_may_change(const struct agent *agent, const struct request *request)
            has_token(request, agent->settings->token_file);
 }
 
+static bool check_host(const struct auth *auth, const struct request *request,
+                       struct response *response)
+{
+    const char *host = request_header(request, "Host");
+    bool is_allowed = is_host_allowed(auth, host);
+    if (!is_allowed) {
+        response_error(
+            response, 403,
+            "the host %s is not allowed (allowed: %s, localhost and the hosts of --allow-host)",
+            host, auth->host);
+    }
+    return is_allowed;
+}
+
+// The Host header matters only if the client is trusted for being local: a foreign web page has no
+// token, and an open listener has nothing to protect.
+static bool admit_read(const struct auth *auth, const struct request *request,
+                       struct response *response)
+{
+    const struct settings *settings = auth->agent->settings;
+    bool is_for_status =
+        settings->status_listen != NULL && strcmp(settings->status_listen, auth->endpoint) == 0;
+    if ((is_for_status && settings->read_token_file == NULL) ||
+        has_token(request, settings->read_token_file) || has_token(request, settings->token_file)) {
+        return true;
+    }
+    if (!is_for_status && is_loopback(peer_of(request))) {
+        return check_host(auth, request, response);
+    }
+    if (strcmp(request->path, "/") == 0) {
+        return true; // the page prompts for the token
+    }
+    response_error(response, 401,
+                   "%s needs the header \"Authorization: Bearer TOKEN\", with the token from "
+                   "--read-token-file or --token-file",
+                   is_for_status ? "this port" : "a request from another host");
+    return false;
+}
+
+static bool admit_change(const struct auth *auth, const struct request *request,
+                         struct response *response)
+{
+    const struct settings *settings = auth->agent->settings;
+    if (has_token(request, settings->token_file)) {
+        return true;
+    }
+    if (has_token(request, settings->read_token_file)) {
+        response_error(response, 403,
+                       "this token allows only reading; a change needs that of --token-file");
+    } else {
+        response_error(response, 401,
+                       "a modifying request over TCP needs the header \"Authorization: Bearer "
+                       "TOKEN\", with the token from --token-file");
+    }
+    return false;
+}
+
 bool auth_admit(const void *context, const struct request *request, struct response *response)
 {
     const struct auth *auth = context;
     if (auth->host[0] == '\0') {
         return true;
     }
-    const char *host = request_header(request, "Host");
-    if (!is_host_allowed(auth, host)) {
-        response_error(
-            response, 403,
-            "the host %s is not allowed (allowed: %s, localhost and the hosts of --allow-host)",
-            host, auth->host);
-        return false;
-    }
-    const struct sockaddr *peer = peer_of(request);
-    bool only_reads = strcmp(request->method, "GET") == 0;
-    bool is_page = only_reads && strcmp(request->path, "/") == 0; // the page prompts for the token
-    if (is_page || (only_reads && is_loopback(peer)) ||
-        has_token(request, auth->agent->settings->token_file)) {
-        return true;
-    }
-    response_error(response, 401,
-                   "%s over TCP needs the header \"Authorization: Bearer TOKEN\", with the token "
-                   "from --token-file",
-                   only_reads ? "a request from another host" : "a modifying request");
-    return false;
+    return strcmp(request->method, "GET") == 0
+               ? admit_read(auth, request, response)
+               : check_host(auth, request, response) && admit_change(auth, request, response);
 }

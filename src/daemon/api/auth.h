@@ -9,6 +9,7 @@
 #include "daemon/http/server.h"
 
 struct auth {
+    char endpoint[256];
     char host[256]; // host part of the endpoint; "": a Unix socket
     const struct agent *agent;
 };
@@ -19,7 +20,7 @@ void auth_init(struct auth *auth, const char *endpoint, const struct agent *agen
 // an error response. `auth` points to a struct auth.
 bool auth_admit(const void *auth, const struct request *request, struct response *response);
 
-// Whether the client may change state: it uses the Unix socket, or has sent the token. For GET
+// Whether the client may change state: it uses the Unix socket, or has sent the full token. For GET
 // routes with side effects, which auth_admit() treats as read-only.
 bool auth_may_change(const struct agent *agent, const struct request *request);
 

@@ -21,7 +21,9 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
 {
     for (int i = 0; i < settings->listen_count; i++) {
         if (strcmp(settings->listen[i], "none") != 0) {
-            check_endpoint("listen", settings->listen[i], errors);
+            check_endpoint(settings->listen[i] == settings->status_listen ? "status-listen"
+                                                                          : "listen",
+                           settings->listen[i], errors);
         }
     }
     if (settings->sync_listen != NULL) {

@@ -151,8 +151,8 @@ static const struct {
 } headings[] = {
     {"Common options",
      "group transport link name config profile on health listen check print-services help version"},
-    {"Connection and security",
-     "user password-file ca cert key key-file prefix client-id keepalive token-file allow-host"},
+    {"Connection and security", "user password-file ca cert key key-file prefix client-id "
+                                "keepalive status-listen token-file read-token-file allow-host"},
     {"Steady leader", "lease prefer preempt preempt-delay never disabled takeover"},
     {"Turns and indexes",
      "cycle gap nodes splits hosts value settle drain away locked params-version force-in"},

@@ -228,6 +228,12 @@ const char *option_set_listen(const struct option_value *value)
     return NULL;
 }
 
+const char *option_set_status_listen(const struct option_value *value)
+{
+    bool has_port = strchr(value->text, ':') != NULL && strchr(value->text, '/') == NULL;
+    return has_port ? option_set_listen(value) : "must be HOST:PORT, such as 0.0.0.0:8080";
+}
+
 const char *option_set_allowed_host(const struct option_value *value)
 {
     struct settings *settings = value->settings;

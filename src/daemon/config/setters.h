@@ -24,6 +24,7 @@ const char *option_set_user(const struct option_value *value);
 const char *option_set_keys(const struct option_value *value);
 const char *option_set_tag(const struct option_value *value);
 const char *option_set_listen(const struct option_value *value);
+const char *option_set_status_listen(const struct option_value *value);
 const char *option_set_allowed_host(const struct option_value *value);
 const char *option_check_redis(const struct option_value *value);
 const char *option_set_notify(const struct option_value *value);

@@ -78,7 +78,8 @@ struct settings {
     const char *listen[LISTEN_MAX];
     int allowed_host_count;
     const char *allowed_hosts[ALLOWED_HOSTS_MAX];
-    const char *token_file; // NULL: none
+    const char *status_listen; // the entry of `listen` at which anyone may read; NULL: none
+    const char *token_file, *read_token_file; // NULL: none
     struct bloc_settings bloc;
     int64_t forget_ns; // a member that is absent for this long is dropped from the address list
     struct redis_settings redis;
