@@ -85,9 +85,9 @@ def steady_handover(world: World) -> None:
 
 @case(seconds=15, timing=Timing(4.0, 0.75))
 def epoch_reported_and_stored(world: World) -> None:
-    """Hooks run once for each epoch, topics are not flooded, and a restart keeps the epoch."""
+    """Hooks run once for each epoch, and a restart keeps the epoch."""
     world.start_broker()
-    tap = world.tap("actor/g/steady", "actor/g/event/a")
+    tap = world.tap("actor/g/steady")
     told, stored = world.dir / "told", world.dir / "g+a.epoch"
     told.touch()
     script = world.dir / "hook"
@@ -97,9 +97,7 @@ def epoch_reported_and_stored(world: World) -> None:
     node = start_agent(world, "a", "--on", f"steady={script}", **how)
     first = world.await_event("steady", 10)["epoch"]
     world.wait("12 heartbeats", 20, lambda: len(world.events("steady")) >= 12)
-    published = [json.loads(one.payload)["event"] for one in tap.on("actor/g/event/a")].count("steady")
     world.check_unless_stalled(not world.events("unsteady"), "the lease has lapsed, so there is more than one epoch")
-    check(1 <= published <= 6, f"{published} of 12 steady events were published")
 
     for wrong in ("1.5", "-1", str(2**53)):
         check(ctl(node, "epoch", wrong).returncode == 1, f"epoch {wrong} was accepted")

@@ -58,3 +58,25 @@ def home_assistant_elsewhere(world: World) -> None:
     tap = world.tap()
     world.node("a", "--homeassistant", "--events-to", world.url, url=f"local:{world.dir}/bus")
     check_discovery(world, tap, 1)
+
+
+@case(seconds=12, long_lease=True)
+def home_assistant_needs_no_will(world: World) -> None:
+    """The connection sensor has a timeout, and a live node repeats its presence within it, also over --events-to."""
+    bus = world.url
+    world.start_broker()
+    tap = world.tap()
+    nodes = [world.node("a", "--homeassistant"),
+             world.node("b", "--homeassistant", "--events-to", world.url, "--prefix", "other", url=bus, groups=["h"])]
+    settled = world.await_event("steady", 10, node=nodes[0]).mono
+    for node, prefix in zip(nodes, ("actor", "other")):
+        config = f"homeassistant/binary_sensor/{prefix}_{node.name}/config"
+        sensor = json.loads(world.wait("the sensor", 5, lambda topic=config: tap.on(topic))[-1].payload)
+        repeats = world.wait("a repeated presence", sensor["off_delay"] / 3, lambda topic=sensor["state_topic"]: [
+            heard for heard in tap.on(topic) if heard.at > settled + 5])
+        check(repeats[0].payload == tap.on(sensor["state_topic"])[-2].payload, f"the presence has changed: {repeats[0]}")
+        check("incarnation" in json.loads(repeats[0].payload), f"{repeats[0]} is no presence")
+    for node in nodes:
+        node.terminate()
+        node.wait(5)
+    world.wait("cleared presence", 5, lambda: tap.on("actor/@/a")[-1].payload == tap.on("other/@/b")[-1].payload == b"")

@@ -8,7 +8,7 @@ from case_roster import await_places
 from cases import case
 from clock import ALLOWANCE, check, now, wait_until
 from processes import Node
-from world import NAMED, World
+from world import NAMED, Timing, World
 
 TOPICS = ("actor/g/leader", "actor/g/roster", "actor/g/steady")
 
@@ -126,3 +126,35 @@ def kept_of_another(world: World) -> None:
     leader: Optional[dict[str, Any]] = kept(world, TOPICS[0]).get(TOPICS[0])
     late = now() > tag["until"]
     check(late or (leader is not None and leader["node"] == tag.node.name), f"{tag.node.name} leads, not {leader}")
+
+
+@case(seconds=16, timing=Timing(10, 1.5))
+def topics_cover_the_role_at_a_low_rate(world: World) -> None:
+    """With the fast heartbeats of a service, each message about a role comes before the last one's `until`, and at most once a second."""
+    world.start_broker()
+    tap = world.tap()
+    for name in "ab":
+        world.node(name, "--on", "unsteady=true")
+    leader = world.await_event("steady", 10).node
+    world.wait("20 heartbeats", 10, lambda: len(world.events("steady", node=leader)) >= 20)
+    world.check_unless_stalled(not world.events("unsteady"), "the lease has lapsed")
+
+    def published(topic: str) -> list[dict[str, Any]]:
+        return [json.loads(heard.payload) for heard in tap.on(topic) if heard.payload]
+
+    def span(entry: dict[str, Any]) -> tuple[float, float]:
+        until = datetime.datetime.fromisoformat(entry["until"].replace("Z", "+00:00")).timestamp()
+        return until - entry["for"], until
+
+    turns = published("actor/g/leader")
+    events = published(f"actor/g/event/{leader.name}")
+    series = {"event": [(event["mono"], event["until"]) for event in events if event["event"] == "steady"],
+              "steady": [span(entry) for entry in published("actor/g/steady")],
+              **{f"turn {slot}": [span(entry) for entry in turns if entry["slot"] == slot]
+                 for slot in {entry["slot"] for entry in turns}}}
+    check(len(series["event"]) >= 4 and len(series["steady"]) >= 4 and turns, f"too few messages: {series}")
+    for name, spans in series.items():
+        for (start, until), (following, _) in zip(spans, spans[1:]):
+            world.check_unless_stalled(following < until, f"{name}: nothing covers the time after {until}: {spans}")
+            # The first lease of a role may be short, and then needs an early renewal.
+            world.check_unless_stalled(following - start >= 1 or until - start < 2.5, f"{name}: too frequent: {spans}")

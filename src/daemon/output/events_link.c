@@ -6,6 +6,7 @@
 #include "daemon/base/log.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <uv.h>
 
 struct events_link {
@@ -15,6 +16,7 @@ struct events_link {
     uv_timer_t timer;
     uv_prepare_t prepare;
     bool was_up;
+    char *about; // what this connection has announced; NULL: nothing yet
     void (*on_up)(void *context);
     void *context;
 };
@@ -50,6 +52,13 @@ static void on_prepare(uv_prepare_t *prepare)
     }
 }
 
+static void on_announced(void *context, const char *about)
+{
+    struct events_link *link = context;
+    free(link->about);
+    link->about = strdup(about);
+}
+
 static void join_loop(struct events_link *link, uv_loop_t *loop)
 {
     uv_poll_init(loop, &link->poll, actor_link_fd(link->link));
@@ -73,6 +82,7 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
         actor_link_config_set_name(config, actor_link_name(agent->link));
         actor_link_config_set_prefix(config, actor_link_prefix(agent->link));
         actor_link_config_set_log(config, settings->log_level, log_line, NULL);
+        actor_link_config_set_announced(config, on_announced, link);
         error = actor_link_config_set_url(config, settings->events_to);
     }
     if (error == ACTOR_OK) {
@@ -102,6 +112,11 @@ void events_link_on_up(struct events_link *link, void (*on_up)(void *context), v
     link->context = context;
 }
 
+const char *events_link_about(const struct events_link *link)
+{
+    return link->about;
+}
+
 void events_link_stop(struct events_link *link)
 {
     if (link != NULL) {
@@ -117,6 +132,7 @@ void events_link_free(struct events_link *link)
         actor_link_shutdown(link->link);
         actor_link_run(link->link);
         actor_link_free(link->link);
+        free(link->about);
     }
     free(link);
 }

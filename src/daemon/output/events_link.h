@@ -18,6 +18,9 @@ struct actor_link *events_link_of(struct events_link *link, const struct agent *
 // Sets a function that is called after each connect.
 void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context);
 
+// Returns the message on this connection's presence topic, or NULL if it has none yet.
+const char *events_link_about(const struct events_link *link);
+
 // Removes the link from the agent's loop before that loop ends. NULL is allowed.
 void events_link_stop(struct events_link *link);
 

@@ -13,13 +13,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uv.h>
 
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-"
 
-enum { TOPIC_MAX_BYTES = 320 };
+enum { TOPIC_MAX_BYTES = 320, PRESENCE_REPEAT_S = 10, PRESENCE_TIMEOUT_S = 30 };
 
 struct discovery {
     struct agent *agent;
+    uv_timer_t timer;                // repeats the presence message
+    char *about;                     // the presence message of the agent's link; NULL: none yet
     json_int_t expiry_s[GROUPS_MAX]; // lifetime of each group's sensor values; 0: not known yet
 };
 
@@ -84,16 +87,40 @@ static void describe_group(struct actor_link *link, const char *group, json_int_
     }
 }
 
-// Publishes the connectivity sensor of this node. It needs no expiry, because the broker clears its
-// state topic when the node's connection ends.
+// Publishes the connectivity sensor of this node. The node's will replaces the JSON object on the
+// state topic by an empty or a one-byte message. The timeout serves brokers that publish no will.
 static void describe_node(struct actor_link *link)
 {
     const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
     const struct identifier id = identifier_of(prefix, node);
     describe(link, "binary_sensor", id.text, "",
-             json_pack("{s:s, s:s++, s:s, s:s, s:o}", "name", "Connection", "state_topic", prefix,
-                       "/@/", node, "value_template", "{{ 'ON' if value | length > 0 else 'OFF' }}",
-                       "device_class", "connectivity", "device", device("node", id.text, node)));
+             json_pack("{s:s, s:s++, s:s, s:i, s:s, s:o}", "name", "Connection", "state_topic",
+                       prefix, "/@/", node, "value_template",
+                       "{{ 'ON' if value | length > 1 else 'OFF' }}", "off_delay",
+                       PRESENCE_TIMEOUT_S, "device_class", "connectivity", "device",
+                       device("node", id.text, node)));
+}
+
+// Keeps the connectivity sensor on. The expiry lets an MQTT 5 broker drop the message of a dead
+// node, which Home Assistant would otherwise read again when it restarts.
+static void repeat_presence(uv_timer_t *timer)
+{
+    const struct discovery *discovery = timer->data;
+    struct events_link *events = discovery->agent->events_link;
+    struct actor_link *link = events_link_of(events, discovery->agent);
+    const char *about = events != NULL ? events_link_about(events) : discovery->about;
+    char topic[TOPIC_MAX_BYTES];
+    snprintf(topic, sizeof topic, "%s/@/%s", actor_link_prefix(link), actor_link_name(link));
+    if (about != NULL && actor_link_is_up(link)) {
+        (void)actor_link_keep(link, topic, about, strlen(about), PRESENCE_TIMEOUT_S * NS_PER_S);
+    }
+}
+
+static void on_announced(void *self, const char *about)
+{
+    struct discovery *discovery = self;
+    free(discovery->about);
+    discovery->about = strdup(about);
 }
 
 static void describe_all(void *self)
@@ -120,6 +147,10 @@ static enum status open_discovery(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     discovery->agent = agent;
+    uv_timer_init(actor_link_loop(agent->link), &discovery->timer);
+    discovery->timer.data = discovery;
+    uv_timer_start(&discovery->timer, repeat_presence, PRESENCE_REPEAT_S * UINT64_C(1000),
+                   PRESENCE_REPEAT_S * UINT64_C(1000));
     if (agent->events_link != NULL) {
         events_link_on_up(agent->events_link, describe_all, discovery);
     }
@@ -148,5 +179,21 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     }
 }
 
-const struct module homeassistant_module = {
-    .open = open_discovery, .event = on_event, .free = free};
+static void stop(void *self)
+{
+    struct discovery *discovery = self;
+    uv_close((uv_handle_t *)&discovery->timer, NULL);
+}
+
+static void free_discovery(void *self)
+{
+    struct discovery *discovery = self;
+    free(discovery->about);
+    free(discovery);
+}
+
+const struct module homeassistant_module = {.open = open_discovery,
+                                            .event = on_event,
+                                            .announced = on_announced,
+                                            .stop = stop,
+                                            .free = free_discovery};

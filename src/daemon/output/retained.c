@@ -12,6 +12,7 @@
 
 enum {
     EARLY_MS = 150, // a message is renewed this long before the broker expires it
+    REPEAT_MAX_MS = 2000,
     TTL_MIN_MS = 1000 + 2 * EARLY_MS,
 };
 
@@ -40,6 +41,14 @@ static int64_t seconds_within(int64_t time_ms, int64_t ttl_ms)
 {
     int64_t seconds = (time_ms + ttl_ms) / 1000 - time_ms / 1000;
     return seconds > 0 ? seconds : 1;
+}
+
+// Heartbeats come at least twice in a lease, so the first one after two fifths of it is in time.
+// With the default lease, that is after more than a second.
+int64_t retained_repeat_time(int64_t now_ns, int64_t until_ns)
+{
+    int64_t wait_ns = (until_ns - now_ns) * 2 / 5, max_ns = REPEAT_MAX_MS * NS_PER_MS;
+    return now_ns + (wait_ns < max_ns ? wait_ns : max_ns);
 }
 
 // Publishes `object` as a retained message with an MQTT expiry of `expiry_s`, and frees it. Adds
@@ -84,6 +93,7 @@ void retained_renew(struct retained_topics *topics, struct retained_now now)
         topics->renew_ns = INT64_MAX;
     }
     if (now.mono_ns < topics->leads_until_ns) {
+        topics->repeat_ns = retained_repeat_time(now.mono_ns, topics->leads_until_ns);
         publish(topics, topics->leader_topic,
                 json_pack("{s:s, s:I, s:s}", "node", actor_link_name(topics->link), "slot",
                           (json_int_t)topics->slot, "since", utc_text(topics->leads_since_ms).text),
@@ -96,12 +106,18 @@ static void on_turn(struct retained_topics *topics, const struct actor_event *ev
     if (topics->leads_since_ms == 0) {
         topics->leads_since_ms = event->time_ms;
     }
+    bool may_wait = event_is_renewal(event) && event->mono_ns < topics->repeat_ns &&
+                    event->until_ns >= topics->leads_until_ns;
     topics->slot = event->slot;
     topics->leads_until_ns = event->until_ns;
-    retained_renew(topics, time_of(event));
+    if (!may_wait) {
+        retained_renew(topics, time_of(event));
+    } else if (topics->repeat_ns < topics->renew_ns) {
+        topics->renew_ns = topics->repeat_ns; // this may be the turn's last renewal
+    }
 }
 
-// Publishes this node as the steady leader. This is repeated with every heartbeat, because the
+// Publishes this node as the steady leader. This is repeated with the heartbeats, because the
 // message's end time ("until") must stay in the future while the leader lives, but must not lie
 // beyond the end of the lease.
 static void publish_steady(struct retained_topics *topics, const struct actor_event *event)

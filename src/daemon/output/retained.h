@@ -22,7 +22,8 @@ struct retained_topics {
     int64_t drain_ns;         // --drain: how long a new member list may wait to take effect
     int64_t leads_since_ms;   // when this node became the turn holder; 0: it is not
     int64_t leads_until_ns;
-    int64_t renew_ns; // when retained_renew() is due; INT64_MAX: never
+    int64_t repeat_ns; // a later `until` of the same turn is not published before this time
+    int64_t renew_ns;  // when retained_renew() is due; INT64_MAX: never
     uint64_t slot;
     int64_t steady_since_ms; // when this node became the steady leader; 0: it is not
     struct json_t *roster;   // the member list in force; NULL while it is changing
@@ -35,6 +36,10 @@ void retained_init(struct retained_topics *topics, struct actor_link *link, cons
                    int64_t drain_ns);
 // Frees the stored member list, which is the only allocation in `topics`.
 void retained_forget_roster(struct retained_topics *topics);
+
+// Returns the earliest time to publish again a message of `now_ns` that is valid until `until_ns`.
+// This limits the rate of a topic, whatever the rate of heartbeats is.
+int64_t retained_repeat_time(int64_t now_ns, int64_t until_ns);
 
 // Publishes the state that an event changes, and renews state that would expire.
 void retained_event(struct retained_topics *topics, const struct actor_event *event);

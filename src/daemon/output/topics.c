@@ -26,6 +26,7 @@ struct publisher {
     char *pending[PENDING_MAX]; // membership events that occurred while no node was leading
     int pending_count;
     int64_t steady_due_ns;       // a repeated heartbeat event of the leader is skipped until then
+    int64_t steady_until_ns;     // `until` of the last published heartbeat event
     uint64_t steady_epoch;       // fencing token in the last published heartbeat event
     char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
     char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
@@ -129,22 +130,25 @@ static void publish_membership(struct publisher *publisher, const struct actor_e
 // --- Events --------------------------------------------------------------------------------------
 
 // Returns whether to skip a repeated `steady` event, which the library emits with every heartbeat
-// of the steady leader. To limit traffic, a repeat is published only once per --cycle, or if the
-// epoch (fencing token) has changed. Raft groups emit no such repeats, so nothing is skipped there.
+// of the steady leader. The published events must cover all the time, so a repeat is skipped only
+// while the last one has long to run. A Raft leader's lease is too short for that. After a connect,
+// the broker may have lost the last one.
 static bool skips_repeat(struct publisher *publisher, const struct actor_event *event)
 {
-    if (event->type == ACTOR_EVENT_UNSTEADY) {
+    if (event->type == ACTOR_EVENT_UNSTEADY || event->type == ACTOR_EVENT_LINK_UP ||
+        event->type == ACTOR_EVENT_TRANSPORT_UP) {
         publisher->steady_due_ns = 0;
     }
     if (event->type != ACTOR_EVENT_STEADY || event->term != 0) {
         return false;
     }
-    if (event->epoch == publisher->steady_epoch && event->mono_ns < publisher->steady_due_ns) {
+    if (event->epoch == publisher->steady_epoch && event->mono_ns < publisher->steady_due_ns &&
+        event->until_ns >= publisher->steady_until_ns) {
         return true;
     }
     publisher->steady_epoch = event->epoch;
-    publisher->steady_due_ns =
-        event->mono_ns + publisher->state->cycle_ns - publisher->state->gap_ns;
+    publisher->steady_until_ns = event->until_ns;
+    publisher->steady_due_ns = retained_repeat_time(event->mono_ns, event->until_ns);
     return false;
 }
 
@@ -173,10 +177,10 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 {
     const struct publishers *publishers = self;
     struct publisher *publisher = publishers->per_group[group->number];
-    if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
-        retained_event(&publisher->retained, event);
-    }
     if (!skips_repeat(publisher, event)) {
+        if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
+            retained_event(&publisher->retained, event);
+        }
         publish_event(publisher, event, json);
     }
     if (event->type == ACTOR_EVENT_TAG) {
