@@ -5,6 +5,7 @@
 #include "check_strict.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
+#include "mistakes.h"
 #include "preflight.h"
 #include "services.h"
 #include "util/time_units.h"
@@ -202,6 +203,15 @@ void check_warn_if_unconfigured(const struct settings *settings)
     }
 }
 
+void check_warn_of_mistakes(const struct settings *settings)
+{
+    struct diagnostics warnings = {0};
+    if (settings->check || settings->log_level >= ACTOR_LOG_WARNING) {
+        mistakes_find(settings, &warnings);
+        log_and_clear(&warnings, ACTOR_LOG_WARNING);
+    }
+}
+
 bool check_run(const struct settings *settings)
 {
     struct diagnostics errors = {0}, warnings = {0};
@@ -210,6 +220,7 @@ bool check_run(const struct settings *settings)
     bool is_valid = errors.count == 0;
     log_and_clear(&errors, ACTOR_LOG_ERROR);
     log_and_clear(&warnings, ACTOR_LOG_WARNING);
+    check_warn_of_mistakes(settings);
     if (!is_valid) {
         return false;
     }

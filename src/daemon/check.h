@@ -10,4 +10,7 @@ bool check_run(const struct settings *settings);
 
 void check_warn_if_unconfigured(const struct settings *settings);
 
+// Logs a warning for each setting that is valid, but almost surely not meant.
+void check_warn_of_mistakes(const struct settings *settings);
+
 #endif

@@ -11,6 +11,9 @@
 void services_check(const struct settings *settings, const struct settings *running,
                     struct diagnostics *errors);
 
+// Whether the IP address is a floating address of any service.
+bool services_have_address(const struct settings *settings, const char *ip);
+
 // Prints one line for each resource of the group's service.
 void services_describe(const struct settings *settings, const char *group);
 

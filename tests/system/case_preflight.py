@@ -11,6 +11,9 @@ from processes import ACTORD, free_port
 from world import World
 
 KEY = "AB" * 32
+UDP, SERF = "transport = udp://239.255.77.77?iface=lo", "transport = serf://127.0.0.1:1"
+MQTT, MQTTS = "transport = mqtt://127.0.0.1:1", "transport = mqtts://127.0.0.1:1"
+SERVICE = "group g { service { vip = 192.0.2.9/24 device = lo } }"
 
 
 def run(world: World, text: str, *options: str) -> subprocess.CompletedProcess:
@@ -72,6 +75,63 @@ def check_has_no_effects(world: World) -> None:
     check(not [*world.dir.glob("g.db*"), *world.dir.glob("p.json*")], "--check has created a file")
 
 
+MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
+    ("group g { }", "transport = local: group g { }", 0, "elects its own leader"),
+    (f"{UDP} tls {{ key = group.key }}", f"{UDP} key-file = group.key", 0, "belongs in key-file"),
+    (f"{UDP} key = group.key", UDP, 2, "encrypts the group is key-file"),
+    (f"{MQTT} tls {{ ca = word }}", f"{MQTTS} tls {{ ca = word }}", 0, "a.conf:1: ca: this TLS setting has no effect"),
+    (f"{MQTTS} tls {{ key = word }}", f"{MQTTS} tls {{ key = word cert = word }}", 0, "without its certificate"),
+    ('key-file = group.key link = "mqtt://127.0.0.1:1?ca=word"', 'key-file = group.key link = "mqtts://127.0.0.1:1?ca=word"',
+     0, "no effect without TLS"),
+    (f"{UDP} password-file = word", f"{MQTT} password-file = word", 0, "has no login"),
+    (f"{UDP} peers = web2", f"{UDP} peers = ./web2", 0, "names a file to write"),
+    (f"{UDP} peers = 192.0.2.2", f"{UDP} peers = peers.json", 0, "other hosts belong in the transport"),
+    (f"{UDP} hosts = web2.example", f"{UDP} hosts = 2", 0, "other hosts belong in the transport"),
+    (f"{UDP} hosts = 192.0.2.2", UDP, 2, "other hosts belong in the transport"),
+    (f"{UDP} peers = {{ web1, web2 }}", UDP, 2, "other hosts belong in the transport"),
+    (f"{UDP} peer = web2", UDP, 2, "other hosts belong in the transport"),
+    (f"{UDP} address = 203.0.113.77", f"{UDP} address = 127.0.0.1", 0, "not an address of this host"),
+    (f"{UDP} address = web2", f"{UDP} address = lo", 0, "no interface web2"),
+    (f"{UDP} address = 192.0.2.9 {SERVICE}", f"{UDP} {SERVICE}", 0, "is a floating address"),
+    (f"{UDP} group g {{ vip = 192.0.2.9 }}", UDP, 2, "vip belongs in a group's section service"),
+    (f"{UDP} node = $HOSTNAME", f"{UDP} node = ${{NO_SUCH_NAME:-a}}", 0, "taken literally"),
+    ("transport = mqtt://$BROKER", "transport = mqtt://me:$ecret@127.0.0.1:1", 0, "taken literally"),
+    ("transport = mqtt://me:12#secret@127.0.0.1:1", "transport = mqtt://me:12%23secret@127.0.0.1:1 #note", 0, "cuts the value"),
+    ("transport = mqtt://me:my#secret@127.0.0.1:1", f"{MQTT} cycle = 10#note", 2, "cuts the value"),
+    ('transport = "mqtt://me:my#secret@127.0.0.1:1"', MQTT, 2, "write # as %23"),
+    ("transport = udp://239.255.77.77?iface=absent0", UDP, 0, "no interface absent0"),
+    (f"{UDP} listen = 0.0.0.0:1234", f"{UDP} listen = 0.0.0.0:1234 read-token-file = word", 0, "no other host can use"),
+    (f"{UDP} listen = 0.0.0.0:1234", f"{UDP} listen = 127.0.0.1:1234 status-listen = 0.0.0.0:1235", 0, "status-listen"),
+    (f"{UDP} status-listen = 8080", UDP, 2, "must be HOST:PORT"),
+    (f"{UDP} token-file = word read-token-file = word", f"{UDP} token-file = word read-token-file = jwt", 0, "allows changes"),
+    (f"{MQTT} password-file = huge", f"{MQTT} password-file = jwt", 0, "longer than 8191 bytes"),
+    (f"{MQTT} password-file = commented", f"{MQTT} password-file = hash", 0, "looks like a comment"),
+    (f"{MQTT} password-file = padded", f"{MQTT} token-file = padded", 0, "ends with a blank"),
+    (f"{UDP} strict = none", f"{UDP} strict = none strict-key = group.key", 0, "without strict-key"),
+    (f"{UDP} strict = none strict-key = group.key strict-listen = 127.0.0.1:1234",
+     f"{MQTT} strict = none strict-listen = 127.0.0.1:1234", 0, "cannot connect to 127.0.0.1:1234"),
+    (f"{MQTT} strict-expect = 3", f"{MQTT} strict-expect = 3 group g {{ strict = none }} group h {{ }}", 0, "unless strict"),
+    (f"{UDP} homeassistant = true", f"{MQTT} homeassistant = true", 0, "no MQTT broker"),
+    (f"{SERF} profile = lan", f"{SERF} profile = lan gap = 0.8", 0, "gap to at least 0.8"),
+)
+
+
+@case(seconds=4)
+def check_names_mistakes(world: World) -> None:
+    """--check names each mistake, refuses only what never worked, and is silent after the repair. The agent warns too."""
+    for name, text in {"group.key": KEY, "word": "word", "jwt": "x" * 4000, "huge": "x" * 9000, "padded": "secret ",
+                       "commented": "# the broker\nsecret", "hash": "#secret"}.items():
+        (world.dir / name).write_text(text + "\n")
+    (world.dir / "a.conf").touch(0o600)
+    for mistake, repair, status, words in MISTAKES:
+        done = run(world, mistake, "--check")
+        check(done.returncode == status and words in done.stderr, f"{mistake}: {done.returncode} {done.stderr}")
+        check("#secret" not in done.stderr + done.stdout, f"{mistake}: the password is shown")
+        done = run(world, repair, "--check")
+        check(done.returncode == 0 and not done.stderr, f"{repair}: {done.returncode} {done.stderr}")
+    world.await_word(world.node("$HOSTNAME"), "warning: .*taken literally")
+
+
 @case(seconds=2)
 def configuration_limits(world: World) -> None:
     """Too many groups, include loops, pipes and missing files are errors; an empty file gets a warning."""
@@ -85,7 +145,7 @@ def configuration_limits(world: World) -> None:
                         "# comment\ninclude(no.conf)": "a.conf:2: cannot read no.conf: No such file"}.items():
         done = run(world, text, "--check")
         check(done.returncode == 2 and cause in done.stderr, f"{cause}: {done.stderr}")
-    done = run(world, groups, "--check", "-g", "g64")
+    done = run(world, groups, "--check", "-g", "g64", "-t", "local:")
     check(done.returncode == 0 and not done.stderr, f"one of 65 groups cannot be selected: {done.stderr}")
     (world.dir / "empty").touch()
     node = world.spawn("a", ["env", f"XDG_RUNTIME_DIR={world.dir}", str(ACTORD), "-c", str(world.dir / "empty")])

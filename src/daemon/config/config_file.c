@@ -56,6 +56,26 @@ __attribute__((format(printf, 2, 3))) static void report_error(int line, const c
     diagnostics_add(parser->diagnostics, where, "%s", message);
 }
 
+// Returns advice on a key that is unknown here but often expected, or NULL.
+static const char *advice_on(const char *name)
+{
+    static const struct {
+        const char *name, *advice;
+    } known[] = {
+        {"service", "service belongs in a group"},
+        {"vip", "vip belongs in a group's section service { }"},
+        {"unit", "unit belongs in a group's section service { }"},
+        {"peer", "unknown setting peer; " OTHER_HOSTS_ADVICE},
+        {"key", "key belongs in a section tls { }; the key that encrypts the group is key-file"},
+    };
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        if (strcmp(known[i].name, name) == 0) {
+            return known[i].advice;
+        }
+    }
+    return NULL;
+}
+
 // Reports an error of libconfuse. For an unknown key, suggests a similar setting.
 __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const char *format,
                                                            va_list args)
@@ -70,8 +90,8 @@ __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const cha
     if (valid != NULL) {
         report_error(line, "%s: unknown key %s; valid keys are %s", cfg_name(cfg),
                      printable_text(name).text, valid);
-    } else if (is_unknown && strcmp(name, "service") == 0) {
-        report_error(line, "service belongs in a group");
+    } else if (is_unknown && advice_on(name) != NULL) {
+        report_error(line, "%s", advice_on(name));
     } else if (key != NULL && strcmp(key, name) == 0) {
         report_error(line, "%s belongs %s", key,
                      similar->within != NULL ? "in a section tls { }, outside of groups"
@@ -357,7 +377,8 @@ static char *parse_text(struct raw_values *raw_values, const char *name, const c
                              .diagnostics = diagnostics,
                              .first = raw_values->count};
     struct parser *before = parser;
-    char *normalized = config_scan_normalize(name, text, raw_values->is_for_services, diagnostics);
+    char *normalized = config_scan_normalize(name, text, raw_values->is_for_services, diagnostics,
+                                             &raw_values->warnings);
     if (normalized != NULL) {
         parser = &current;
         parse(normalized);

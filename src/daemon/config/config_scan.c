@@ -25,7 +25,7 @@ struct scan {
     // The last } in the text, or NULL. A "${" after that position cannot start a variable.
     const char *last_brace;
     FILE *out;
-    struct diagnostics *diagnostics;
+    struct diagnostics *diagnostics, *warnings;
     bool has_failed;
     enum position position;
     int line;
@@ -220,6 +220,21 @@ static void copy_detached_unit(struct scan *scan, const char *number)
     }
 }
 
+// Warns if the unquoted value that begins at `start` ends at a # within a word. After a number,
+// that is more likely a comment. The value is not quoted in the message, because it may be secret.
+static void warn_if_cut(struct scan *scan, const char *start)
+{
+    char where[PRINTABLE_MAX_BYTES];
+    if (scan->at[0] == '#' && isgraph((unsigned char)scan->at[1]) &&
+        !isdigit((unsigned char)*start)) {
+        snprintf(where, sizeof where, "%s:%d", scan->name, scan->line);
+        diagnostics_add(scan->warnings, where,
+                        "%s: the # starts a comment, which cuts the value short; put the value in "
+                        "quotes, and write a # in a URL as %%23",
+                        scan->key);
+    }
+}
+
 // Copies an unquoted word and puts it in quotes. An = belongs to the value, except where the word
 // is probably the next setting: after a semicolon, or on the line after a key without a value.
 static void copy_unquoted(struct scan *scan)
@@ -243,6 +258,7 @@ static void copy_unquoted(struct scan *scan)
         }
         advance(scan, true);
     }
+    warn_if_cut(scan, start);
     const char *next = scan->at + strspn(scan->at, " \t");
     bool is_section = starts_with(start, "group ") && strcmp(scan->key, "topics") != 0 &&
                       strchr("\n#/}", *next) == NULL;
@@ -321,6 +337,9 @@ static void open_brace(struct scan *scan)
     bool is_list = scan->position == VALUE || scan->position == ELEMENT;
     bool is_in_service =
         innermost(scan)->is_in_service || (!is_list && strcmp(scan->key, "service") == 0);
+    if (is_list && (strcmp(scan->key, "peers") == 0 || strcmp(scan->key, "hosts") == 0)) {
+        report_error(scan, scan->line, "%s takes no list; " OTHER_HOSTS_ADVICE, scan->key);
+    }
     scan->depth++;
     *innermost(scan) =
         (struct brace){.line = scan->line,
@@ -418,7 +437,7 @@ static void scan_all(struct scan *scan)
 }
 
 char *config_scan_normalize(const char *name, const char *text, bool is_for_services,
-                            struct diagnostics *diagnostics)
+                            struct diagnostics *diagnostics, struct diagnostics *warnings)
 {
     char *input = with_unix_line_ends(text), *output = NULL;
     size_t len;
@@ -426,7 +445,8 @@ char *config_scan_normalize(const char *name, const char *text, bool is_for_serv
                         .at = input,
                         .line = 1,
                         .is_for_services = is_for_services,
-                        .diagnostics = diagnostics};
+                        .diagnostics = diagnostics,
+                        .warnings = warnings};
     scan.out = input != NULL ? open_memstream(&output, &len) : NULL;
     if (scan.out != NULL) {
         scan_all(&scan);

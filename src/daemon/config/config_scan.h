@@ -11,8 +11,9 @@
 
 // Returns the text without comments, with lower-case keys and quoted values, each on its original
 // line. The caller frees it. NULL: there is a syntax error, which has been added to `diagnostics`.
-// With `is_for_services`, only the variables in `service` sections must be set.
+// With `is_for_services`, only the variables in `service` sections must be set. Text that is
+// valid but probably misread goes to `warnings`.
 char *config_scan_normalize(const char *name, const char *text, bool is_for_services,
-                            struct diagnostics *diagnostics);
+                            struct diagnostics *diagnostics, struct diagnostics *warnings);
 
 #endif

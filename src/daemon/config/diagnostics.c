@@ -30,6 +30,15 @@ void diagnostics_add(struct diagnostics *diagnostics, const char *where, const c
     diagnostics_add_line(diagnostics, line);
 }
 
+void diagnostics_add_all(struct diagnostics *diagnostics, const struct diagnostics *other)
+{
+    for (int i = 0; i < other->count && i < DIAGNOSTICS_MAX; i++) {
+        if (other->lines[i] != NULL) {
+            diagnostics_add_line(diagnostics, other->lines[i]);
+        }
+    }
+}
+
 void diagnostics_clear(struct diagnostics *diagnostics)
 {
     for (int i = 0; i < diagnostics->count && i < DIAGNOSTICS_MAX; i++) {

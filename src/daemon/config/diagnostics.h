@@ -7,6 +7,9 @@
 
 enum { DIAGNOSTICS_MAX = 50, DIAGNOSTIC_MAX_BYTES = 1024, PRINTABLE_MAX_BYTES = 256 };
 
+#define OTHER_HOSTS_ADVICE \
+    "the other hosts belong in the transport, as in \"udp://0.0.0.0?peer=web1&peer=web2\""
+
 struct diagnostics {
     int count;
     char *lines[DIAGNOSTICS_MAX]; // the first DIAGNOSTICS_MAX messages
@@ -18,6 +21,9 @@ diagnostics_add(struct diagnostics *diagnostics, const char *where, const char *
 
 // Adds a complete line.
 void diagnostics_add_line(struct diagnostics *diagnostics, const char *line);
+
+// Adds the stored lines of another list.
+void diagnostics_add_all(struct diagnostics *diagnostics, const struct diagnostics *other);
 
 // Frees all messages and empties the list.
 void diagnostics_clear(struct diagnostics *diagnostics);

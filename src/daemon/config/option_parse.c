@@ -141,6 +141,9 @@ const char *option_parse(const struct option_def *setting, const char *text,
     case SECONDS:
         return spelling_parse_seconds(text, &value->ns);
     case NUMBER:
+        if (setting->path_option != NULL && strchr(text, '.') != NULL) {
+            return "must be a whole number; " OTHER_HOSTS_ADVICE;
+        }
         return parse_number(text, &value->number);
     case TEXT:
         return check_text(setting, text);

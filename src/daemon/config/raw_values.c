@@ -85,6 +85,7 @@ void raw_values_free(struct raw_values *raw_values)
     for (int i = 0; i < raw_values->groups; i++) {
         free(raw_values->group[i]);
     }
+    diagnostics_clear(&raw_values->warnings);
     free(raw_values->all);
     free(raw_values);
 }

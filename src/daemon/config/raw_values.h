@@ -28,6 +28,7 @@ struct raw_values {
     // variable outside of them need not be set.
     bool is_for_services;
     char unsafe_file[PRINTABLE_MAX_BYTES]; // a file that other users can write; "": none
+    struct diagnostics warnings;           // about the syntax of the files
 };
 
 // The setting of a group's `service` section, whose value is JSON (service_section.h). It is not in

@@ -134,6 +134,9 @@ bool settings_read(struct settings *settings, int argc, char **argv,
                                 raw_values_text(settings->raw_values, "group") == NULL &&
                                 raw_values_text(settings->raw_values, "transport") == NULL;
     raw_values_apply(settings->raw_values, settings, diagnostics);
+    if (diagnostics->count > 0) {
+        diagnostics_add_all(diagnostics, &settings->raw_values->warnings); // may be the cause
+    }
     return diagnostics->count == 0;
 }
 
