@@ -8,6 +8,7 @@ from cases import case
 from clock import check, deadline
 from ctl import ACTORCTL, require_ctl, start_agent
 from processes import ACTORD, free_port
+from unit_files import reload_unit
 from world import World
 
 KEY = "AB" * 32
@@ -169,6 +170,21 @@ def secret_files_as_saved(world: World) -> None:
         done = subprocess.run([ACTORCTL, "-s", place, "--token-file", world.dir / name, "enable"],
                               capture_output=True, text=True, timeout=deadline(10), check=False)
         check((done.returncode == 0) == is_accepted, f"{name}: {done.stderr}")
+
+
+@case(seconds=4, long_lease=True)
+def unit_reload_fails_for_refused_file(world: World) -> None:
+    """The units' reload fails exactly when the agent refuses the file, also without a socket and across a restart."""
+    file, result = world.dir / "a.conf", world.dir / "result"
+    file.touch()
+    node = world.node("a", "-c", str(file), "--listen", "none", prefix=("env", f"ACTORD_RELOAD_RESULT={result}"))
+    world.await_event("link-up", 5)
+    variables = {"MAINPID": str(node.process.pid), "ACTORD_RELOAD_RESULT": str(result)}
+    for unit in ("actord.service", "actord@.service"):
+        for text, is_accepted in (("colour = red", False), ("tag = a=b", True), (f"token-file = {world.dir}/none", False),
+                                  (f"uuid = {unit}", True)):
+            file.write_text(text)
+            check(reload_unit(unit, variables) == is_accepted, f"{unit}: the wrong result for {text}")
 
 
 @case(seconds=4)

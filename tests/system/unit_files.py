@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs the ExecStart= line of a unit of systemd/ without systemd, on programs that only print their arguments."""
+"""Runs the ExecStart= and ExecReload= lines of a unit of systemd/ without systemd."""
 import pathlib
 import re
 import shlex
@@ -51,3 +51,12 @@ def start_unit(root: pathlib.Path, unit: str, files: dict[str, str]) -> subproce
     done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=deadline(10), check=False)
     done.stdout = done.stdout.replace(str(root), "")
     return done
+
+
+def reload_unit(unit: str, variables: dict[str, str]) -> bool:
+    """Runs the ExecReload= lines until one fails, and returns whether all have succeeded."""
+    for line in re.findall(r"^ExecReload=(.*)", (UNITS / unit).read_text(), re.MULTILINE):
+        command = [part for word in shlex.split(line) for part in expand_variables(word, variables)]
+        if subprocess.run(command, timeout=deadline(10), check=False).returncode != 0:
+            return False
+    return True

@@ -3,7 +3,10 @@
 #include "systemd.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/base/log.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -45,6 +48,23 @@ void systemd_notify(const char *format, ...)
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0) {
         (void)sendto(fd, text, (size_t)len, MSG_NOSIGNAL, (const struct sockaddr *)&address, size);
+        close(fd);
+    }
+}
+
+// The file is written directly, because the units keep it in memory, below /run.
+void systemd_report_reload(bool is_accepted)
+{
+    const char *path = getenv("ACTORD_RELOAD_RESULT");
+    if (path == NULL) {
+        return;
+    }
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK | O_CLOEXEC, 0644);
+    if (fd < 0 || dprintf(fd, "%s\n", is_accepted ? "accepted" : "refused") < 0) {
+        log_printf(ACTOR_LOG_WARNING, "cannot write %s: %s -> systemctl reload will time out",
+                   printable_text(path).text, strerror(errno));
+    }
+    if (fd >= 0) {
         close(fd);
     }
 }
