@@ -6,6 +6,8 @@ binding = FFI()
 # setup.py adds the flags that find the C library.
 binding.set_source("libasyncactor._binding", """
 #include <asyncactor/strict.h>
+#include <string.h>
+#include <sys/socket.h>
 
 // Records the epoch of this node's steady role, so that the link's thread needs no interpreter lock for it.
 static void note_epoch_and_keep(void *epoch, struct actor *actor, const struct actor_event *event)
@@ -15,6 +17,14 @@ static void note_epoch_and_keep(void *epoch, struct actor *actor, const struct a
         __atomic_store_n((uint64_t *)epoch, event->type == ACTOR_EVENT_STEADY ? token : 0, __ATOMIC_SEQ_CST);
     }
     actor_keep_event(NULL, actor, event);
+}
+
+// Sends the level as one byte, and then the line. Drops the line if the socket is full.
+static void log_to_socket(void *fd, enum actor_log_level level, const char *line)
+{
+    char first = (char)level;
+    struct iovec parts[] = {{&first, 1}, {(void *)line, strlen(line)}};
+    sendmsg((int)(intptr_t)fd, &(struct msghdr){.msg_iov = parts, .msg_iovlen = 2}, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 static uint64_t read_epoch(const uint64_t *epoch)
@@ -55,9 +65,10 @@ int actor_link_config_set_address(struct actor_link_config *, const char *);
 int actor_link_config_set_keys(struct actor_link_config *, const char *);
 int actor_link_config_set_keepalive(struct actor_link_config *, int64_t);
 int actor_link_config_set_tag(struct actor_link_config *, const char *, const char *);
-enum actor_log_level { ACTOR_LOG_NOTICE, ... };
+enum actor_log_level { ACTOR_LOG_WARNING, ACTOR_LOG_NOTICE, ... };
 void actor_link_config_set_log(struct actor_link_config *, enum actor_log_level,
                                void (*)(void *, enum actor_log_level, const char *), void *);
+void log_to_socket(void *, enum actor_log_level, const char *);
 extern "Python" void link_logged(void *, enum actor_log_level, const char *);
 int actor_link_config_check(struct actor_link_config *);
 int actor_link_new(struct actor_link **, struct actor_link_config *);

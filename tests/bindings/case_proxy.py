@@ -69,3 +69,26 @@ def no_proxy_schemes(world: World) -> None:
         one.expect(f"route({url!r}, exempt, ca=ca)", "broker")
     reason = one.do(f"route('mqtts://127.0.0.1:{port}', exempt, ca=ca)")
     check("certificate" in reason, f"a certificate for another name has led to: {reason}")
+
+
+@case(seconds=4)
+def warnings_reach_default_logger(world: World) -> None:
+    """Without `log=`, a proxy in use and a refused login are logged, and a blocked handler does not stop the link."""
+    port = world.start_broker("allow_anonymous false").port
+    one = Puppet(world, "one")
+    one.send(PROGRAM + """
+import logging, queue
+lines, may_return = queue.Queue(), threading.Event()
+class Handler(logging.Handler):
+    def emit(self, record):
+        lines.put((record.levelname, record.getMessage()))
+        may_return.wait()
+logging.getLogger("libasyncactor").addHandler(Handler())
+def level_of(words):
+    return next(level for level, line in iter(lines.get, None) if words in line)
+""")
+    one.expect(f"route('mqtt://127.0.0.1:{port}', {{}})", "proxy")
+    one.send("may_return.set()")
+    one.expect("level_of('through the proxy in http_proxy')", "WARNING")
+    one.do(f"route('mqtt://me:wrong@127.0.0.1:{port}', {{'no_proxy': '*'}})")
+    one.expect("level_of('login')", "WARNING")

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Iterator, Mapping, Sequenc
 
 from . import events
 from ._binding import ffi, lib
+from ._log_relay import LogRelay
 from ._names import claim_name
 from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
 from ._waiting import in_thread, refuse_in_callback, wait_readable
@@ -45,7 +46,7 @@ class Link:
     url: "local:", "mqtt://HOST", "mqtts://HOST", "serf://HOST" or "udp://ADDRESS". A list of up to four
         URLs uses them all at once, and needs `keys`; the login and TLS settings then apply to the first.
     name: the node's name. The default is the host name; further processes on the host get HOST-2, HOST-3, ...
-    log: a logger for the library's messages.
+    log: a logger for the library's messages. By default, warnings and errors go to the logger "libasyncactor".
     profile: "lan" or "metered", the defaults of `actord --profile` for this link and its actors.
     The other settings are those of actor_link_config_set_...() in actor.h.
 
@@ -78,6 +79,8 @@ class Link:
         for tag, value in (tags or {}).items():
             lib.actor_link_config_set_tag(config, encode(tag), encode(value))
         self._logger = ffi.new_handle(log)
+        self._has_logger = log is not None
+        self._log_relay: LogRelay | None = None
         if log is not None:
             lib.actor_link_config_set_log(config, lib.ACTOR_LOG_NOTICE, lib.link_logged, self._logger)
         check(lib.actor_link_config_check(config), lib.actor_link_config_why(config))
@@ -130,6 +133,8 @@ class Link:
                 if name != self._default_name:  # a strict store follows the host name only if no name was set
                     lib.actor_link_config_set_name(self._config, encode(name))
                     self._default_name = name
+            if not self._has_logger:
+                self._log_relay = LogRelay(self._config)
             made = ffi.new("struct actor_link **")
             check(lib.actor_link_new(made, self._config), lib.actor_link_config_why(self._config))
             self._handle.set(made[0])
@@ -137,6 +142,8 @@ class Link:
             for actor in self._actors:
                 actor._join()
         except BaseException:
+            if not self._handle:
+                self._close_log()
             self.close()
             raise
 
@@ -174,7 +181,14 @@ class Link:
             for pointer in actors:
                 lib.actor_free(pointer or ffi.NULL)
             lib.actor_link_free(link)
+            self._close_log()
         self._release()
+
+    def _close_log(self) -> None:
+        """Only the caller that has freed or abandoned the link may call this: the link writes to the socket."""
+        relay, self._log_relay = self._log_relay, None
+        if relay is not None:
+            relay.close()
 
     def _release(self) -> None:
         self._is_started = self._is_unused = False
@@ -241,6 +255,7 @@ def _abandon_links() -> None:
             for actor in link._actors:
                 actor._abandon()
             link._handle.abandon()
+            link._close_log()
             link._release()
 
 
