@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "config_scan.h"
 
-#include "spelling.h"
+#include "format/duration.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -213,7 +213,7 @@ static void copy_detached_unit(struct scan *scan, const char *number)
         end++;
     }
     int len = snprintf(joined, sizeof joined, "%.*s", (int)(end - number), number);
-    if (end > unit && len < (int)sizeof joined && spelling_parse_duration(joined, &ns)) {
+    if (end > unit && len < (int)sizeof joined && duration_parse(joined, &ns)) {
         while (scan->at < end) {
             advance(scan, true);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "hook_spec.h"
 
+#include "format/duration.h"
 #include "spelling.h"
 #include "util/time_units.h"
 
@@ -243,7 +244,7 @@ static const char *parse_number(const json_t *object, const char *key, double mi
 static const char *parse_seconds(const json_t *object, const char *key, int64_t *ns)
 {
     const char *text = json_string_value(json_object_get(object, key));
-    if (text != NULL && spelling_parse_duration(text, ns) && *ns >= 100 * NS_PER_MS &&
+    if (text != NULL && duration_parse(text, ns) && *ns >= 100 * NS_PER_MS &&
         *ns <= 86400 * NS_PER_S) {
         return NULL;
     }

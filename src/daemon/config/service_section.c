@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "service_section.h"
 
+#include "format/duration.h"
 #include "hook_spec.h"
 #include "os/ip_prefix.h"
 #include "spelling.h"
@@ -80,7 +81,7 @@ static double seconds_of(struct builder *builder, cfg_t *section, const char *ke
     if (text == NULL) {
         return fallback;
     }
-    bool is_time = spelling_parse_duration(text, &ns) || spelling_parse_seconds(text, &ns) == NULL;
+    bool is_time = duration_parse(text, &ns) || spelling_parse_seconds(text, &ns) == NULL;
     if (!is_time || (double)ns / 1e9 < minimum || ns > 86400 * NS_PER_S) {
         refuse(builder, "%s %s: must be a time of %g to 86400 s", key, printable_text(text).text,
                minimum);

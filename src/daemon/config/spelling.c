@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "spelling.h"
 
+#include "format/duration.h"
+#include "format/words.h"
 #include "options.h"
 
 #include <ctype.h>
@@ -9,72 +11,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-
-// Whether the first `len` bytes of `text` are one of the blank-separated words, in any case.
-static bool is_one_of(const char *text, size_t len, const char *words)
-{
-    while (*words != '\0') {
-        size_t word_len = strcspn(words, " ");
-        if (word_len == len && strncasecmp(words, text, len) == 0) {
-            return true;
-        }
-        words += word_len + (words[word_len] == ' ');
-    }
-    return false;
-}
-
-// Returns the length of a time unit in seconds, or 0 if the word is not a unit.
-static double seconds_of_unit(const char *unit, size_t len)
-{
-    static const struct {
-        const char *names;
-        double seconds;
-    } units[] = {
-        {"ms msec millisecond milliseconds", 1e-3},
-        {"s sec secs second seconds", 1},
-        {"m min mins minute minutes", 60},
-        {"h hr hour hours", 3600},
-        {"d day days", 86400},
-        {"w week weeks", 604800},
-    };
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (is_one_of(unit, len, units[i].names)) {
-            return units[i].seconds;
-        }
-    }
-    return 0;
-}
-
-bool spelling_parse_duration(const char *text, int64_t *ns)
-{
-    double seconds = 0;
-    do {
-        char *end;
-        size_t digits = strspn(text, "0123456789."), len = 0;
-        double number = strtod(text, &end);
-        const char *unit = end + strspn(end, " \t");
-        while (isalpha((unsigned char)unit[len])) {
-            len++;
-        }
-        double factor = seconds_of_unit(unit, len);
-        if (digits == 0 || end != text + digits || factor == 0) {
-            return false;
-        }
-        seconds += number * factor;
-        text = unit + len + strspn(unit + len, " \t");
-    } while (*text != '\0');
-    if (!(seconds < 1e9)) {
-        return false;
-    }
-    *ns = llround(seconds * 1e9);
-    return true;
-}
 
 bool spelling_parse_switch(const char *text, bool *is_on)
 {
-    *is_on = is_one_of(text, strlen(text), "true yes on 1");
-    return *is_on || is_one_of(text, strlen(text), "false no off 0");
+    *is_on = word_is_one_of(text, strlen(text), "true yes on 1");
+    return *is_on || word_is_one_of(text, strlen(text), "false no off 0");
 }
 
 static char *lower_prefix(const char *text, size_t len)
@@ -91,9 +32,9 @@ static char *lower_prefix(const char *text, size_t len)
 static char *canonical_url(const char *text, bool may_be_mqtt)
 {
     size_t len = strcspn(text, ":");
-    const char *alias = is_one_of(text, len, "tcp")       ? "mqtt"
-                        : is_one_of(text, len, "ssl tls") ? "mqtts"
-                                                          : NULL;
+    const char *alias = word_is_one_of(text, len, "tcp")       ? "mqtt"
+                        : word_is_one_of(text, len, "ssl tls") ? "mqtts"
+                                                               : NULL;
     char *url;
     if (alias == NULL || !may_be_mqtt) {
         return lower_prefix(text, len);
@@ -110,7 +51,7 @@ char *spelling_canonical(const struct option_def *setting, const char *text)
         return strdup(is_on ? "true" : "false");
     }
     const char *argument = setting->argument != NULL ? setting->argument : "";
-    if (strcmp(argument, "S") == 0 && spelling_parse_duration(text, &ns)) {
+    if (strcmp(argument, "S") == 0 && duration_parse(text, &ns)) {
         char seconds[32];
         snprintf(seconds, sizeof seconds, "%.15g", (double)ns / 1e9);
         return strdup(seconds);
@@ -119,7 +60,7 @@ char *spelling_canonical(const struct option_def *setting, const char *text)
         return canonical_url(text, setting->is_mqtt_url);
     }
     for (const char *const *word = setting->words; word != NULL && *word != NULL; word++) {
-        if (is_one_of(text, len, *word)) {
+        if (word_is_one_of(text, len, *word)) {
             return strdup(*word);
         }
     }

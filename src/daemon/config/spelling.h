@@ -9,9 +9,6 @@
 
 struct option_def;
 
-// Reads a duration with units, such as "500ms", "20 s" or "1m30s". False for a bare number.
-bool spelling_parse_duration(const char *text, int64_t *ns);
-
 // Reads a bare number of seconds. Returns NULL or an error message.
 const char *spelling_parse_seconds(const char *text, int64_t *ns);
 

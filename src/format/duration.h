@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: MIT
+// Parses times with units.
+#ifndef FORMAT_DURATION_H
+#define FORMAT_DURATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+// Reads a duration with units, such as "500ms", "20 s" or "1m30s". False for a bare number.
+bool duration_parse(const char *text, int64_t *ns);
+
+#endif
