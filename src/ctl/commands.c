@@ -298,6 +298,7 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
     if (!parse_options(args, argc, argv, NULL, error_text, error_size)) {
         return false;
     }
+    args->wants_help |= optind < argc && strcmp(argv[optind], "help") == 0;
     if (args->wants_help || args->wants_version) {
         return true;
     }

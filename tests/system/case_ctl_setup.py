@@ -7,7 +7,7 @@ import subprocess
 
 from cases import case
 from clock import Skip, check, deadline
-from ctl import ACTORCTL, await_socket, require_ctl
+from ctl import ACTORCTL, await_socket, ctl, require_ctl, start_agent
 from processes import Node
 from world import STEADY, World
 
@@ -84,3 +84,17 @@ def ctl_finds_the_service(world: World) -> None:
     (login / "actord").mkdir()
     done = actorctl("status", prefix=prefix, XDG_RUNTIME_DIR=str(login))
     check(done.returncode == 3 and str(login) in done.stderr, f"{done}")
+
+
+@case(seconds=3, long_lease=True)
+def ctl_takes_times_with_units(world: World) -> None:
+    """`set` takes times as the configuration file does, and `help` is a command."""
+    node = start_agent(world, "a")
+    world.await_event("tag", 10)
+    done = ctl(node, "set", "cycle=1m30s", "gap=500ms")
+    check(done.returncode == 0, done)
+    world.wait("the new times", 5, lambda: any((one["cycle"], one["gap"]) == (90, 0.5) for one in world.events("setup")))
+    done = ctl(node, "set", "cycle=soon")
+    check(done.returncode == 2 and "a time such as" in done.stderr, done)
+    done = ctl(node, "help")
+    check(done.returncode == 0 and done.stdout == ctl(node, "--help").stdout, done)

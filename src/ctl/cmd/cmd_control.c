@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Commands that change the state of a group.
+#include "format/duration.h"
 #include "handlers.h"
 #include "rest.h"
 
@@ -16,7 +17,20 @@ static json_t *read_json(const char *text)
     return json;
 }
 
-// Parses "KEY=VALUE", where VALUE is JSON, and adds the pair to `changes`.
+// Parses a number of seconds, or a time with units. On an error, prints a message and returns NULL.
+static json_t *read_seconds(const char *text)
+{
+    int64_t ns;
+    json_t *json = duration_parse(text, &ns) ? json_real((double)ns / 1e9)
+                                             : json_loads(text, JSON_DECODE_ANY, NULL);
+    if (json == NULL) {
+        fail(STATUS_USAGE, "%.200s is not a number of seconds, or a time such as 500ms, 20s or 5m",
+             text);
+    }
+    return json;
+}
+
+// Parses "KEY=VALUE", where VALUE is a time or JSON, and adds the pair to `changes`.
 static bool add_change(json_t *changes, const char *text)
 {
     char key[64];
@@ -26,7 +40,8 @@ static bool add_change(json_t *changes, const char *text)
         return false;
     }
     snprintf(key, sizeof key, "%.*s", (int)len, text);
-    json_t *value = read_json(text + len + 1);
+    bool is_time = strcmp(key, "cycle") == 0 || strcmp(key, "gap") == 0;
+    json_t *value = is_time ? read_seconds(text + len + 1) : read_json(text + len + 1);
     return value != NULL && json_object_set_new(changes, key, value) == 0;
 }
 
@@ -99,7 +114,7 @@ int cmd_epoch(const struct agent *agent, const struct args *args)
 
 int cmd_away(const struct agent *agent, const struct args *args)
 {
-    return send_to(agent, args, "PUT", "/away", read_json(args->arguments[0]));
+    return send_to(agent, args, "PUT", "/away", read_seconds(args->arguments[0]));
 }
 
 int cmd_set(const struct agent *agent, const struct args *args)
