@@ -206,12 +206,31 @@ static void check_resource(const json_t *resource, bool follows_ocf, const char 
     }
 }
 
-static void check_host(const json_t *service, const char *where, struct diagnostics *errors)
+// Returns the section's "FILE:LINE: service" with the line of one resource.
+static struct printable origin_of(const struct raw_value *section, size_t index)
+{
+    struct printable origin;
+    const char *name = strrchr(section->where, ':');
+    const char *line =
+        name != NULL ? memrchr(section->where, ':', (size_t)(name - section->where)) : NULL;
+    int number = index < SERVICE_RESOURCES_MAX ? section->resource_lines[index] : 0;
+    if (line != NULL && number > 0) {
+        snprintf(origin.text, sizeof origin.text, "%.*s:%d%s", (int)(line - section->where),
+                 section->where, number, name);
+    } else {
+        snprintf(origin.text, sizeof origin.text, "%s", section->where);
+    }
+    return origin;
+}
+
+static void check_host(const json_t *service, const struct raw_value *section,
+                       struct diagnostics *errors)
 {
     const json_t *resources = json_object_get(service, "resources");
     bool follows_ocf = false;
     for (size_t i = 0; i < json_array_size(resources); i++) {
-        check_resource(json_array_get(resources, i), follows_ocf, where, errors);
+        check_resource(json_array_get(resources, i), follows_ocf, origin_of(section, i).text,
+                       errors);
         follows_ocf |= is_kind(json_array_get(resources, i), "ocf");
     }
 }
@@ -220,12 +239,12 @@ static void check_host(const json_t *service, const char *where, struct diagnost
 
 // `owners` maps each resource seen so far to its group.
 static void claim(json_t *owners, const char *kind, const char *name,
-                  const struct raw_value *section, struct diagnostics *errors)
+                  const struct raw_value *section, size_t index, struct diagnostics *errors)
 {
     char key[320];
     snprintf(key, sizeof key, "%s %s", kind, name);
     if (text_of(owners, key) != NULL) {
-        diagnostics_add(errors, section->where,
+        diagnostics_add(errors, origin_of(section, index).text,
                         "%s is already in the service of group %s; remove one", key,
                         printable_text(text_of(owners, key)).text);
     }
@@ -244,11 +263,11 @@ static void claim_all(json_t *owners, const json_t *service, const struct raw_va
             char text[INET6_ADDRSTRLEN];
             ip_prefix_parse(&address, json_string_value(json_array_get(addresses, j)));
             claim(owners, "vip", inet_ntop(address.family, address.bytes, text, sizeof text),
-                  section, errors);
+                  section, i, errors);
         }
         if (is_kind(resource, "unit") || is_kind(resource, "container") ||
             is_kind(resource, "ocf")) {
-            claim(owners, text_of(resource, "kind"), text_of(resource, "name"), section, errors);
+            claim(owners, text_of(resource, "kind"), text_of(resource, "name"), section, i, errors);
         }
     }
 }
@@ -277,7 +296,7 @@ void services_check(const struct settings *settings, const struct settings *runn
         claim_all(owners, service, section, errors);
         if (section != NULL && settings_group(settings, group) != NULL &&
             (old == NULL || strcmp(old->text, section->text) != 0)) {
-            check_host(service, section->where, errors);
+            check_host(service, section, errors);
         }
         has_services |= section != NULL;
         json_decref(service);
@@ -345,7 +364,7 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
         struct diagnostics lacks = {0};
         json_t *service = load(section);
         claim_all(owners, service, section, errors);
-        check_host(service, section != NULL ? section->where : "", &lacks);
+        check_host(service, section, &lacks);
         if (lacks.count > 0) {
             json_object_set_new(problems, raw_values->group[i], json_string(lacks.lines[0]));
         }

@@ -95,6 +95,7 @@ MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
     (f"{UDP} address = web2", f"{UDP} address = lo", 0, "no interface web2"),
     (f"{UDP} address = 192.0.2.9 {SERVICE}", f"{UDP} {SERVICE}", 0, "is a floating address"),
     (f"{UDP} group g {{ vip = 192.0.2.9 }}", UDP, 2, "vip belongs in a group's section service"),
+    (f"{UDP} group g {{ service {{\nexec = /no/program\n}} }}", UDP, 2, "a.conf:2: service: exec /no/program"),
     (f"{UDP} node = $HOSTNAME", f"{UDP} node = ${{NO_SUCH_NAME:-a}}", 0, "taken literally"),
     ("transport = mqtt://$BROKER", "transport = mqtt://me:$ecret@127.0.0.1:1", 0, "taken literally"),
     ("transport = mqtt://me:12#secret@127.0.0.1:1", "transport = mqtt://me:12%23secret@127.0.0.1:1 #note", 0, "cuts the value"),

@@ -231,12 +231,19 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 
 static int on_service(cfg_t *cfg, cfg_opt_t *opt)
 {
-    const char *error = NULL;
-    char *text = service_section_json(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1), &error);
+    struct service_report report;
+    struct raw_values *raw_values = parser->raw_values;
+    int count = raw_values->count;
+    char *text =
+        service_section_json(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1), cfg->line, &report);
     if (text != NULL) {
         add_value(cfg, &raw_values_service, text);
     } else {
-        report_error(cfg->line, "service: %s", error);
+        report_error(report.error_line, "service: %s", report.error);
+    }
+    if (raw_values->count > count) {
+        memcpy(raw_values->all[count].resource_lines, report.resource_lines,
+               sizeof report.resource_lines);
     }
     free(text);
     return 0;
@@ -364,6 +371,7 @@ static void parse(const char *text)
     cfg_set_validate_func(cfg, "group|service", on_service);
     cfg_set_validate_func(cfg, "group", on_group);
     cfg_parse_buf(cfg, text); // errors have gone to on_error()
+    service_section_forget_lines();
     cfg_free(cfg);
 }
 

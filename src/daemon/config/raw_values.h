@@ -10,6 +10,8 @@
 // Precedence, from lowest to highest.
 enum precedence { FROM_PROFILE, FROM_CREDENTIALS, FROM_FILE, FROM_SECTION, FROM_COMMAND_LINE };
 
+enum { SERVICE_RESOURCES_MAX = 32 };
+
 struct raw_value {
     const struct option_def *setting;
     enum precedence rank;
@@ -17,6 +19,9 @@ struct raw_value {
     char *where; // origin and setting name, for error messages
     bool is_invalid;
     char *text;
+    // The line of each resource of a service; 0: unknown. Not in `text`, because a changed text
+    // restarts the service.
+    int resource_lines[SERVICE_RESOURCES_MAX];
 };
 
 struct raw_values {

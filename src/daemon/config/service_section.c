@@ -17,7 +17,40 @@
 #define TEXT_KEY(key) CFG_STR(key, NULL, CFGF_NODEFAULT)
 #define LIST_KEY(key) CFG_STR_LIST(key, NULL, CFGF_NODEFAULT)
 
-enum { ADDRESSES_MAX = 256, RESOURCES_MAX = 32, NAME_MAX_BYTES = 128, UNIT_MAX_BYTES = 247 };
+enum { ADDRESSES_MAX = 256, NAME_MAX_BYTES = 128, UNIT_MAX_BYTES = 247, PLACES_MAX = 1024 };
+
+// --- Schema --------------------------------------------------------------------------------------
+
+// The lines of the values of the open section, which libconfuse does not keep. A global, because
+// its callbacks have no user data. A value beyond the limit has no line.
+static struct {
+    int count;
+    struct place {
+        const cfg_opt_t *option;
+        unsigned index;
+        int line;
+    } all[PLACES_MAX];
+} places;
+
+void service_section_forget_lines(void)
+{
+    places.count = 0;
+}
+
+static int on_key(cfg_t *cfg, cfg_opt_t *option)
+{
+    if (places.count < PLACES_MAX) {
+        places.all[places.count++] = (struct place){option, cfg_opt_size(option) - 1, cfg->line};
+    }
+    return 0;
+}
+
+static void record_lines(cfg_opt_t *options)
+{
+    for (; options->name != NULL; options++) {
+        options->validcb = on_key;
+    }
+}
 
 cfg_opt_t service_section_option(void)
 {
@@ -38,6 +71,9 @@ cfg_opt_t service_section_option(void)
         TEXT_KEY("startup"),
         TEXT_KEY("grace"),
         CFG_END()};
+    record_lines(ocf);
+    record_lines(check);
+    record_lines(service);
     return (cfg_opt_t)CFG_SEC("service", service, CFGF_MULTI);
 }
 
@@ -53,16 +89,30 @@ const char *service_section_keys(const char *name)
 
 struct builder {
     json_t *resources;
-    char *error; // the first error, or ""
+    struct service_report *report;
+    int line; // of the value that is being converted
 };
+
+// Makes a value's line the current one. Does nothing if the value is not set.
+static void locate(struct builder *builder, cfg_t *section, const char *key, unsigned index)
+{
+    const cfg_opt_t *option = cfg_getopt(section, key);
+    for (int i = 0; i < places.count; i++) {
+        if (places.all[i].option == option && places.all[i].index == index) {
+            builder->line = places.all[i].line;
+            return; // libconfuse reports a list's last value again at the closing brace
+        }
+    }
+}
 
 __attribute__((format(printf, 2, 3))) static void refuse(struct builder *builder,
                                                          const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    if (builder->error[0] == '\0') {
-        vsnprintf(builder->error, DIAGNOSTIC_MAX_BYTES / 2, format, args);
+    if (builder->report->error[0] == '\0') {
+        vsnprintf(builder->report->error, sizeof builder->report->error, format, args);
+        builder->report->error_line = builder->line;
     }
     va_end(args);
 }
@@ -83,6 +133,7 @@ static double seconds_of(struct builder *builder, cfg_t *section, const char *ke
     }
     bool is_time = duration_parse(text, &ns) || spelling_parse_seconds(text, &ns) == NULL;
     if (!is_time || (double)ns / 1e9 < minimum || ns > 86400 * NS_PER_S) {
+        locate(builder, section, key, 0);
         refuse(builder, "%s %s: must be a time of %g to 86400 s", key, printable_text(text).text,
                minimum);
     }
@@ -94,6 +145,7 @@ static json_t *list_of(struct builder *builder, cfg_t *section, const char *key)
     json_t *list = json_array();
     for (unsigned i = 0; i < cfg_size(section, key); i++) {
         if (json_array_append_new(list, json_string(cfg_getnstr(section, key, i))) != 0) {
+            locate(builder, section, key, i);
             refuse(builder, "%s must be UTF-8", key);
         }
     }
@@ -114,6 +166,10 @@ static bool is_name(const char *text, size_t len, const char *others, size_t max
 // Takes `resource`, which is NULL if it has invalid text.
 static void add_resource(struct builder *builder, json_t *resource)
 {
+    size_t index = json_array_size(builder->resources);
+    if (index < SERVICE_RESOURCES_MAX) {
+        builder->report->resource_lines[index] = builder->line;
+    }
     if (json_array_append_new(builder->resources, resource) != 0) {
         refuse(builder, "all values must be UTF-8");
     }
@@ -129,12 +185,15 @@ static void add_addresses(struct builder *builder, cfg_t *service)
         struct ip_prefix prefix;
         const char *text = cfg_getnstr(service, "vip", i), *error = ip_prefix_parse(&prefix, text);
         if (error != NULL) {
+            locate(builder, service, "vip", i);
             refuse(builder, "vip %s: %s", printable_text(text).text, error);
         }
     }
     if (device != NULL && (device[0] == '\0' || strlen(device) >= IF_NAMESIZE)) {
+        locate(builder, service, "device", 0);
         refuse(builder, "device must be a name of 1 to 15 bytes");
     }
+    locate(builder, service, "vip", 0);
     if (count > ADDRESSES_MAX) {
         refuse(builder, "vip: a service can have at most %d addresses", ADDRESSES_MAX);
     }
@@ -156,6 +215,7 @@ static json_t *parameters_of(struct builder *builder, cfg_t *ocf)
         if (text[len] != '=' || !is_name(text, len, "_", NAME_MAX_BYTES) ||
             json_object_get(parameters, name) != NULL ||
             json_object_set_new(parameters, name, json_string(text + len + 1)) != 0) {
+            locate(builder, ocf, "params", i);
             refuse(builder, "ocf %s: params: %s must be \"NAME=VALUE\", with each name once",
                    printable_text(cfg_title(ocf)).text, printable_text(name).text);
         }
@@ -169,6 +229,7 @@ static void add_ocf(struct builder *builder, cfg_t *ocf)
     agent = agent == NULL ? "" : strncmp(agent, "ocf:", 4) == 0 ? agent + 4 : agent;
     size_t len = strcspn(agent, ":");
     const char *type = agent[len] == ':' ? agent + len + 1 : "";
+    locate(builder, ocf, "agent", 0);
     if (!is_name(name, strlen(name), "_.-", NAME_MAX_BYTES)) {
         refuse(builder, "ocf %s: the name must consist of letters, digits, _, . and -",
                printable_text(name).text);
@@ -241,8 +302,10 @@ static void add_check(struct builder *builder, cfg_t *check, const char *user)
     char *end = NULL;
     long fall = text != NULL ? strtol(text, &end, 10) : 3;
     if ((end != NULL && *end != '\0') || fall < 1 || fall > 1000) {
+        locate(builder, check, "fall", 0);
         refuse(builder, "check: fall must be a whole number of 1 to 1000");
     }
+    locate(builder, check, url != NULL ? "http" : "exec", 0);
     if ((url != NULL) == (cfg_size(check, "exec") > 0)) {
         refuse(builder, "check: exactly one of exec and http is required");
     }
@@ -259,15 +322,19 @@ static void add_resources(struct builder *builder, cfg_t *service)
     const char *user = text_of(service, "user");
     add_addresses(builder, service);
     for (unsigned i = 0; i < cfg_size(service, "ocf"); i++) {
+        locate(builder, service, "ocf", i);
         add_ocf(builder, cfg_getnsec(service, "ocf", i));
     }
     for (unsigned i = 0; i < cfg_size(service, "container"); i++) {
+        locate(builder, service, "container", i);
         add_container(builder, cfg_getnstr(service, "container", i), text_of(service, "engine"));
     }
     for (unsigned i = 0; i < cfg_size(service, "unit"); i++) {
+        locate(builder, service, "unit", i);
         add_unit(builder, cfg_getnstr(service, "unit", i));
     }
     if (cfg_size(service, "exec") > 0) {
+        locate(builder, service, "exec", 0);
         add_program(
             builder,
             json_pack("{s:s, s:o}", "kind", "exec", "exec", list_of(builder, service, "exec")),
@@ -277,39 +344,46 @@ static void add_resources(struct builder *builder, cfg_t *service)
         refuse(builder, "nothing to run; add vip, ocf, container, unit or exec");
     }
     for (unsigned i = 0; i < cfg_size(service, "check"); i++) {
+        locate(builder, service, "check", i);
         add_check(builder, cfg_getnsec(service, "check", i), user);
     }
-    if (json_array_size(builder->resources) > RESOURCES_MAX) {
-        refuse(builder, "a service can have at most %d resources and checks", RESOURCES_MAX);
+    if (json_array_size(builder->resources) > SERVICE_RESOURCES_MAX) {
+        refuse(builder, "a service can have at most %d resources and checks",
+               SERVICE_RESOURCES_MAX);
     }
 }
 
 static void check_companions(struct builder *builder, cfg_t *service)
 {
     if (cfg_size(service, "device") > 0 && cfg_size(service, "vip") == 0) {
+        locate(builder, service, "device", 0);
         refuse(builder, "device applies only to vip; add that, or remove device");
     }
     if (cfg_size(service, "engine") > 0 && cfg_size(service, "container") == 0) {
+        locate(builder, service, "engine", 0);
         refuse(builder, "engine applies only to container; add that, or remove engine");
     }
     if (cfg_size(service, "user") > 0 &&
         cfg_size(service, "exec") + cfg_size(service, "check") == 0) {
+        locate(builder, service, "user", 0);
         refuse(builder, "user applies only to exec and check; add one, or remove user");
     }
 }
 
-char *service_section_json(cfg_t *section, const char **error)
+char *service_section_json(cfg_t *section, int end_line, struct service_report *report)
 {
-    static char message[DIAGNOSTIC_MAX_BYTES / 2];
-    struct builder builder = {.resources = json_array(), .error = message};
-    message[0] = '\0';
+    struct builder builder = {.resources = json_array(), .report = report, .line = end_line};
+    *report = (struct service_report){0};
     add_resources(&builder, section);
     check_companions(&builder, section);
     json_t *service = json_pack(
         "{s:f, s:f, s:o}", "grace", seconds_of(&builder, section, "grace", 0, 90), "startup",
         seconds_of(&builder, section, "startup", 0, 30), "resources", builder.resources);
-    char *text = message[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
+    char *text = report->error[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
     json_decref(service);
-    *error = message[0] != '\0' ? message : "out of memory";
+    if (text == NULL) {
+        refuse(&builder, "out of memory");
+    }
+    service_section_forget_lines();
     return text;
 }

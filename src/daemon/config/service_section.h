@@ -4,6 +4,8 @@
 #ifndef DAEMON_CONFIG_SERVICE_SECTION_H
 #define DAEMON_CONFIG_SERVICE_SECTION_H
 
+#include "raw_values.h"
+
 #include <confuse.h>
 
 cfg_opt_t service_section_option(void);
@@ -11,9 +13,18 @@ cfg_opt_t service_section_option(void);
 // Returns the valid keys of the section of that name within a service, or NULL for other sections.
 const char *service_section_keys(const char *name);
 
+struct service_report {
+    char error[DIAGNOSTIC_MAX_BYTES / 2]; // the first error; "": none
+    int error_line;
+    int resource_lines[SERVICE_RESOURCES_MAX];
+};
+
 // Returns the definition as JSON, which the caller frees: {"grace", "startup", "resources"}, with
-// the resources in the order of starting. On failure, returns NULL and sets `*error` to a message
-// that is valid until the next call.
-char *service_section_json(cfg_t *section, const char **error);
+// the resources in the order of starting. On failure, returns NULL with the error in `report`.
+// `end_line` is the line of the closing brace, for errors that concern no single value.
+char *service_section_json(cfg_t *section, int end_line, struct service_report *report);
+
+// Call at the end of a file, which may have ended within a section.
+void service_section_forget_lines(void);
 
 #endif
