@@ -91,4 +91,4 @@ def level_of(words):
     one.send("may_return.set()")
     one.expect("level_of('through the proxy in http_proxy')", "WARNING")
     one.do(f"route('mqtt://me:wrong@127.0.0.1:{port}', {{'no_proxy': '*'}})")
-    one.expect("level_of('login')", "WARNING")
+    one.expect("level_of('or the password')", "WARNING")

@@ -53,9 +53,10 @@ def reading_from_another_host(world: World) -> None:
         expect((port, "GET", "/", None, 200), (port, "GET", "/metrics", None, 401), (port, "GET", "/metrics", "wrong", 401),
                (port, "GET", "/metrics", JWT, 200), (port, "GET", "/metrics", "full", 200),
                (port, "PUT", VALUE, JWT, 403), (port, "PUT", VALUE, "full", 200))
-    reader = (str(ACTORCTL), "-s", f"{server.address}:{STATUS_PORT}", "--token-file", str(world.dir / "read"))
-    check(json.loads(client.run(*reader, "--json", "status"))["node"] == "a", "actorctl cannot read with the token")
-    refusal = client.run("sh", "-c", '"$@" 2>&1; echo "status $?"', "sh", *reader, "run", "--", "true")
+    reader = (str(ACTORCTL), "--token-file", str(world.dir / "read"), "-s")
+    status = client.run(*reader, f"{server.address}:{STATUS_PORT}", "--json", "status")
+    check(json.loads(status)["node"] == "a", "actorctl cannot read with the token")
+    refusal = server.run("sh", "-c", '"$@" 2>&1; echo "status $?"', "sh", *reader, f"127.0.0.1:{STATUS_PORT}", "run", "--", "true")
     check("needs --token-file" in refusal and "status 125" in refusal, f"a runner with the read-only token: {refusal}")
 
     (world.dir / "read").unlink()

@@ -82,7 +82,7 @@ MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
     (f"{UDP} key = group.key", UDP, 2, "encrypts the group is key-file"),
     (f"{MQTT} tls {{ ca = word }}", f"{MQTTS} tls {{ ca = word }}", 0, "a.conf:1: ca: this TLS setting has no effect"),
     (f"{MQTTS} tls {{ key = word }}", f"{MQTTS} tls {{ key = word cert = word }}", 0, "without its certificate"),
-    ('key-file = group.key link = "mqtt://127.0.0.1:1?ca=word"', 'key-file = group.key link = "mqtts://127.0.0.1:1?ca=word"',
+    (f"{UDP} key-file = group.key link = mqtt://127.0.0.1:1?ca=word", f"{UDP} key-file = group.key link = mqtts://127.0.0.1:1?ca=word",
      0, "no effect without TLS"),
     (f"{UDP} password-file = word", f"{MQTT} password-file = word", 0, "has no login"),
     (f"{UDP} peers = web2", f"{UDP} peers = ./web2", 0, "names a file to write"),
