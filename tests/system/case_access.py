@@ -29,7 +29,7 @@ JWT = "eyJ" + "x" * 4000
 
 @case(seconds=4)
 def reading_from_another_host(world: World) -> None:
-    """The manual's one setting opens the page and the metrics. A read-only token closes them again, and changes nothing."""
+    """The manual's one setting opens the page and the metrics. A read-only token guards them, and changes nothing."""
     lan = world.stack.enter_context(contextlib.closing(Lan(2)))
     server, client = lan.host(1), lan.host(2)
     file, setting = world.dir / "a.conf", manual.block("status-listen")
@@ -50,13 +50,15 @@ def reading_from_another_host(world: World) -> None:
                     f"read-token-file = {world.dir}/read\ntoken-file = {world.dir}/full\n")
     check(ctl(node, "reload").returncode == 0, "the tokens are refused")
     for port in (STATUS_PORT, API_PORT):
-        expect((port, "GET", "/", None, 200), (port, "GET", "/metrics", None, 401), (port, "GET", "/metrics", "wrong", 401),
+        expect((port, "GET", "/", None, 200), (port, "GET", "/metrics", None, 401),
+               (port, "GET", "/metrics", "wrong", 401),
                (port, "GET", "/metrics", JWT, 200), (port, "GET", "/metrics", "full", 200),
                (port, "PUT", VALUE, JWT, 403), (port, "PUT", VALUE, "full", 200))
     reader = (str(ACTORCTL), "--token-file", str(world.dir / "read"), "-s")
     status = client.run(*reader, f"{server.address}:{STATUS_PORT}", "--json", "status")
     check(json.loads(status)["node"] == "a", "actorctl cannot read with the token")
-    refusal = server.run("sh", "-c", '"$@" 2>&1; echo "status $?"', "sh", *reader, f"127.0.0.1:{STATUS_PORT}", "run", "--", "true")
+    refusal = server.run("sh", "-c", '"$@" 2>&1; echo "status $?"', "sh",
+                         *reader, f"127.0.0.1:{STATUS_PORT}", "run", "--", "true")
     check("needs --token-file" in refusal and "status 125" in refusal, f"a runner with the read-only token: {refusal}")
 
     (world.dir / "read").unlink()

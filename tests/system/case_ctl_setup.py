@@ -93,7 +93,8 @@ def ctl_takes_times_with_units(world: World) -> None:
     world.await_event("tag", 10)
     done = ctl(node, "set", "cycle=1m30s", "gap=500ms")
     check(done.returncode == 0, done)
-    world.wait("the new times", 5, lambda: any((one["cycle"], one["gap"]) == (90, 0.5) for one in world.events("setup")))
+    world.wait("the new times", 5,
+               lambda: any((one["cycle"], one["gap"]) == (90, 0.5) for one in world.events("setup")))
     done = ctl(node, "set", "cycle=soon")
     check(done.returncode == 2 and "a time such as" in done.stderr, done)
     done = ctl(node, "help")

@@ -82,7 +82,8 @@ MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
     (f"{UDP} key = group.key", UDP, 2, "encrypts the group is key-file"),
     (f"{MQTT} tls {{ ca = word }}", f"{MQTTS} tls {{ ca = word }}", 0, "a.conf:1: ca: this TLS setting has no effect"),
     (f"{MQTTS} tls {{ key = word }}", f"{MQTTS} tls {{ key = word cert = word }}", 0, "without its certificate"),
-    (f"{UDP} key-file = group.key link = mqtt://127.0.0.1:1?ca=word", f"{UDP} key-file = group.key link = mqtts://127.0.0.1:1?ca=word",
+    (f"{UDP} key-file = group.key link = mqtt://127.0.0.1:1?ca=word",
+     f"{UDP} key-file = group.key link = mqtts://127.0.0.1:1?ca=word",
      0, "no effect without TLS"),
     (f"{UDP} password-file = word", f"{MQTT} password-file = word", 0, "has no login"),
     (f"{UDP} peers = web2", f"{UDP} peers = ./web2", 0, "names a file to write"),
@@ -98,21 +99,24 @@ MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
     (f"{UDP} group g {{ service {{\nexec = /no/program\n}} }}", UDP, 2, "a.conf:2: service: exec /no/program"),
     (f"{UDP} node = $HOSTNAME", f"{UDP} node = ${{NO_SUCH_NAME:-a}}", 0, "taken literally"),
     ("transport = mqtt://$BROKER", "transport = mqtt://me:$ecret@127.0.0.1:1", 0, "taken literally"),
-    ("transport = mqtt://me:12#secret@127.0.0.1:1", "transport = mqtt://me:12%23secret@127.0.0.1:1 #note", 0, "cuts the value"),
+    ("transport = mqtt://me:12#secret@127.0.0.1:1", "transport = mqtt://me:12%23secret@127.0.0.1:1 #note",
+     0, "cuts the value"),
     ("transport = mqtt://me:my#secret@127.0.0.1:1", f"{MQTT} cycle = 10#note", 2, "cuts the value"),
     ('transport = "mqtt://me:my#secret@127.0.0.1:1"', MQTT, 2, "write # as %23"),
     ("transport = udp://239.255.77.77?iface=absent0", UDP, 0, "no interface absent0"),
     (f"{UDP} listen = 0.0.0.0:1234", f"{UDP} listen = 0.0.0.0:1234 read-token-file = word", 0, "no other host can use"),
     (f"{UDP} listen = 0.0.0.0:1234", f"{UDP} listen = 127.0.0.1:1234 status-listen = 0.0.0.0:1235", 0, "status-listen"),
     (f"{UDP} status-listen = 8080", UDP, 2, "must be HOST:PORT"),
-    (f"{UDP} token-file = word read-token-file = word", f"{UDP} token-file = word read-token-file = jwt", 0, "allows changes"),
+    (f"{UDP} token-file = word read-token-file = word", f"{UDP} token-file = word read-token-file = jwt",
+     0, "allows changes"),
     (f"{MQTT} password-file = huge", f"{MQTT} password-file = jwt", 0, "longer than 8191 bytes"),
     (f"{MQTT} password-file = commented", f"{MQTT} password-file = hash", 0, "looks like a comment"),
     (f"{MQTT} password-file = padded", f"{MQTT} token-file = padded", 0, "ends with a blank"),
     (f"{UDP} strict = none", f"{UDP} strict = none strict-key = group.key", 0, "without strict-key"),
     (f"{UDP} strict = none strict-key = group.key strict-listen = 127.0.0.1:1234",
      f"{MQTT} strict = none strict-listen = 127.0.0.1:1234", 0, "cannot connect to 127.0.0.1:1234"),
-    (f"{MQTT} strict-expect = 3", f"{MQTT} strict-expect = 3 group g {{ strict = none }} group h {{ }}", 0, "unless strict"),
+    (f"{MQTT} strict-expect = 3", f"{MQTT} strict-expect = 3 group g {{ strict = none }} group h {{ }}",
+     0, "unless strict"),
     (f"{UDP} homeassistant = true", f"{MQTT} homeassistant = true", 0, "no MQTT broker"),
     (f"{SERF} profile = lan", f"{SERF} profile = lan gap = 0.8", 0, "gap to at least 0.8"),
 )
@@ -120,7 +124,7 @@ MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
 
 @case(seconds=4)
 def check_names_mistakes(world: World) -> None:
-    """--check names each mistake, refuses only what never worked, and is silent after the repair. The agent warns too."""
+    """--check names each mistake, refuses only what never worked, and accepts the repair. The agent warns too."""
     for name, text in {"group.key": KEY, "word": "word", "jwt": "x" * 4000, "huge": "x" * 9000, "padded": "secret ",
                        "commented": "# the broker\nsecret", "hash": "#secret"}.items():
         (world.dir / name).write_text(text + "\n")
@@ -182,7 +186,8 @@ def unit_reload_fails_for_refused_file(world: World) -> None:
     world.await_event("link-up", 5)
     variables = {"MAINPID": str(node.process.pid), "ACTORD_RELOAD_RESULT": str(result)}
     for unit in ("actord.service", "actord@.service"):
-        for text, is_accepted in (("colour = red", False), ("tag = a=b", True), (f"token-file = {world.dir}/none", False),
+        for text, is_accepted in (("colour = red", False), ("tag = a=b", True),
+                                  (f"token-file = {world.dir}/none", False),
                                   (f"uuid = {unit}", True)):
             file.write_text(text)
             check(reload_unit(unit, variables) == is_accepted, f"{unit}: the wrong result for {text}")

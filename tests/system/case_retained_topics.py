@@ -130,7 +130,7 @@ def kept_of_another(world: World) -> None:
 
 @case(seconds=16, timing=Timing(10, 1.5))
 def topics_cover_the_role_at_a_low_rate(world: World) -> None:
-    """With the fast heartbeats of a service, each message about a role comes before the last one's `until`, and at most once a second."""
+    """With a service's fast heartbeats, a role's messages come before the last `until`, and at most once a second."""
     world.start_broker()
     tap = world.tap()
     for name in "ab":

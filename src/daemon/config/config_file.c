@@ -120,20 +120,24 @@ static const struct raw_value *find_raw_value(const struct option_def *setting, 
     return NULL;
 }
 
-static void add_value(const cfg_t *cfg, const struct option_def *setting, const char *text)
+// Returns the new value, or NULL after reporting an error.
+static struct raw_value *add_value(const cfg_t *cfg, const struct option_def *setting,
+                                   const char *text)
 {
     const char *group = cfg_title((cfg_t *)cfg);
     char where[PRINTABLE_MAX_BYTES + 64];
     const struct raw_value *before = setting->may_repeat ? NULL : find_raw_value(setting, group);
     if (before != NULL) {
         report_error(cfg->line, "%s is set twice: first at %s", option_key(setting), before->where);
-        return;
+        return NULL;
     }
     snprintf(where, sizeof where, "%s:%d: %s", parser->name, cfg->line, option_key(setting));
     if (!raw_values_add(parser->raw_values, setting, group != NULL ? FROM_SECTION : FROM_FILE,
                         group, where, text)) {
         report_error(cfg->line, "out of memory");
+        return NULL;
     }
+    return &parser->raw_values->all[parser->raw_values->count - 1];
 }
 
 // Whether libconfuse is reporting the last element of a list a second time. The text is compared as
@@ -232,18 +236,13 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
 static int on_service(cfg_t *cfg, cfg_opt_t *opt)
 {
     struct service_report report;
-    struct raw_values *raw_values = parser->raw_values;
-    int count = raw_values->count;
     char *text =
         service_section_json(cfg_opt_getnsec(opt, cfg_opt_size(opt) - 1), cfg->line, &report);
-    if (text != NULL) {
-        add_value(cfg, &raw_values_service, text);
-    } else {
+    struct raw_value *raw = text != NULL ? add_value(cfg, &raw_values_service, text) : NULL;
+    if (raw != NULL) {
+        memcpy(raw->resource_lines, report.resource_lines, sizeof raw->resource_lines);
+    } else if (text == NULL) {
         report_error(report.error_line, "service: %s", report.error);
-    }
-    if (raw_values->count > count) {
-        memcpy(raw_values->all[count].resource_lines, report.resource_lines,
-               sizeof report.resource_lines);
     }
     free(text);
     return 0;

@@ -224,9 +224,9 @@ static void copy_detached_unit(struct scan *scan, const char *number)
 // that is more likely a comment. The value is not quoted in the message, because it may be secret.
 static void warn_if_cut(struct scan *scan, const char *start)
 {
-    char where[PRINTABLE_MAX_BYTES];
     if (scan->at[0] == '#' && isgraph((unsigned char)scan->at[1]) &&
         !isdigit((unsigned char)*start)) {
+        char where[PRINTABLE_MAX_BYTES];
         snprintf(where, sizeof where, "%s:%d", scan->name, scan->line);
         diagnostics_add(scan->warnings, where,
                         "%s: the # starts a comment, which cuts the value short; put the value in "
