@@ -24,6 +24,8 @@
 #ifndef ASYNCACTOR_TRANSPORT_H
 #define ASYNCACTOR_TRANSPORT_H
 
+#include "asyncactor/actor.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -194,6 +196,8 @@ struct actor_transport_info {
     const char *(*check)(const struct actor_transport_config *config);
     // Returns a static warning about a known limit of the scheme, or NULL. May be NULL.
     const char *(*warning)(const char *scheme);
+    // Implements actor_link_diagnose() for an open transport that is up. May be NULL.
+    void (*diagnose)(struct actor_transport *transport, actor_finding_fn *tell, void *context);
 };
 
 // Returns the facts about the built-in transport for `url`, of which only the scheme is read, or

@@ -99,6 +99,22 @@ unsigned actor_link_transports(const struct actor_link *link, actor_transport_st
     return link->config.transport_count;
 }
 
+void actor_link_diagnose(struct actor_link *link, actor_finding_fn *tell, void *context)
+{
+    if (link == NULL || tell == NULL) {
+        return;
+    }
+    LINK_LOCK_SCOPE(link);
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        const struct transport_slot *slot = &link->slots[i];
+        const struct actor_transport_info *info =
+            actor_transport_describe(slot->settings->url.scheme);
+        if (slot->is_up && info != NULL && info->ops == slot->ops && info->diagnose != NULL) {
+            info->diagnose(slot->transport, tell, context);
+        }
+    }
+}
+
 int actor_peer_about(const struct actor_link *link, const char *node, char *json, size_t size)
 {
     if (link == NULL || node == NULL || json == NULL) {

@@ -120,6 +120,29 @@ bool endpoint_is_local(const struct sockaddr *address)
     return true;
 }
 
+// The route to an own address has that address as its source. Binding would be no test, because
+// ip_nonlocal_bind allows any address.
+bool endpoint_is_own(const char *ip)
+{
+    struct endpoint to, from = {.len = sizeof from.address};
+    char wanted[INET6_ADDRSTRLEN], source[INET6_ADDRSTRLEN];
+    if (!endpoint_from_ip(&to, ip, 1)) {
+        return false;
+    }
+    if (endpoint_is_local(&to.any)) {
+        return true;
+    }
+    int fd = socket(to.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_own = fd >= 0 && connect(fd, &to.any, to.len) == 0 &&
+                  getsockname(fd, &from.any, &from.len) == 0 &&
+                  endpoint_format_ip(&to.any, wanted) && endpoint_format_ip(&from.any, source) &&
+                  strcmp(wanted, source) == 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return is_own;
+}
+
 // --- Listening -----------------------------------------------------------------------------------
 
 static int open_socket(const struct endpoint *endpoint)

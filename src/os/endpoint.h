@@ -40,6 +40,9 @@ bool endpoint_format_ip(const struct sockaddr *address, char text[INET6_ADDRSTRL
 // Whether the address is loopback (also IPv4-mapped) or not an IP address, such as a Unix socket.
 bool endpoint_is_local(const struct sockaddr *address);
 
+// Whether `ip` is loopback or another address of this host. False for invalid text.
+bool endpoint_is_own(const char *ip);
+
 // Opens a non-blocking listening socket and stores the bound port in `endpoint`. A Unix socket gets
 // mode 0660 less the umask. Returns the descriptor, or -1 with errno set.
 int endpoint_listen(struct endpoint *endpoint, int backlog);

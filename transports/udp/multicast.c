@@ -310,3 +310,25 @@ int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interf
     }
     return -1;
 }
+
+int udp_open_scout(const struct udp_endpoint *endpoint, const struct udp_interface *used)
+{
+    int fd = socket(endpoint->address.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return -1;
+    }
+    bool is_bound =
+        set_up_socket(fd, endpoint) && bind(fd, &endpoint->address.any, address_len(endpoint)) == 0;
+    struct if_nameindex *all = is_bound ? if_nameindex() : NULL;
+    if (all == NULL) {
+        close(fd);
+        return -1;
+    }
+    for (const struct if_nameindex *item = all; item->if_index != 0; item++) {
+        if (item->if_index != used->index) {
+            join(fd, endpoint, item->if_index);
+        }
+    }
+    if_freenameindex(all);
+    return fd;
+}

@@ -55,6 +55,10 @@ bool udp_find_interface(const struct udp_endpoint *endpoint, struct udp_interfac
 int udp_open_socket(const struct udp_endpoint *endpoint, const struct udp_interface *interface,
                     char error_text[HOST_REASON_MAX]);
 
+// Opens a socket that joins the multicast group on every interface except `used`. Returns -1 on
+// failure, and for a link-local address, which cannot be bound without an interface.
+int udp_open_scout(const struct udp_endpoint *endpoint, const struct udp_interface *used);
+
 // Returns whether the sender is on one of the interface's subnets. This is a sufficient test for a
 // local sender, because routers do not forward multicast by default and should filter forged
 // internal addresses. Requiring a TTL of 255 would be stricter, but datagrams sent with that TTL

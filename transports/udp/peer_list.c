@@ -356,3 +356,17 @@ bool peer_list_has_host(const struct peer_list *list, const union udp_address *a
     }
     return false;
 }
+
+void peer_list_note_heard(struct peer_list *list, const union udp_address *address, bool any_port,
+                          int64_t now_ns)
+{
+    bool ignores_port = any_port && !peer_list_contains(list, address);
+    for (struct listed_peer *peer = list->peers; peer < list->peers + list->count; peer++) {
+        for (size_t i = 0; i < peer->address_count; i++) {
+            if (ignores_port ? udp_is_same_ip(&peer->addresses[i].any, &address->any)
+                             : peer_address_equal(&peer->addresses[i], address)) {
+                peer->heard_ns = now_ns;
+            }
+        }
+    }
+}

@@ -17,6 +17,8 @@ struct listed_peer {
     bool is_pending;           // the first DNS lookup has not finished
     int error;                 // result of the last getaddrinfo()
     struct resolver *resolver; // the running lookup, or NULL
+    bool is_self;              // one of its addresses is this node's
+    int64_t heard_ns;          // when its last datagram arrived; 0: never
     size_t address_count;      // a failed lookup keeps the previous addresses
     union udp_address addresses[PEER_ADDRESSES_MAX];
 };
@@ -57,6 +59,11 @@ bool peer_list_contains(const struct peer_list *list, const union udp_address *a
 
 // Returns whether a listed peer has this IP address, with any port.
 bool peer_list_has_host(const struct peer_list *list, const union udp_address *address);
+
+// Records that a datagram has come from `address`. With `any_port`, as behind NAT, an unlisted port
+// counts for every peer with that IP address.
+void peer_list_note_heard(struct peer_list *list, const union udp_address *address, bool any_port,
+                          int64_t now_ns);
 
 // Returns whether both the IP addresses and the ports are equal.
 bool peer_address_equal(const union udp_address *one, const union udp_address *other);

@@ -223,6 +223,7 @@ bool unicast_scan(struct unicast *unicast, char error_text[HOST_REASON_MAX])
     unicast->target_count = 0;
     unicast->other_end[0] = '\0';
     for (size_t i = 0; i < unicast->peers.count; i++) {
+        unicast->peers.peers[i].is_self = is_own_name(&scan, &unicast->peers.peers[i]);
         // Use a peer's IPv6 addresses only if none of its IPv4 addresses is reachable, so that the
         // peer does not get each datagram twice.
         if (!add_family(&scan, &unicast->peers.peers[i], AF_INET)) {

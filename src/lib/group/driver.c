@@ -37,7 +37,12 @@ static enum actor_log_level level_of(struct actor *actor, enum note note)
 
 static void log_note(struct actor *actor, enum note note, struct name node)
 {
-    link_log(actor->link, level_of(actor, note), "%s: %s%s%.*s%s", actor->group, note_text(note),
+    // The text begins with the number of its rule, which only a debug log needs.
+    const char *text = note_text(note), *rule_end = strstr(text, ": ");
+    if (rule_end != NULL && actor->link->config.log_level < ACTOR_LOG_DEBUG) {
+        text = rule_end + 2;
+    }
+    link_log(actor->link, level_of(actor, note), "%s: %s%s%.*s%s", actor->group, text,
              name_is_none(node) ? "" : " (", (int)node.len, name_is_none(node) ? "" : node.text,
              name_is_none(node) ? "" : ")");
 }

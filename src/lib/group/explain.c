@@ -40,8 +40,8 @@ add_entry(const struct recording *recording, enum explain_topic topic, const cha
     free(*entries);
     *entries = malloc(sizeof **entries + size);
     if (*entries != NULL) {
-        **entries =
-            (struct explain_entry){++history->count, recording->at.time_ms, recording->at.mono_ns};
+        **entries = (struct explain_entry){++history->count, recording->at.time_ms,
+                                           recording->at.mono_ns, topic == EXPLAIN_STEADY};
         memcpy((*entries)->sentence, sentence, size);
     }
 }
@@ -336,8 +336,8 @@ void explain_each(const struct explain_log *history, actor_reason_fn *callback, 
 {
     const struct explain_entry *reason = next_entry(history, 0);
     for (; reason != NULL; reason = next_entry(history, reason->number)) {
-        callback(context,
-                 &(struct actor_reason){reason->time_ms, reason->mono_ns, reason->sentence});
+        callback(context, &(struct actor_reason){reason->time_ms, reason->mono_ns, reason->sentence,
+                                                 reason->is_steady});
     }
 }
 

@@ -22,6 +22,7 @@ enum { EXPLAIN_ENTRIES_PER_TOPIC = 6, EXPLAIN_TEXT_MAX = 256 };
 struct explain_entry {
     uint64_t number; // the sequence number, from 1
     int64_t time_ms, mono_ns;
+    bool is_steady;
     char sentence[];
 };
 
