@@ -10,7 +10,9 @@ enum { MANY = 1 << 20 };
 
 static const struct command commands[] = {
     {"status", "", 0, 0, cmd_status, AGENT_REQUIRED,
-     "show each group's leaders and this node's role"},
+     "show each group's verdict and leaders, and this node's role"},
+    {"check", "", 0, 0, cmd_check, AGENT_REQUIRED,
+     "print the verdict; exit with 0 (ok), 1 (degraded), 2 (failed) or 3 (unknown)"},
     {"members", "", 0, 0, cmd_members, AGENT_REQUIRED, "list the members of each group"},
     {"watch", "", 0, 0, cmd_watch, AGENT_REQUIRED, "print events as they happen"},
     {"value", "JSON", 1, 1, cmd_value, AGENT_REQUIRED,

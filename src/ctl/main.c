@@ -2,9 +2,17 @@
 // actorctl: queries and controls a running agent, and runs commands only while its node leads.
 #include "commands.h"
 #include "ctl/client/find_socket.h"
+#include "ctl/cmd/cmd_check.h"
 #include "ctl/cmd/rest.h"
 
 #include <string.h>
+
+// A monitoring system reads only standard output, and would take status 2 for a failed group.
+static int fail_early(const struct args *args, int status, const char *error_text)
+{
+    bool is_check = args->command != NULL && args->command->handler == cmd_check;
+    return is_check ? check_print_unknown(error_text) : fail(status, "%s", error_text);
+}
 
 int main(int argc, char **argv)
 {
@@ -16,7 +24,7 @@ int main(int argc, char **argv)
         return STATUS_OK;
     }
     if (!commands_parse(&args, argc, argv, error_text, sizeof error_text)) {
-        return fail(STATUS_USAGE, "%s", error_text);
+        return fail_early(&args, STATUS_USAGE, error_text);
     }
     if (args.wants_help) {
         commands_print_help(stdout);
@@ -31,7 +39,7 @@ int main(int argc, char **argv)
     bool may_wait = args.command->agent == AGENT_AWAITED && !args.never_waits;
     if (args.command->agent != AGENT_UNUSED && !find_socket(&agent, args.socket, error_text) &&
         (agent.endpoint[0] != '\0' || !may_wait)) {
-        return fail(STATUS_NO_AGENT, "%s", error_text);
+        return fail_early(&args, STATUS_NO_AGENT, error_text);
     }
     return args.command->handler(&agent, &args);
 }

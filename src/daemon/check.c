@@ -156,7 +156,7 @@ static void print_actions(const struct group_settings *group)
         const char *separator = "  on ";
         for (int type = 0; type < 64; type++) {
             if ((group->hooks[i].events >> type & 1) != 0) {
-                printf("%s%s", separator, actor_event_name((enum actor_event_type)type));
+                printf("%s%s", separator, hook_event_name((enum actor_event_type)type));
                 separator = ",";
             }
         }

@@ -8,6 +8,7 @@ static const struct module *const modules[] = {
     &homeassistant_module, &systemd_module,         &holds_module,        &hooks_module,
     &health_module,        &ranking_module,         &runners_module,      &api_module,
     &bloc_module,          &epoch_file_module,      &change_log_module,   &reaper_module,
+    &monitor_module,       &verdict_topic_module,
 };
 
 enum { MODULE_COUNT = sizeof modules / sizeof *modules };
@@ -73,6 +74,11 @@ void modules_announced(struct agent *agent, const char *about)
 void modules_directory_changed(struct agent_group *group)
 {
     CALL_MODULES(group->agent, directory_changed, (self, group))
+}
+
+void modules_verdict(struct agent_group *group, const char *json)
+{
+    CALL_MODULES(group->agent, verdict, (self, group, json))
 }
 
 void modules_prepare(struct agent *agent, const struct settings *next, struct diagnostics *errors)

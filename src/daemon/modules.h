@@ -14,6 +14,7 @@ void modules_message(struct agent_group *group, const char *sender, const void *
                      size_t len);
 void modules_announced(struct agent *agent, const char *about);
 void modules_directory_changed(struct agent_group *group);
+void modules_verdict(struct agent_group *group, const char *json);
 void modules_prepare(struct agent *agent, const struct settings *next, struct diagnostics *errors);
 bool modules_reload(struct agent_group *group, const struct group_settings *old);
 void modules_reloaded(struct agent *agent, const struct reload_report *report);

@@ -76,18 +76,6 @@ static bool has_unit(const char *name)
 
 // --- Definitions ---------------------------------------------------------------------------------
 
-static const struct raw_value *find_section(const struct settings *settings, const char *group)
-{
-    const struct raw_values *raw_values = settings->raw_values;
-    for (int i = raw_values->count - 1; i >= 0; i--) {
-        const struct raw_value *raw = &raw_values->all[i];
-        if (raw->setting == &raw_values_service && strcmp(raw->group, group) == 0) {
-            return raw;
-        }
-    }
-    return NULL;
-}
-
 static void add_host_defaults(json_t *resource)
 {
     const char *root = getenv("OCF_ROOT") != NULL ? getenv("OCF_ROOT") : "/usr/lib/ocf";
@@ -290,8 +278,9 @@ void services_check(const struct settings *settings, const struct settings *runn
     bool has_services = false;
     for (int i = 0; i < settings->raw_values->groups; i++) {
         const char *group = settings->raw_values->group[i];
-        const struct raw_value *section = find_section(settings, group);
-        const struct raw_value *old = running != NULL ? find_section(running, group) : NULL;
+        const struct raw_value *section = raw_values_service_of(settings->raw_values, group);
+        const struct raw_value *old =
+            running != NULL ? raw_values_service_of(running->raw_values, group) : NULL;
         json_t *service = load(section);
         claim_all(owners, service, section, errors);
         if (section != NULL && settings_group(settings, group) != NULL &&
@@ -312,7 +301,8 @@ bool services_have_address(const struct settings *settings, const char *ip)
     struct ip_prefix wanted, address;
     bool has = false, is_valid = ip_prefix_parse(&wanted, ip) == NULL;
     for (int i = 0; is_valid && i < settings->raw_values->groups; i++) {
-        json_t *service = load(find_section(settings, settings->raw_values->group[i]));
+        json_t *service =
+            load(raw_values_service_of(settings->raw_values, settings->raw_values->group[i]));
         const json_t *first = json_array_get(json_object_get(service, "resources"), 0);
         const json_t *addresses = json_object_get(first, "addresses"); // they start first
         for (size_t j = 0; j < json_array_size(addresses); j++) {
@@ -327,7 +317,7 @@ bool services_have_address(const struct settings *settings, const char *ip)
 
 void services_describe(const struct settings *settings, const char *group)
 {
-    json_t *service = load(find_section(settings, group));
+    json_t *service = load(raw_values_service_of(settings->raw_values, group));
     const json_t *resources = json_object_get(service, "resources");
     for (size_t i = 0; i < json_array_size(resources); i++) {
         const json_t *resource = json_array_get(resources, i);
@@ -360,7 +350,8 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
     char *file = realpath(given != NULL ? given : SETTINGS_FILE, NULL);
     json_t *services = json_object(), *problems = json_object(), *owners = json_object();
     for (int i = 0; i < raw_values->groups; i++) {
-        const struct raw_value *section = find_section(settings, raw_values->group[i]);
+        const struct raw_value *section =
+            raw_values_service_of(settings->raw_values, raw_values->group[i]);
         struct diagnostics lacks = {0};
         json_t *service = load(section);
         claim_all(owners, service, section, errors);

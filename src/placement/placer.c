@@ -307,6 +307,9 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
     case PLACER_ANNOUNCEMENT:
         receive_announcement(placer, group, input);
         break;
+    case PLACER_ASK:
+        ask_member(placer, input->node);
+        break;
     case PLACER_RUNNERS_CHANGED:
         break;
     case PLACER_COMMAND_FINISHED:

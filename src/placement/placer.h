@@ -52,6 +52,7 @@ enum placer_input_type {
     PLACER_ANNOUNCEMENT,    // fields: node, announcement
     PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected, or `is_enabled`
                             // changed
+    PLACER_ASK,             // request the announcement of a member; field: node ("": of all)
     PLACER_COMMAND_FINISHED,
     PLACER_COMMAND_FAILED,
     // Events of the group.

@@ -22,7 +22,7 @@ struct group_view {
     bool retains_lease;  // a runner or hook depends on the role
     int prefer;
     const char *leader; // the steady leader's name, or ""
-    uint64_t cause;     // a hash of the reason why this node cannot run its service; 0: none
+    uint64_t cause;     // a hash of the problems that this node announces; 0: none
 };
 
 enum runner_report {

@@ -78,7 +78,8 @@ def ctl_shows(world: World) -> None:
     fields = world.wait("status with an index", 10, settled_fields)
     check(fields[:2] == ["g", "a"] and fields[4:] == [group["steady"], f"{group['index']} of 2", "2"],
           f"{fields}; {group}")
-    heading, line = on_terminal(ACTORCTL, "--socket", first.socket, "status")
+    verdict, _, heading, line = on_terminal(ACTORCTL, "--socket", first.socket, "status")
+    check(verdict.startswith(f"g: ok: the steady leader is {group['steady']}"), verdict)
     check(heading.split()[:4] == ["GROUP", "STEADY", "LINK", "STATE"] and line[heading.index("NODE"):][:2] == "a "
           and line.split()[:4] == ["g", group["steady"], "up", "ok"], heading + line)
     told = [line.split("\t") for line in ctl(second, "members").stdout.splitlines()]

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Fetches and prints the agent's diagnostics.
+#include "cmd_check.h"
 #include "escape.h"
 #include "handlers.h"
 #include "rest.h"
@@ -7,8 +8,52 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { DIGITS_MAX = 2 * 4096 };
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+enum decisions { DECISIONS_ALL, DECISIONS_STEADY, DECISIONS_OTHER };
+
+static void print_decisions(const json_t *response, enum decisions wanted)
+{
+    const json_t *reason;
+    size_t i;
+    json_array_foreach(json_object_get(response, "because"), i, reason)
+    {
+        bool is_steady = json_is_true(json_object_get(reason, "steady"));
+        if (wanted == DECISIONS_ALL || is_steady == (wanted == DECISIONS_STEADY)) {
+            printf("%s  ", text_of(reason, "time"));
+            escape_print(stdout, text_of(reason, "sentence"));
+            putchar('\n');
+        }
+    }
+}
+
+// The first of a group's `hosts` is this node.
+static void print_steady_role(const json_t *group)
+{
+    const char *steady = text_of(group, "steady"), *node = text_of(group, "node");
+    const json_t *self = json_array_get(json_object_get(group, "hosts"), 0);
+    if (steady != NULL && node != NULL && strcmp(steady, node) == 0) {
+        puts("This node is the steady leader, and stays so until it fails, stops or hands over.");
+        return;
+    }
+    escape_print(stdout, steady != NULL ? steady : "No known node");
+    fputs(" is the steady leader.", stdout);
+    if (text_of(self, "reason") != NULL) {
+        fputs(" This node cannot take over: ", stdout);
+        escape_print(stdout, text_of(self, "reason"));
+        putchar('.');
+    } else if (self != NULL) {
+        fputs(" This node is ready to take over.", stdout);
+    }
+    putchar('\n');
+}
 
 int cmd_why(const struct agent *agent, const struct args *args)
 {
@@ -17,21 +62,25 @@ int cmd_why(const struct agent *agent, const struct args *args)
     if (response == NULL) {
         return status;
     }
+    status = STATUS_OK;
     if (args->is_json) {
         print_json(response);
-    }
-    const json_t *reason;
-    size_t i;
-    json_array_foreach(json_object_get(response, "because"), i, reason)
-    {
-        if (!args->is_json) {
-            printf("%s  ", json_string_value(json_object_get(reason, "time")));
-            escape_print(stdout, json_string_value(json_object_get(reason, "sentence")));
-            putchar('\n');
+    } else if (!isatty(STDOUT_FILENO)) {
+        print_decisions(response, DECISIONS_ALL);
+    } else {
+        json_t *group = rest_group_call(agent, args, "GET", "", NULL, &status);
+        if (group != NULL) {
+            print_steady_role(group);
+            check_print_verdict(text_of(group, "group"), json_object_get(group, "verdict"));
         }
+        json_decref(group);
+        puts("\nThe steady role:");
+        print_decisions(response, DECISIONS_STEADY);
+        puts("\nThe link, the members, the turn and the index:");
+        print_decisions(response, DECISIONS_OTHER);
     }
     json_decref(response);
-    return STATUS_OK;
+    return status;
 }
 
 // Prints the agent's recording of its recent inputs. A successful response is not JSON and is

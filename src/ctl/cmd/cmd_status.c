@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Formats groups, members and events as tables and lines.
+#include "cmd_check.h"
 #include "columns.h"
 #include "ctl/client/subscribe.h"
 #include "escape.h"
@@ -88,11 +89,13 @@ static int show(const struct agent *agent, const struct args *args, struct colum
 static const char *state_summary(const json_t *group, bool is_link_up)
 {
     const char *role = string_of(group, "role");
+    const char *verdict = string_of(json_object_get(group, "verdict"), "state");
     return !is_link_up                                        ? "not connected"
            : role != NULL && strcmp(role, "silent") == 0      ? "name in use"
            : json_is_false(json_object_get(group, "enabled")) ? "disabled"
            : string_of(group, "steady") == NULL               ? "no leader"
            : json_is_null(json_object_get(group, "value"))    ? "not ready"
+           : verdict != NULL                                  ? verdict
                                                               : "ok";
 }
 
@@ -111,8 +114,8 @@ static void print_links(const json_t *links)
     }
 }
 
-// Prints the status table for a terminal. Scripts get the columns of add_status() instead, whose
-// order must not change.
+// Prints the verdicts and the status table for a terminal. Scripts get the columns of add_status()
+// instead, whose order must not change.
 static void print_state(const json_t *state, const char *only_group)
 {
     struct columns table = {
@@ -124,6 +127,7 @@ static void print_state(const json_t *state, const char *only_group)
     {
         const char *name = string_of(group, "group");
         if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
+            check_print_verdict(name, json_object_get(group, "verdict"));
             columns_add(&table, name);
             columns_add(&table, string_of(group, "steady"));
             columns_add(&table, is_up ? "up" : "down");
@@ -133,6 +137,7 @@ static void print_state(const json_t *state, const char *only_group)
             add_index_columns(&table, group);
         }
     }
+    putchar('\n');
     columns_print(&table, stdout, true);
     columns_free(&table);
     if (json_array_size(json_object_get(state, "links")) > 1) {
@@ -176,6 +181,20 @@ static const char *role_of(const json_t *group, const char *node)
     return leads && is_steady ? "turn, steady" : leads ? "turn" : is_steady ? "steady" : NULL;
 }
 
+static const char *ability_of(const json_t *group, const char *node)
+{
+    const json_t *host;
+    size_t i;
+    json_array_foreach(json_object_get(group, "hosts"), i, host)
+    {
+        if (string_of(host, "name") != NULL && strcmp(string_of(host, "name"), node) == 0) {
+            return json_is_true(json_object_get(host, "able")) ? "ready"
+                                                               : string_of(host, "reason");
+        }
+    }
+    return NULL;
+}
+
 static void add_list(struct columns *table, const json_t *list)
 {
     char cell[CELL_MAX] = "";
@@ -210,6 +229,9 @@ static void add_member(struct columns *table, const json_t *group, const char *n
     columns_add(table, string_of(group, "group"));
     columns_add(table, node);
     columns_add(table, role_of(group, node));
+    if (isatty(STDOUT_FILENO)) {
+        columns_add(table, ability_of(group, node));
+    }
     columns_add(table, string_of(about, "version"));
     add_list(table, json_object_get(about, "addresses"));
     add_tags(table, json_object_get(about, "tags"));
@@ -233,6 +255,10 @@ static void add_members(struct columns *table, const json_t *group)
 int cmd_members(const struct agent *agent, const struct args *args)
 {
     struct columns table = {.headings = {"GROUP", "NODE", "LEADS", "VERSION", "ADDRESSES", "TAGS"}};
+    if (isatty(STDOUT_FILENO)) {
+        table = (struct columns){
+            .headings = {"GROUP", "NODE", "LEADS", "STATE", "VERSION", "ADDRESSES", "TAGS"}};
+    }
     return show(agent, args, &table, add_members);
 }
 
@@ -271,28 +297,67 @@ static void print_line(const json_t *event)
     fflush(stdout);
 }
 
+struct watch {
+    const struct args *args;
+    json_t *roles; // on a terminal: the last event that was shown about each group's steady role
+};
+
+static bool is_one_of(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, name) != 0) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+// Whether the event is part of a healthy group's routine: a heartbeat, or the turn moving on.
+static bool is_routine(json_t *roles, const json_t *event, const char *name)
+{
+    static const char *const turn_events[] = {"tag",    "renew",     "ping", "slot",
+                                              "roster", "good-node", NULL};
+    static const char *const role_events[] = {"steady", "steady-ping", "unsteady", NULL};
+    const char *reason = string_of(event, "reason"), *group = string_of(event, "group");
+    if (!is_one_of(name, role_events)) {
+        return is_one_of(name, turn_events) ||
+               (reason != NULL &&
+                strcmp(reason, strcmp(name, "untag") == 0 ? "end" : "renewed") == 0);
+    }
+    json_t *role = json_pack("[s, O?, O?]", name, json_object_get(event, "leader"),
+                             json_object_get(event, "epoch"));
+    bool is_same = json_equal(role, json_object_get(roles, group));
+    json_object_set_new(roles, group, role);
+    return is_same;
+}
+
 static void on_event(void *context, const json_t *event)
 {
-    const struct args *args = context;
-    const char *name = string_of(event, "event");
-    if (args->is_json) {
+    const struct watch *watch = context;
+    const char *name = string_of(event, "event"), *group = string_of(event, "group");
+    if (watch->args->is_json) {
         print_json(event);
     } else if (name != NULL && strcmp(name, "state") == 0) {
-        if (isatty(STDOUT_FILENO)) {
-            print_state(event, args->group);
+        if (watch->roles != NULL) {
+            print_state(event, watch->args->group);
         }
-    } else if (name != NULL && string_of(event, "group") != NULL) {
+    } else if (name == NULL || group == NULL) {
+        return;
+    } else if (watch->roles != NULL && strcmp(name, "verdict") == 0) {
+        escape_print(stdout, string_of(event, "time"));
+        putchar(' ');
+        check_print_verdict(group, event);
+    } else if (watch->roles == NULL || !is_routine(watch->roles, event, name)) {
         print_line(event);
     }
 }
 
 int cmd_watch(const struct agent *agent, const struct args *args)
 {
+    struct watch watch = {.args = args, .roles = isatty(STDOUT_FILENO) ? json_object() : NULL};
     struct subscription subscription = {.agent = agent,
                                         .group = args->group,
                                         .replays_missed = true,
                                         .on_event = on_event,
-                                        .context = (void *)args};
+                                        .context = &watch};
     enum subscription_state state = SUBSCRIPTION_OK, logged_state = SUBSCRIPTION_OK;
     while (state != SUBSCRIPTION_REFUSED) {
         state = subscription_wait(&subscription, NULL, 0, WAIT_MS);
@@ -302,5 +367,6 @@ int cmd_watch(const struct agent *agent, const struct args *args)
         logged_state = state;
     }
     subscription_close(&subscription);
+    json_decref(watch.roles);
     return STATUS_REFUSED;
 }

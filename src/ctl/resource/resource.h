@@ -33,6 +33,8 @@ struct resource {
     int64_t interval_ns;              // time until the next monitor on the leader
     int64_t timeout_ns;               // for each start, monitor and stop; 0: none
     char cause[RESOURCE_CAUSE_BYTES]; // explains the result of the last action, or is empty
+    _Atomic(const char *) state;      // a static word for the agent (doc/api.md); NULL: unused
+    int rank;                         // position in the order of starting
     union {
         struct address_set addresses;
         struct container container;

@@ -110,6 +110,14 @@ void runner_registration_obstacle(const struct agent *agent, const char *cause)
     json_decref(text);
 }
 
+bool runner_registration_resources(const struct agent *agent, const json_t *resources)
+{
+    char *body = json_dumps(resources, JSON_COMPACT);
+    bool has_responded = body != NULL && put(agent, agent->group, "resources", body);
+    free(body);
+    return has_responded;
+}
+
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,
                                 bool has_role, bool is_ready, bool is_running)
 {

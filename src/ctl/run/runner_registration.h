@@ -51,4 +51,7 @@ void runner_registration_update(struct runner_registration *registration, const 
 void runner_registration_end(const struct runner_registration *registration,
                              const struct agent *agent, const char *outcome);
 
+// Reports the state of the service's resources. Returns whether the agent responded.
+bool runner_registration_resources(const struct agent *agent, const struct json_t *resources);
+
 #endif

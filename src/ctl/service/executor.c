@@ -41,11 +41,31 @@ void executor_init(struct executor *executor, struct service *service, enum sequ
                                   .resources = mode == SEQUENCE_STANDBY ? service->standing_by
                                                                         : service->leading,
                                   .sequence.mode = mode};
+    for (int i = 0; mode != SEQUENCE_STANDBY && i < SEQUENCE_ITEMS_MAX; i++) {
+        if (service->leading[i].state != NULL) { // unused pages stay untouched
+            service->leading[i].state = NULL;
+        }
+    }
 }
 
 static bool is_standby(const struct executor *executor)
 {
     return executor->sequence.mode == SEQUENCE_STANDBY;
+}
+
+static void update_state(struct executor *executor, int index)
+{
+    const struct item *item = &executor->sequence.items[index];
+    bool must_run = executor->sequence.mode == SEQUENCE_LEADING && item->is_wanted;
+    bool is_up = item->phase == PHASE_ACTIVE && (item->type != ITEM_CHECK || item->has_passed);
+    executor->resources[index].rank = item->rank;
+    executor->resources[index].state =
+        sequence_is_free(item)      ? NULL
+        : item->phase == PHASE_IDLE ? (item->status == RESOURCE_ABSENT ? "absent" : "stopped")
+        : !must_run ? (item->failures > 0 && item->type != ITEM_CHECK ? "stuck" : "stopping")
+        : !is_up    ? "starting"
+        : item->status <= RESOURCE_UNKNOWN ? "running"
+                                           : "failing";
 }
 
 // --- Definitions ---------------------------------------------------------------------------------
@@ -329,6 +349,11 @@ int64_t executor_run(struct executor *executor)
     struct step step;
     while ((step = sequence_next(&executor->sequence, clock_boottime_ns())).action != ACTION_NONE) {
         execute(executor, step);
+    }
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        if (executor->sequence.items[i].rank != 0) {
+            update_state(executor, i);
+        }
     }
     return step.next_ns;
 }

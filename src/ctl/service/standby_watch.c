@@ -5,6 +5,7 @@
 #include "ctl/run/runner_registration.h"
 #include "executor.h"
 #include "os/clock.h"
+#include "resource_report.h"
 
 #include <stdio.h>
 #include <sys/prctl.h>
@@ -26,6 +27,7 @@ struct watch {
     bool is_dismissed; // the runner has been sent SIGTERM; a second one would kill the service
     int64_t start_ns;  // the earliest start of the next runner
     int64_t report_ns; // when to repeat the report of an obstacle; 0: none was reported
+    struct resource_report resources;
     bool is_exiting;
 };
 
@@ -137,9 +139,15 @@ static int run_standby(struct watch *watch)
         next_ns = clock_boottime_ns() >= first_ns ? watch_resources(watch) : first_ns;
         watch_runner(watch);
         report_obstacle(watch);
+        if (watch->settings != NULL) {
+            resource_report_update(&watch->resources, executor->service, watch->agent);
+        }
     }
     executor_cancel_monitors(executor);
     executor_close(executor);
+    if (watch->settings != NULL) {
+        resource_report_end(watch->agent);
+    }
     return 0;
 }
 

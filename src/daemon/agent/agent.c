@@ -38,6 +38,13 @@ bool agent_group_is_enabled(const struct agent_group *group)
     return group->disable_reasons == 0;
 }
 
+const struct health_check *agent_group_failing_check(const struct agent_group *group)
+{
+    bool is_valid =
+        group->failing_check > 0 && group->failing_check <= group->settings->check_count;
+    return is_valid ? &group->settings->checks[group->failing_check - 1] : NULL;
+}
+
 enum participation agent_group_participation(const struct agent_group *group)
 {
     if (group->drained || group->wants_drain) {

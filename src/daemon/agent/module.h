@@ -31,8 +31,9 @@ struct agent_group {
     unsigned disable_reasons;     // a bit mask of enum disable_reason
     unsigned preempt_suspensions; // a bit mask of enum preempt_suspension
     int optional_failures;        // optional health checks that fail; -1: one has no result yet
-    struct directory *directory;  // members and their addresses; NULL while not joined
-    struct group_state state;     // all zero while not joined
+    int failing_check; // the number of a failing check, from 1, preferably a required one; 0: none
+    struct directory *directory; // members and their addresses; NULL while not joined
+    struct group_state state;    // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
     bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
@@ -51,13 +52,15 @@ struct reload_report {
     char left[GROUPS_MAX][65]; // groups that were left, for a rejoin or permanently
 };
 
-enum { MODULES_MAX = 24 };
+enum { MODULES_MAX = 32 };
 
 struct agent {
     void *owner; // the daemon
     void (*end)(struct agent *agent, enum status status);
     // Notifies all modules that a group's list of nodes and addresses has changed.
     void (*directory_changed)(struct agent_group *group);
+    // Passes a `verdict` event to all modules.
+    void (*verdict_changed)(struct agent_group *group, const char *json);
     // With `drained`, leaves the group and gives up this node's member index; otherwise rejoins the
     // group. Returns false if the rejoin fails.
     bool (*set_drained)(struct agent_group *group, bool drained);
@@ -79,6 +82,7 @@ struct agent {
     struct runners *runners;
     struct holds *holds;
     struct hooks *hooks;
+    struct monitor *monitor;
     int closing_members; // Raft members that are still closing, and still lock their stores
     bool joins_later;    // a reload is waiting until `closing_members` is 0
     struct actor_link *link;
@@ -123,6 +127,9 @@ struct module {
     void (*announced)(void *self, const char *about);
     // Called when a group's list of nodes and addresses has changed.
     void (*directory_changed)(void *self, struct agent_group *group);
+    // Called when a group's verdict or one of its causes has changed; `json` is the `verdict`
+    // event.
+    void (*verdict)(void *self, struct agent_group *group, const char *json);
     // Called before this node leaves a group. The module may still receive events of that group.
     void (*leave)(void *self, struct agent_group *group);
     // Whether the event loop must keep running for this module at shutdown, after the connection to
@@ -151,6 +158,8 @@ extern const struct module hooks_module;           // hook programs and HTTP rec
 extern const struct module health_module;          // health checks
 extern const struct module ranking_module;         // optional health checks, and --preempt-delay
 extern const struct module runners_module;         // follows commands that run on the leader
+extern const struct module monitor_module;         // keeps each group's verdict current
+extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module api_module;             // the local API
 extern const struct module epoch_file_module;      // stores the highest fencing token on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log

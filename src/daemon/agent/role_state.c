@@ -3,6 +3,7 @@
 // leadership and about the member index.
 #include "role_state.h"
 
+#include "daemon/config/hook_spec.h"
 #include "format/exact_json.h"
 
 #include <jansson.h>
@@ -18,6 +19,9 @@ static const struct {
 
 enum event_subject event_subject_of(enum actor_event_type type)
 {
+    if (type == HOOK_EVENT_VERDICT) {
+        return SUBJECT_OTHER;
+    }
     switch (type) {
     case ACTOR_EVENT_TAG:
     case ACTOR_EVENT_RENEW:

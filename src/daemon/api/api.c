@@ -141,9 +141,10 @@ static void get_peers(void *context, const struct request *request, struct respo
 
 static void add_reason(void *list, const struct actor_reason *reason)
 {
-    json_array_append_new(list, json_pack("{s:s, s:f, s:s}", "time", utc_text(reason->time_ms).text,
-                                          "mono", (double)reason->mono_ns / 1e9, "sentence",
-                                          reason->sentence));
+    json_array_append_new(list,
+                          json_pack("{s:s, s:f, s:s, s:b}", "time", utc_text(reason->time_ms).text,
+                                    "mono", (double)reason->mono_ns / 1e9, "sentence",
+                                    reason->sentence, "steady", reason->is_steady));
 }
 
 static void get_why(void *context, const struct request *request, struct response *response)
@@ -155,10 +156,10 @@ static void get_why(void *context, const struct request *request, struct respons
     json_t *state = group_json(context, group), *because = json_array();
     actor_why(group->actor, add_reason, because);
     send_json(response,
-              json_pack("{s:O, s:O, s:O, s:O, s:o}", "group", json_object_get(state, "group"),
+              json_pack("{s:O, s:O, s:O, s:O, s:O, s:o}", "group", json_object_get(state, "group"),
                         "node", json_object_get(state, "node"), "role",
                         json_object_get(state, "role"), "leader", json_object_get(state, "leader"),
-                        "because", because));
+                        "steady", json_object_get(state, "steady"), "because", because));
     json_decref(state);
 }
 
@@ -428,6 +429,11 @@ static void put_runner(void *context, const struct request *request, struct resp
     control(context, request, registration_report, response);
 }
 
+static void put_resources(void *context, const struct request *request, struct response *response)
+{
+    control(context, request, registration_resources, response);
+}
+
 static void put_obstacle(void *context, const struct request *request, struct response *response)
 {
     control(context, request, registration_obstacle, response);
@@ -477,6 +483,7 @@ static const struct route routes[] = {
     {"PUT", "/v1/groups/*/parameters", put_parameters},
     {"PUT", "/v1/groups/*/runner", put_runner},
     {"PUT", "/v1/groups/*/obstacle", put_obstacle},
+    {"PUT", "/v1/groups/*/resources", put_resources},
     {"POST", "/v1/groups/*/tell", put_tell},
     {"GET", "/v1/groups/*/strict", get_strict},
     {"POST", "/v1/groups/*/strict", post_strict},
@@ -567,6 +574,11 @@ static void publish(struct agent_group *group, json_t *event)
     }
     free(text);
     json_decref(event);
+}
+
+static void on_verdict(void *self, struct agent_group *group, const char *json)
+{
+    event_stream_publish(((const struct api *)self)->events, group->settings->name, json);
 }
 
 static void on_announced(void *self, const char *about)
@@ -768,6 +780,7 @@ const struct module api_module = {.open = open_api,
                                   .join = on_join,
                                   .event = on_event,
                                   .message = on_message,
+                                  .verdict = on_verdict,
                                   .announced = on_announced,
                                   .prepare = prepare,
                                   .reloaded = on_reloaded,

@@ -3,6 +3,7 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/failover/runners.h"
+#include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
 #include <jansson.h>
@@ -211,5 +212,6 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
     copy_keys(parameters, state->setup, setup_keys);
+    monitor_describe(group, object);
     return object;
 }

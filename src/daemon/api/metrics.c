@@ -3,6 +3,7 @@
 
 #include "api_state.h"
 #include "daemon/agent/agent.h"
+#include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
@@ -113,6 +114,27 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
              group = agent_next_group(agent, group)) {
             print_label(out, sample.name, group);
             fprintf(out, "} %.15g\n", sample_of(i, group, &metrics[group->number]).value);
+        }
+    }
+}
+
+// Includes drained groups, whose verdict says so.
+static void print_verdicts(FILE *out, struct agent *agent)
+{
+    const struct agent_group *group = NULL;
+    print_header(out, "verdict", "gauge", "0: ok; 1: degraded; 2: failed; 3: not known yet.");
+    while ((group = agent_next_group_or_drained(agent, group)) != NULL) {
+        print_label(out, "verdict", group);
+        fprintf(out, "} %d\n", (int)monitor_level(group));
+    }
+    print_header(out, "verdict_cause", "gauge", "1 for each current cause of the verdict.");
+    while ((group = agent_next_group_or_drained(agent, group)) != NULL) {
+        for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
+            if (monitor_has_cause(group, cause)) {
+                print_label(out, "verdict_cause", group);
+                fprintf(out, ",code=\"%s\",state=\"%s\"} 1\n", cause_kind(cause)->code,
+                        level_text(cause_kind(cause)->level));
+            }
         }
     }
 }
@@ -315,6 +337,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     }
     print_link(out, agent);
     print_transports(out, agent->link);
+    print_verdicts(out, agent);
     print_groups(out, agent, metrics);
     print_events(out, agent, metrics);
     print_drops(out, agent);

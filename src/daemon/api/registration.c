@@ -125,3 +125,15 @@ void registration_obstacle(struct agent_group *group, const json_t *body, struct
                        CAUSE_MAX_BYTES);
     }
 }
+
+void registration_resources(struct agent_group *group, const json_t *body,
+                            struct response *response)
+{
+    if (runners_set_resources(group, body)) {
+        response->body = strdup("{}");
+    } else {
+        response_error(
+            response, 400,
+            "the body must list up to 64 objects, each with the texts kind, name and state");
+    }
+}

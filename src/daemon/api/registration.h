@@ -24,4 +24,8 @@ void registration_report(struct agent_group *group, const struct json_t *body,
 void registration_obstacle(struct agent_group *group, const struct json_t *body,
                            struct response *response);
 
+// Handles PUT /v1/groups/G/resources.
+void registration_resources(struct agent_group *group, const struct json_t *body,
+                            struct response *response);
+
 #endif

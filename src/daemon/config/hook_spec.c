@@ -16,7 +16,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_TRANSPORT_DOWN < 64, "every event type must fit into a 64-bit mask");
+_Static_assert(ACTOR_EVENT_TRANSPORT_DOWN < HOOK_EVENT_VERDICT,
+               "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
 const char *const hook_spec_check_keys[] = {"exec", "http", "interval", "timeout",
@@ -38,14 +39,17 @@ __attribute__((format(printf, 1, 2))) static const char *format_error(const char
 // Returns NULL after the last event type.
 static const char *event_name(int type)
 {
-    const char *name = actor_event_name((enum actor_event_type)type);
+    const char *name =
+        type <= (int)HOOK_EVENT_VERDICT ? hook_event_name((enum actor_event_type)type) : "?";
     return strcmp(name, "?") != 0 ? name : NULL;
 }
 
 // Returns the next event type. Skips `stopping`, which is not available to hooks.
 static int next_event(int type)
 {
-    return type + 1 == ACTOR_EVENT_STOPPING ? type + 2 : type + 1;
+    int next = type + 1 == ACTOR_EVENT_STOPPING ? type + 2 : type + 1;
+    return next < (int)HOOK_EVENT_VERDICT && event_name(next) == NULL ? (int)HOOK_EVENT_VERDICT
+                                                                      : next;
 }
 
 static const char *unknown_event_error(const char *word)

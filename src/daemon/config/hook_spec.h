@@ -5,6 +5,8 @@
 
 #include "diagnostics.h"
 
+#include "asyncactor/actor.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -14,6 +16,14 @@ struct hook_action {
     char *url;    // NULL for a program
     int64_t timeout_ns;
 };
+
+// Hooks get the agent's own `verdict` event under a type that the library does not use.
+#define HOOK_EVENT_VERDICT ((enum actor_event_type)63)
+
+static inline const char *hook_event_name(enum actor_event_type type)
+{
+    return type == HOOK_EVENT_VERDICT ? "verdict" : actor_event_name(type);
+}
 
 struct hook {
     uint64_t events; // a bit for each enum actor_event_type

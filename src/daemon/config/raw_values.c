@@ -218,6 +218,18 @@ const char *raw_values_text(const struct raw_values *raw_values, const char *nam
     return best != NULL ? best->text : NULL;
 }
 
+const struct raw_value *raw_values_service_of(const struct raw_values *raw_values,
+                                              const char *group)
+{
+    for (int i = raw_values->count - 1; i >= 0; i--) {
+        const struct raw_value *raw = &raw_values->all[i];
+        if (raw->setting == &raw_values_service && strcmp(raw->group, group) == 0) {
+            return raw;
+        }
+    }
+    return NULL;
+}
+
 const char *raw_values_origin(const struct raw_values *raw_values, const char *name,
                               const char *text)
 {

@@ -51,6 +51,10 @@ void raw_values_free(struct raw_values *raw_values);
 // Returns the value in force for an agent-wide setting, or NULL if the setting was not given.
 const char *raw_values_text(const struct raw_values *raw_values, const char *name);
 
+// Returns the group's `service` section, or NULL.
+const struct raw_value *raw_values_service_of(const struct raw_values *raw_values,
+                                              const char *group);
+
 // Returns where the value `text` was given, as "FILE:LINE: NAME". `text` is compared by pointer; if
 // it is not one of the raw values, returns `name`.
 const char *raw_values_origin(const struct raw_values *raw_values, const char *name,

@@ -5,8 +5,6 @@
 
 #include <stdio.h>
 
-enum { MEMBERS_MAX = 64 };
-
 bool abilities_is_text(const json_t *text, size_t max_bytes)
 {
     const unsigned char *bytes = (const unsigned char *)json_string_value(text);
@@ -20,9 +18,23 @@ bool abilities_is_text(const json_t *text, size_t max_bytes)
     return len > 0 && len <= max_bytes;
 }
 
+// Copies the valid ones of the keys that only the verdict needs.
+static void copy_condition(json_t *to, const json_t *announcement)
+{
+    static const char *const keys[] = {"lacks", "check", "failing", "starting", "stuck"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        json_t *value = json_object_get(announcement, keys[i]);
+        json_int_t number = json_integer_value(value);
+        if (json_is_true(value) || (number > 0 && number <= RUNNERS_MAX) ||
+            abilities_is_text(value, CAUSE_MAX_BYTES)) {
+            json_object_set(to, keys[i], value);
+        }
+    }
+}
+
 void abilities_update(json_t *abilities, const char *node, int runners, const json_t *announcement)
 {
-    if (json_object_size(abilities) >= MEMBERS_MAX && json_object_get(abilities, node) == NULL) {
+    if (json_object_size(abilities) >= ABILITIES_MAX && json_object_get(abilities, node) == NULL) {
         return;
     }
     const json_t *given = json_object_get(announcement, "names");
@@ -35,6 +47,7 @@ void abilities_update(json_t *abilities, const char *node, int runners, const js
     json_object_set_new(abilities, node,
                         json_pack("{s:i, s:o, s:O?}", "runners", runners, "names", names, "cause",
                                   abilities_is_text(cause, CAUSE_MAX_BYTES) ? cause : NULL));
+    copy_condition(json_object_get(abilities, node), announcement);
 }
 
 static size_t occurrences(const json_t *names, const json_t *name)
@@ -46,8 +59,7 @@ static size_t occurrences(const json_t *names, const json_t *name)
     return count;
 }
 
-// Returns NULL unless all of the member's runners have names.
-static const char *first_missing(const json_t *member, const json_t *wanted)
+const char *abilities_first_missing(const json_t *member, const json_t *wanted)
 {
     const json_t *names = json_object_get(member, "names");
     if (json_integer_value(json_object_get(member, "runners")) >
@@ -68,7 +80,7 @@ void abilities_explain(const json_t *abilities, const char *node, const json_t *
 {
     const json_t *member = json_object_get(abilities, node);
     const char *cause = json_string_value(json_object_get(member, "cause"));
-    const char *missing = first_missing(member, names);
+    const char *missing = abilities_first_missing(member, names);
     if (cause != NULL) {
         snprintf(text, size, "no waiting runner is known there, because %s", cause);
     } else if (missing != NULL) {

@@ -7,13 +7,17 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-enum { CAUSE_MAX_BYTES = 200 };
+enum { CAUSE_MAX_BYTES = 200, ABILITIES_MAX = 64 };
 
 // Whether `text` is a string of 1 to `max_bytes` bytes without control characters.
 bool abilities_is_text(const json_t *text, size_t max_bytes);
 
 // Records a member's announcement in the object `abilities`, which has a limited size.
 void abilities_update(json_t *abilities, const char *node, int runners, const json_t *announcement);
+
+// Returns the first name in the array `wanted` that an entry of `abilities` lacks. Returns NULL if
+// there is none, or unless all of the member's runners have names.
+const char *abilities_first_missing(const json_t *member, const json_t *wanted);
 
 // Writes why `node` cannot run all runners in the array `names`.
 void abilities_explain(const json_t *abilities, const char *node, const json_t *names, char *text,

@@ -6,8 +6,10 @@
 #include "abilities.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
+#include "daemon/config/raw_values.h"
 #include "os/clock.h"
 #include "placement/placer.h"
+#include "service_state.h"
 #include "util/hash.h"
 
 #include <jansson.h>
@@ -24,6 +26,7 @@ static const char message_prefix[] = "runners:";
 struct group_runners {
     struct placer placer;
     json_t *abilities;
+    struct service_state service;
     char obstacle[CAUSE_MAX_BYTES + 1];
 };
 
@@ -74,48 +77,106 @@ static const char *cause_of(const struct agent_group *group)
     if (state->obstacle[0] != '\0') {
         return state->obstacle;
     }
+    if (state->placer.placement.runners > 0 && group->settings->never_leads) {
+        return "it is configured not to lead";
+    }
     return state->placer.placement.runners == 0 || agent_group_is_enabled(group) ? NULL
            : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0                ? "it is disabled"
            : (group->disable_reasons & DISABLED_BY_HEALTH) != 0 ? "a health check fails there"
                                                                 : "its agent is stopping";
 }
 
+// What the other members' verdicts need to know about this node's service.
+struct condition {
+    int lacks; // missing runners
+    int check; // the number of a required health check that fails; 0: none
+    bool is_failing, is_starting;
+    const char *stuck; // NULL: all resources can be stopped
+};
+
+static struct condition condition_of(const struct agent_group *group)
+{
+    const struct group_runners *state = state_of(group);
+    if (state == NULL) {
+        return (struct condition){0};
+    }
+    const struct service_state *service = &state->service;
+    const struct placement *placement = &state->placer.placement;
+    const struct health_check *check = agent_group_failing_check(group);
+    int64_t now_ns = clock_boottime_ns();
+    bool is_reported = service_state_is_reported(service, now_ns);
+    bool fails_again = placement->failures > 1 && now_ns < placement->backoff_end_ns;
+    bool is_declared =
+        raw_values_service_of(group->agent->settings->raw_values, group->settings->name) != NULL;
+    return (struct condition){
+        .lacks = service_state_lacks(service, placement->runners, is_declared),
+        .check = placement->runners > 0 && check != NULL && !check->is_optional
+                     ? group->failing_check
+                     : 0,
+        .is_failing = fails_again || service_state_has_not_recovered(service, now_ns),
+        .is_starting = group->is_steady && is_reported && !service->is_up,
+        .stuck = is_reported && service->stuck[0] != '\0' ? service->stuck : NULL};
+}
+
+// Returns a hash of the texts and the condition that are announced, or 0 if there are none.
+static uint64_t news_of(const struct agent_group *group)
+{
+    const struct condition condition = condition_of(group);
+    const char *cause = cause_of(group);
+    int numbers[] = {condition.lacks, condition.check, condition.is_failing, condition.is_starting};
+    bool has_numbers = (numbers[0] | numbers[1] | numbers[2] | numbers[3]) != 0;
+    return (cause != NULL ? fnv1a_text(cause) : 0) +
+           (condition.stuck != NULL ? fnv1a_text(condition.stuck) : 0) +
+           (has_numbers ? fnv1a(FNV1A_BASIS, numbers, sizeof numbers) : 0);
+}
+
+// Returns a new object with the part of an announcement that the placers ignore.
+static json_t *describe(const struct agent_group *group)
+{
+    const struct condition condition = condition_of(group);
+    return json_pack("{s:s*, s:o, s:o*, s:o*, s:o*, s:o*, s:s*}", "cause", cause_of(group), "names",
+                     names_of(group), "lacks",
+                     condition.lacks > 0 ? json_integer(condition.lacks) : NULL, "check",
+                     condition.check > 0 ? json_integer(condition.check) : NULL, "failing",
+                     condition.is_failing ? json_true() : NULL, "starting",
+                     condition.is_starting ? json_true() : NULL, "stuck", condition.stuck);
+}
+
 // The result points to `leader`, which receives the leader's name.
 static struct group_view view_of(const struct agent_group *group, char leader[static 65])
 {
     struct actor_params params = {0};
-    const char *cause = cause_of(group);
     actor_params(group->actor, &params);
     if (actor_steady_leader(group->actor, leader, 65) <= 0) {
         leader[0] = '\0';
     }
-    return (struct group_view){
-        .name = group->settings->name,
-        .node = actor_link_name(group->agent->link),
-        .now_ns = clock_boottime_ns(),
-        .gap_ns = params.gap_ns,
-        .cycle_ns = params.cycle_ns,
-        .election_ns = group->settings->is_strict ? group->settings->election_ns : 0,
-        .is_steady = group->is_steady,
-        .is_enabled = agent_group_is_enabled(group),
-        .retains_lease = group->retains_lease,
-        .prefer = actor_config_prefer(group->settings->config),
-        .leader = leader,
-        .cause = cause != NULL ? fnv1a(FNV1A_BASIS, cause, strlen(cause)) : 0};
+    return (struct group_view){.name = group->settings->name,
+                               .node = actor_link_name(group->agent->link),
+                               .now_ns = clock_boottime_ns(),
+                               .gap_ns = params.gap_ns,
+                               .cycle_ns = params.cycle_ns,
+                               .election_ns =
+                                   group->settings->is_strict ? group->settings->election_ns : 0,
+                               .is_steady = group->is_steady,
+                               .is_enabled = agent_group_is_enabled(group),
+                               .retains_lease = group->retains_lease,
+                               .prefer = actor_config_prefer(group->settings->config),
+                               .leader = leader,
+                               .cause = news_of(group)};
 }
 
 // --- Steps and their effects ---------------------------------------------------------------------
 
-// Names, and then the cause, are left out if the message would not fit into a packet.
+// Names, and then the texts, are left out if the message would not fit into a packet.
 static void announce(const struct agent_group *group, const struct announcement *status)
 {
     char text[1024];
     size_t skip = sizeof message_prefix - 1, len = 0;
     size_t room = MAX(MIN(sizeof text, actor_tell_max(group->actor)), skip) - skip;
-    json_t *message = json_pack("{s:i, s:i, s:i, s:i, s:s*, s:s*, s:o}", "count", status->count,
-                                "prefer", status->prefer, "backoff", status->backoff_ms, "for",
-                                status->for_ms, "ask", status->asks ? status->asked : NULL, "cause",
-                                cause_of(group), "names", names_of(group));
+    json_t *message = json_pack("{s:i, s:i, s:i, s:i, s:s*}", "count", status->count, "prefer",
+                                status->prefer, "backoff", status->backoff_ms, "for",
+                                status->for_ms, "ask", status->asks ? status->asked : NULL);
+    json_object_update_new(message, describe(group));
     json_t *names = json_object_get(message, "names");
     if (status->is_new) {
         json_object_set_new(message, "new", json_true());
@@ -125,7 +186,8 @@ static void announce(const struct agent_group *group, const struct announcement 
     }
     memcpy(text, message_prefix, skip);
     while ((len = json_dumpb(message, text + skip, room, JSON_COMPACT)) > room &&
-           (json_array_remove(names, 0) == 0 || json_object_del(message, "cause") == 0)) {
+           (json_array_remove(names, 0) == 0 || json_object_del(message, "cause") == 0 ||
+            json_object_del(message, "stuck") == 0)) {
     }
     if (len > 0 && len <= room) {
         actor_tell(group->actor, text, skip + len);
@@ -243,6 +305,37 @@ json_t *runners_of_members(const struct agent_group *group)
     return state_of(group) != NULL ? json_deep_copy(state_of(group)->abilities) : json_object();
 }
 
+json_t *runners_of_all(const struct agent_group *group)
+{
+    json_t *all = json_copy(state_of(group)->abilities), *own = json_object();
+    json_t *description = describe(group);
+    abilities_update(own, actor_link_name(group->agent->link),
+                     agent_group_is_enabled(group) ? placer_of(group)->placement.runners : 0,
+                     description);
+    json_decref(description);
+    json_object_update_new(all, own);
+    return all;
+}
+
+void runners_ask(struct agent_group *group, const char *node)
+{
+    notify(group, (struct placer_input){PLACER_ASK, .node = node});
+}
+
+bool runners_set_resources(struct agent_group *group, const json_t *resources)
+{
+    bool is_valid = service_state_report(&state_of(group)->service, resources, clock_boottime_ns());
+    runners_reconsider(group);
+    return is_valid;
+}
+
+json_t *runners_resources(const struct agent_group *group)
+{
+    const struct service_state *service = &state_of(group)->service;
+    return service_state_is_reported(service, clock_boottime_ns()) ? json_incref(service->resources)
+                                                                   : json_array();
+}
+
 void runners_reconsider(struct agent_group *group)
 {
     notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
@@ -282,6 +375,9 @@ bool runners_add(struct agent_group *group, const struct runner_options *options
     runners->clients[index].send = options->send;
     snprintf(runners->clients[index].name, sizeof runners->clients[index].name, "%s",
              options->name);
+    if (state_of(group) != NULL && !options->is_once) {
+        service_state_add_runner(&state_of(group)->service);
+    }
     agent_group_retain_lease(group);
     runners_set_obstacle(group, NULL);
     return true;
@@ -318,6 +414,10 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
     struct placer_input input = {.type = PLACER_RUNNERS_CHANGED};
     if (runner_table_report(runner, &view, report)) {
         input.type = report == RUNNER_FAILED ? PLACER_COMMAND_FAILED : PLACER_COMMAND_FINISHED;
+        if (state_of(group) != NULL) {
+            service_state_end_runner(&state_of(group)->service, report == RUNNER_FAILED,
+                                     view.now_ns);
+        }
     }
     notify(group, input);
     return true;
@@ -425,11 +525,27 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     }
 }
 
+// After a reload, this node expects only the runners that it has.
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
+                      bool *has_memory)
+{
+    struct service_state *service = &state_of(group)->service;
+    (void)self;
+    (void)old;
+    (void)has_memory;
+    service_state_forget(service);
+    if (runners_count(group) > 0) {
+        service_state_add_runner(service);
+    }
+    runners_reconsider(group);
+}
+
 static void on_part(void *self, struct agent_group *group)
 {
     struct runners *runners = self;
     if (state_of(group) != NULL) {
         json_decref(state_of(group)->abilities);
+        service_state_free(&state_of(group)->service);
     }
     free(state_of(group));
     runners->groups[group->number] = NULL;
@@ -460,6 +576,7 @@ const struct module runners_module = {.open = open_runners,
                                       .message = on_message,
                                       .retained = on_retained,
                                       .is_stopping = is_stopping,
+                                      .reload = on_reload,
                                       .part = on_part,
                                       .stop = stop,
                                       .free = free};

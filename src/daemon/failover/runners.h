@@ -50,6 +50,19 @@ void runners_set_obstacle(struct agent_group *group, const char *cause);
 // Returns a new object with the other members' `runners`, their `names` and `cause`.
 json_t *runners_of_members(const struct agent_group *group);
 
+// The next four functions need a joined group. runners_of_all() is like runners_of_members(), but
+// includes this node, and the caller must not change the entries.
+json_t *runners_of_all(const struct agent_group *group);
+
+// Asks `node`, or with "" every member, to announce its runners again.
+void runners_ask(struct agent_group *group, const char *node);
+
+// Records the state of this host's resources (doc/api.md). Returns false if the list is invalid.
+bool runners_set_resources(struct agent_group *group, const json_t *resources);
+
+// Returns a reference to the current list, which the caller must not change.
+json_t *runners_resources(const struct agent_group *group);
+
 // Whether a hand-over to `node`, or with "" to any candidate, could stop a command that works here
 // and cannot start there.
 bool runners_would_strand(const struct agent_group *group, const char *node);

@@ -47,12 +47,18 @@ static void update_group_health(struct agent_group *group, const struct checker 
 {
     bool is_healthy = true, is_known = true;
     int failures = 0;
+    const struct health_check *failing = NULL;
     for (const struct checker *item = checkers; item != NULL; item = item->next) {
         bool is_optional = item->check->is_optional;
         is_healthy &= is_optional || item->state.is_healthy;
         is_known &= !is_optional || item->state.has_result;
         failures += is_optional && !item->state.is_healthy;
+        if (item->state.has_result && !item->state.is_healthy &&
+            (failing == NULL || !is_optional)) {
+            failing = item->check;
+        }
     }
+    group->failing_check = failing != NULL ? (int)(failing - group->settings->checks) + 1 : 0;
     group->optional_failures = is_known ? failures : -1;
     agent_group_set_disabled(group, DISABLED_BY_HEALTH, !is_healthy);
 }

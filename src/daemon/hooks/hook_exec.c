@@ -47,8 +47,8 @@ static const struct hook *current_hook(const struct hook_exec *exec)
 static void log_hook(const struct hook_exec *exec, enum actor_log_level level, const char *message)
 {
     log_printf(level, "group %s: hook on %s: %s: %s", exec->settings->name,
-               actor_event_name(exec->event->type),
-               hook_action_name(&current_hook(exec)->task).text, message);
+               hook_event_name(exec->event->type), hook_action_name(&current_hook(exec)->task).text,
+               message);
 }
 
 static void run_next(struct hook_exec *exec);
@@ -198,7 +198,7 @@ void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const
     }
     if (!hook_queue_push(&exec->queue, type, json, is_reassert)) {
         log_printf(ACTOR_LOG_ERROR, "group %s: cannot run the hooks on %s: out of memory",
-                   exec->settings->name, actor_event_name(type));
+                   exec->settings->name, hook_event_name(type));
     }
     if (exec->queue.dropped > 0 && !exec->is_dropping) {
         exec->is_dropping = true;

@@ -119,6 +119,14 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     }
 }
 
+static void on_verdict(void *self, struct agent_group *group, const char *json)
+{
+    const struct hooks *hooks = self;
+    if (hooks->groups[group->number] != NULL) {
+        enqueue(hooks->groups[group->number], HOOK_EVENT_VERDICT, json, false);
+    }
+}
+
 // --- Life cycle ----------------------------------------------------------------------------------
 
 // The module is always opened, because a reload may add hooks.
@@ -353,6 +361,7 @@ static void stop(void *self)
 const struct module hooks_module = {.open = open_hooks,
                                     .join = join,
                                     .event = on_event,
+                                    .verdict = on_verdict,
                                     .is_stopping = is_stopping,
                                     .reload = on_reload,
                                     .leave = leave,

@@ -3,6 +3,7 @@
 // leader and its turn holder, and each node is a device with a connectivity sensor.
 #include "daemon/agent/module.h"
 #include "events_link.h"
+#include "verdict_topic.h"
 
 #include "daemon/agent/agent.h"
 #include "util/hash.h"
@@ -69,6 +70,28 @@ static void describe(struct actor_link *link, const char *type, const char *id, 
     json_decref(config);
 }
 
+// Publishes the problem sensor of this node's verdict. It belongs to the node's device, and becomes
+// unavailable when the node stops repeating the verdict.
+static void describe_verdict(struct actor_link *link, const struct agent_group *of)
+{
+    if (of->agent->settings->topics != TOPICS_ALL) {
+        return;
+    }
+    const char *group = of->settings->name;
+    const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
+    const struct identifier id = identifier_of(prefix, node);
+    char suffix[sizeof id.text + 1];
+    snprintf(suffix, sizeof suffix, "/%s", identifier_of("verdict", group).text);
+    json_t *state_topic = json_pack("s++++", prefix, "/", group, "/verdict/", node);
+    describe(link, "binary_sensor", id.text, suffix,
+             json_pack(
+                 "{s:s+, s:O, s:o, s:s, s:s, s:i, s:o}", "name", "Problem in ", group,
+                 "state_topic", state_topic, "json_attributes_topic", state_topic, "value_template",
+                 "{{ 'OFF' if value_json is defined and value_json.state == 'ok' else 'ON' }}",
+                 "device_class", "problem", "expire_after", VERDICT_TOPIC_LIFE_S, "device",
+                 device("node", id.text, node)));
+}
+
 static void describe_group(struct actor_link *link, const char *group, json_int_t expiry_s)
 {
     static const struct {
@@ -133,6 +156,7 @@ static void describe_all(void *self)
          group = agent_next_group(agent, group)) {
         if (discovery->expiry_s[group->number] > 0) {
             describe_group(link, group->settings->name, discovery->expiry_s[group->number]);
+            describe_verdict(link, group);
         }
     }
 }
@@ -175,6 +199,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if ((event->type == ACTOR_EVENT_SETUP || is_connect) && *expiry_s > 0 &&
         actor_link_is_up(link)) {
         describe_group(link, event->group, *expiry_s);
+        describe_verdict(link, group);
         describe_node(link);
     }
 }

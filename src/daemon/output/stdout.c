@@ -72,15 +72,24 @@ static void name_group(void *self, struct agent_group *group, bool *has_memory)
     snprintf(printer->groups[group->number], sizeof *printer->groups, "%s", group->settings->name);
 }
 
-static void print(void *self, struct agent_group *group, const struct actor_event *event,
-                  const char *json)
+static void print_stamped(struct printer *printer, struct line_stamp stamp, const char *json)
 {
-    struct printer *printer = self;
-    struct line_stamp stamp = {group->number, event->time_ms, event->mono_ns};
     if (!async_writer_write(&printer->output, &stamp, json)) {
         log_line(NULL, ACTOR_LOG_WARNING,
                  "standard output is not read fast enough; the oldest events are dropped");
     }
+}
+
+static void print(void *self, struct agent_group *group, const struct actor_event *event,
+                  const char *json)
+{
+    print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns}, json);
+}
+
+static void print_verdict(void *self, struct agent_group *group, const char *json)
+{
+    print_stamped(
+        self, (struct line_stamp){group->number, clock_realtime_ms(), clock_boottime_ns()}, json);
 }
 
 // Flushes the output and frees the printer. If the writer thread is still blocked, the printer is
@@ -93,5 +102,8 @@ static void finish(void *self)
     }
 }
 
-const struct module stdout_module = {
-    .open = open_printer, .join = name_group, .event = print, .free = finish};
+const struct module stdout_module = {.open = open_printer,
+                                     .join = name_group,
+                                     .event = print,
+                                     .verdict = print_verdict,
+                                     .free = finish};

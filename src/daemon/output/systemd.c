@@ -4,6 +4,7 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
+#include "daemon/verdict/monitor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +19,11 @@
 #include <uv.h>
 
 // After READY_TIMEOUT_MS the agent reports readiness even if the broker is unreachable.
-enum { READY_TIMEOUT_MS = 10000, STATUS_MAX = 240 };
+enum {
+    READY_TIMEOUT_MS = 10000,
+    VERDICT_MAX = SENTENCE_BYTES + 100,
+    STATUS_MAX = VERDICT_MAX + 240
+};
 
 struct service {
     struct agent *agent;
@@ -32,7 +37,7 @@ void systemd_notify(const char *format, ...)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    char text[512];
+    char text[STATUS_MAX + 16];
     va_list args;
     va_start(args, format);
     int len = vsnprintf(text, sizeof text, format, args);
@@ -117,28 +122,25 @@ static enum status open_service(struct agent *agent, void **self)
     return STATUS_OK;
 }
 
-static const char *health_summary(struct service *service)
+// Writes the worst verdict of all groups, with its first cause.
+static void write_verdict(struct agent *agent, const struct agent_group *first, char *text,
+                          size_t size)
 {
-    const char *summary = "ok";
-    struct agent *agent = service->agent;
-    for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
-         group = agent_next_group(agent, group)) {
-        if (agent_group_steady_leader(group) == NULL) {
-            summary = "a group has no steady leader";
-        }
-        if (!agent_group_is_enabled(group)) {
-            return (group->disable_reasons & DISABLED_BY_HEALTH) != 0 ? "a health check fails"
-                                                                      : "this node is disabled";
-        }
+    static const int ranks[] = {[LEVEL_UNKNOWN] = 1, [LEVEL_DEGRADED] = 2, [LEVEL_FAILED] = 3};
+    const struct agent_group *worst = first, *group = NULL;
+    while ((group = agent_next_group_or_drained(agent, group)) != NULL) {
+        worst = ranks[monitor_level(group)] > ranks[monitor_level(worst)] ? group : worst;
     }
-    return summary;
+    bool is_ok = monitor_level(worst) == LEVEL_OK;
+    snprintf(text, size, "%s%s%s%s%s", level_text(monitor_level(worst)),
+             worst != first ? " in " : "", worst != first ? worst->settings->name : "",
+             is_ok ? "" : ": ", is_ok ? "" : monitor_summary(worst));
 }
 
-// Sends systemd a status line with the first group's leader and members, and a health summary of
-// all groups.
+// Sends systemd a status line with the first group's leader and members, and the verdict.
 static void notify_status(struct service *service)
 {
-    char status[STATUS_MAX];
+    char status[STATUS_MAX], verdict[VERDICT_MAX];
     const struct actor_link *link = service->agent->link;
     const struct agent_group *group = agent_next_group(service->agent, NULL);
     if (group == NULL) {
@@ -147,13 +149,15 @@ static void notify_status(struct service *service)
     const char *group_name = group->settings->name, *leader = agent_group_steady_leader(group);
     leader = leader != NULL ? leader : "";
     int members = group->state.others + 1;
+    write_verdict(service->agent, group, verdict, sizeof verdict);
     if (!actor_link_is_up(link)) {
-        snprintf(status, sizeof status, "%s: steady leader unknown; link down", group_name);
+        snprintf(status, sizeof status, "%s: steady leader unknown; link down; %s", group_name,
+                 verdict);
     } else {
         snprintf(status, sizeof status, "%s: %s%s%s; link up; %d member%s; %s", group_name,
                  leader[0] != '\0' ? "steady leader " : "no steady leader", leader,
                  strcmp(leader, actor_link_name(link)) == 0 ? " (this node)" : "", members,
-                 members == 1 ? "" : "s", health_summary(service));
+                 members == 1 ? "" : "s", verdict);
     }
     if (strcmp(status, service->status) != 0) {
         memcpy(service->status, status, sizeof status);
@@ -173,6 +177,13 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     notify_status(service);
 }
 
+static void on_verdict(void *self, struct agent_group *group, const char *json)
+{
+    (void)group;
+    (void)json;
+    notify_status(self);
+}
+
 static void stop(void *self)
 {
     struct service *service = self;
@@ -181,4 +192,4 @@ static void stop(void *self)
 }
 
 const struct module systemd_module = {
-    .open = open_service, .event = on_event, .stop = stop, .free = free};
+    .open = open_service, .event = on_event, .verdict = on_verdict, .stop = stop, .free = free};

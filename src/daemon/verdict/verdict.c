@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: MIT
+#include "verdict.h"
+
+#include "util/hash.h"
+#include "util/time_units.h"
+#include "util/utf8.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+// A cause ends when it has not held for this long, so that a service that keeps restarting stays
+// one cause.
+#define END_NS (2 * NS_PER_S)
+// After a longer pause between updates the process has stalled, and its facts are out of date.
+#define STALL_NS (2 * NS_PER_MS * VERDICT_IDLE_MS)
+
+// NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts are split into adjacent literals
+static const struct cause_kind kinds[CAUSE_COUNT] = {
+    [CAUSE_DISCONNECTED] =
+        {"disconnected", LEVEL_FAILED, false,
+         "check the network, the server and the login; the agent reconnects by itself"},
+    [CAUSE_NO_LEADER] =
+        {"no-leader", LEVEL_FAILED, false,
+         "start, enable or repair enough members; `actorctl why` shows the election"},
+    [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
+                             "stop it by hand, because it may run on two hosts"},
+    [CAUSE_SERVICE_DOWN] = {"service-down", LEVEL_FAILED, false,
+                            "start `actorctl serve` or the other runner, and read its log; after "
+                            "removing a service, run `actorctl reload` on each host"},
+    [CAUSE_MULTICAST_BLOCKED] = {"multicast-blocked", LEVEL_DEGRADED, true,
+                                 "allow the transport's UDP port in this host's firewall"},
+    [CAUSE_WRONG_INTERFACE] =
+        {"wrong-interface", LEVEL_DEGRADED, true,
+         "set `iface` in the transport's URL to the network that all members share"},
+    [CAUSE_KEY_MISMATCH] =
+        {"key-mismatch", LEVEL_DEGRADED, true,
+         "give every host the same `key-file`; until then each side has its own leader"},
+    [CAUSE_MESSAGES_REJECTED] =
+        {"messages-rejected", LEVEL_DEGRADED, true,
+         "correct or stop the sender; a foreign program needs another group or prefix"},
+    [CAUSE_DATAGRAMS_REJECTED] =
+        {"datagrams-rejected", LEVEL_DEGRADED, true,
+         "if the sender is a member, list it as a `peer`, or for multicast add `ttl=2` on every "
+         "host; otherwise use another port"},
+    [CAUSE_ONE_WAY] = {"one-way", LEVEL_DEGRADED, false,
+                       "check that host's firewall and peers, or the broker's ACL"},
+    [CAUSE_PEER_SILENT] =
+        {"peer-silent", LEVEL_DEGRADED, true,
+         "start its agent, and check the firewalls and `peer` options of both hosts"},
+    [CAUSE_MEMBER_SILENT] = {"member-silent", LEVEL_DEGRADED, false,
+                             "check that host and the network; if it is gone for good, run "
+                             "`actorctl reload` (strict groups: `actorctl strict remove`)"},
+    [CAUSE_NODE_DISABLED] = {"node-disabled", LEVEL_DEGRADED, false,
+                             "run `actorctl enable` after the maintenance"},
+    [CAUSE_CHECK_FAILING] =
+        {"check-failing", LEVEL_DEGRADED, false,
+         "the log names the check; repair what it tests, or try it as the agent's user"},
+    [CAUSE_HOST_UNABLE] = {"host-unable", LEVEL_DEGRADED, false,
+                           "start the missing runner, or install the missing resource"},
+    [CAUSE_NO_STANDBY] = {"no-standby", LEVEL_DEGRADED, false,
+                          "start or repair a second host, and compare its group, prefix and "
+                          "transport; to do without one, run `actorctl reload`"},
+    [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
+                              "bring the missing voters back, or add voters until there are three"},
+    [CAUSE_LINK_LOST] = {"link-lost", LEVEL_DEGRADED, false,
+                         "check that link's network, server and login"},
+    [CAUSE_LINK_SILENT] = {"link-silent", LEVEL_DEGRADED, false,
+                           "compare that link's URL on all hosts, and check the firewalls"},
+    [CAUSE_LOCAL_BROKER] = {"local-broker", LEVEL_DEGRADED, false,
+                            "move the broker to another host, or add a second `link`"},
+};
+// NOLINTEND(bugprone-suspicious-missing-comma)
+
+const struct cause_kind *cause_kind(enum cause cause)
+{
+    return &kinds[cause];
+}
+
+const char *level_text(enum level level)
+{
+    static const char *const texts[] = {"ok", "degraded", "failed", "unknown"};
+    return texts[level];
+}
+
+// --- Sentences -----------------------------------------------------------------------------------
+
+static bool is_control(const uint8_t *character)
+{
+    return character[0] < ' ' || character[0] == 0x7f ||
+           (character[0] == 0xc2 && character[1] < 0xa0);
+}
+
+void sentence_add(char sentence[SENTENCE_BYTES], const char *separator, const char *format, ...)
+{
+    static const char ellipsis[] = "...";
+    char text[2 * SENTENCE_BYTES];
+    size_t used = strlen(sentence), room = SENTENCE_BYTES - sizeof ellipsis;
+    size_t skip = (size_t)snprintf(text, sizeof text, "%.8s", used > 0 ? separator : "");
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text + skip, sizeof text - skip, format, args);
+    va_end(args);
+    const uint8_t *at = (const uint8_t *)text, *end = at + strlen(text);
+    while (at < end && used + 4 <= room) {
+        size_t len = utf8_char_len(at, (size_t)(end - at));
+        bool is_plain = len > 0 && !is_control(at);
+        memcpy(sentence + used, is_plain ? (const void *)at : "?", is_plain ? len : 1);
+        used += is_plain ? len : 1;
+        at += len > 0 ? len : 1;
+    }
+    sentence[used] = '\0';
+    if (at < end && used <= room && strcmp(sentence + used - 3, ellipsis) != 0) {
+        memcpy(sentence + used, ellipsis, sizeof ellipsis);
+    }
+}
+
+// --- Time ----------------------------------------------------------------------------------------
+
+static int64_t delay_of(const struct verdict *verdict, enum cause cause,
+                        const struct verdict_timing *timing)
+{
+    bool awaits_election = cause == CAUSE_NO_LEADER || cause == CAUSE_SERVICE_DOWN;
+    return kinds[cause].is_proven                  ? 0
+           : awaits_election && !verdict->is_known ? timing->election_ns
+                                                   : timing->delay_ns;
+}
+
+// Whether to adopt a sentence. A changed one must last first, so that hooks do not run for each
+// round of a crash loop.
+static bool is_due(struct cause_state *state, const char *sentence, bool begins, int64_t now_ns)
+{
+    uint64_t hash = fnv1a_text(sentence);
+    state->hash_ns = hash == state->hash ? state->hash_ns : now_ns;
+    state->hash = hash;
+    return begins || (state->counts && now_ns - state->hash_ns >= END_NS);
+}
+
+struct verdict_changes verdict_update(struct verdict *verdict, const struct causes *causes,
+                                      const struct verdict_timing *timing)
+{
+    struct verdict_changes changes = {0};
+    int64_t now_ns = timing->now_ns;
+    bool has_stalled = verdict->updated_ns != 0 && now_ns - verdict->updated_ns > STALL_NS;
+    bool holds_any = false, counts_any = false;
+    for (int i = 0; i < CAUSE_COUNT; i++) {
+        struct cause_state *state = &verdict->states[i];
+        bool holds = causes->sentences[i][0] != '\0';
+        if (holds) {
+            bool is_new = state->since_ns == 0 || (has_stalled && !state->counts);
+            state->since_ns = is_new ? now_ns : state->since_ns;
+            state->seen_ns = now_ns;
+            changes.begins[i] =
+                !state->counts && !has_stalled &&
+                now_ns - state->since_ns >= delay_of(verdict, (enum cause)i, timing);
+            state->counts |= changes.begins[i];
+        } else if (!state->counts || now_ns - state->seen_ns >= END_NS) {
+            changes.ends[i] = state->counts;
+            *state = (struct cause_state){0};
+        }
+        if (holds && is_due(state, causes->sentences[i], changes.begins[i], now_ns)) {
+            changes.is_any |= strcmp(verdict->causes.sentences[i], causes->sentences[i]) != 0;
+            memcpy(verdict->causes.sentences[i], causes->sentences[i], SENTENCE_BYTES);
+        }
+        changes.is_any |= changes.begins[i] || changes.ends[i];
+        holds_any |= holds;
+        counts_any |= state->counts;
+    }
+    if (!verdict->is_known && (counts_any || !holds_any)) {
+        verdict->is_known = changes.is_any = true;
+    }
+    verdict->updated_ns = now_ns;
+    return changes;
+}
+
+bool verdict_is_changing(const struct verdict *verdict)
+{
+    bool is_changing = false;
+    for (const struct cause_state *state = verdict->states; state < verdict->states + CAUSE_COUNT;
+         state++) {
+        is_changing |=
+            state->since_ns != 0 && (!state->counts || state->seen_ns != verdict->updated_ns);
+    }
+    return is_changing;
+}
+
+enum level verdict_level(const struct verdict *verdict)
+{
+    enum level level = verdict->is_known ? LEVEL_OK : LEVEL_UNKNOWN;
+    for (int i = 0; i < CAUSE_COUNT; i++) {
+        if (verdict->states[i].counts && kinds[i].level > level) {
+            level = kinds[i].level;
+        }
+    }
+    return level;
+}

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: MIT
+#include "verdict_facts.h"
+
+#include "daemon/agent/agent.h"
+#include "daemon/directory/directory.h"
+#include "daemon/failover/abilities.h"
+#include "daemon/failover/runners.h"
+#include "os/clock.h"
+#include "os/endpoint.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { STRICT_STATUS_BYTES = 65536, VALUE_BYTES = 8 };
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+static int number_of(const json_t *object, const char *key)
+{
+    return (int)json_integer_value(json_object_get(object, key));
+}
+
+// Even a node that is alone sends a beacon in each cycle.
+static int64_t quiet_ns(const struct agent_group *group)
+{
+    return MAX(group->state.cycle_ns + 2 * group->state.gap_ns, 2 * NS_PER_MS * VERDICT_IDLE_MS);
+}
+
+// --- The past ------------------------------------------------------------------------------------
+
+static void forget(struct recollection *past, int index)
+{
+    past->absent_count--;
+    memmove(&past->absent[index], &past->absent[index + 1],
+            (size_t)(past->absent_count - index) * sizeof *past->absent);
+}
+
+void recollection_event(struct recollection *past, const struct actor_event *event)
+{
+    enum actor_event_type type = event->type;
+    if (type != ACTOR_EVENT_JOIN && type != ACTOR_EVENT_LEAVE && type != ACTOR_EVENT_DEAF) {
+        return;
+    }
+    for (int i = past->absent_count - 1; i >= 0; i--) {
+        if (strcmp(past->absent[i].name, event->member) == 0) {
+            forget(past, i);
+        }
+    }
+    if (type == ACTOR_EVENT_JOIN) {
+        return;
+    }
+    if (past->absent_count == ABSENT_MAX) {
+        forget(past, 0);
+    }
+    const char *reason = type == ACTOR_EVENT_DEAF ? "deaf" : event->reason;
+    struct absent_member *absent = &past->absent[past->absent_count++];
+    *absent = (struct absent_member){.presence = strcmp(reason, "deaf") == 0   ? HOST_ONE_WAY
+                                                 : strcmp(reason, "left") == 0 ? HOST_LEFT
+                                                                               : HOST_SILENT,
+                                     .had_service = past->has_service,
+                                     .since_ns = event->mono_ns};
+    snprintf(absent->name, sizeof absent->name, "%s", event->member);
+}
+
+void recollection_update(struct recollection *past, const struct agent_group *group, int64_t now_ns)
+{
+    while (past->absent_count > 0 &&
+           now_ns - past->absent[0].since_ns >= group->agent->settings->forget_ns) {
+        forget(past, 0);
+    }
+    for (unsigned i = 0; i < MIN(actor_drop_reasons(), DROP_REASONS_MAX); i++) {
+        uint64_t count = actor_dropped(group->actor, i);
+        if (count != past->drops[i].count) {
+            past->drops[i].count = count;
+            episode_note(&past->drops[i].episode, now_ns, quiet_ns(group));
+        }
+    }
+}
+
+// --- Links and messages --------------------------------------------------------------------------
+
+static void add_finding(void *context, enum actor_finding finding, const char *text)
+{
+    static const enum cause causes[] = {
+        [ACTOR_FINDING_REJECTED] = CAUSE_DATAGRAMS_REJECTED,
+        [ACTOR_FINDING_PEER_SILENT] = CAUSE_PEER_SILENT,
+        [ACTOR_FINDING_NO_ECHO] = CAUSE_MULTICAST_BLOCKED,
+        [ACTOR_FINDING_OTHER_INTERFACE] = CAUSE_WRONG_INTERFACE,
+    };
+    struct link_findings *findings = context;
+    if (finding == ACTOR_FINDING_LOCAL_BROKER) {
+        findings->has_local_broker = true;
+    } else {
+        causes_add(&findings->causes, causes[finding], "%s", text);
+    }
+}
+
+void facts_diagnose(struct actor_link *link, struct link_findings *findings)
+{
+    *findings = (struct link_findings){0};
+    actor_link_diagnose(link, add_finding, findings);
+}
+
+static void add_link(void *context, const struct actor_transport_state *state)
+{
+    struct collected_facts *collected = context;
+    struct facts *facts = &collected->facts;
+    if (facts->link_count < FACTS_LINKS_MAX) {
+        collected->received_ns[facts->link_count] = state->received_ns;
+        facts->links[facts->link_count++] =
+            (struct link_facts){.url = state->url, .error = state->reason};
+    }
+}
+
+static void collect_links(struct collected_facts *collected, const struct agent_group *group,
+                          const struct recollection *past)
+{
+    struct facts *facts = &collected->facts;
+    int64_t newest_ns = 0;
+    actor_link_transports(group->agent->link, add_link, collected);
+    for (int i = 0; i < facts->link_count; i++) {
+        newest_ns = MAX(newest_ns, collected->received_ns[i]);
+    }
+    for (int i = 0; i < facts->link_count; i++) {
+        facts->links[i].lag_ns = newest_ns - MAX(collected->received_ns[i], past->joined_ns);
+    }
+}
+
+// The library's names for the reasons are stable.
+static void collect_drops(struct facts *facts, const struct recollection *past)
+{
+    static const char *const key_texts[][2] = {
+        {"sealed, and this node has no key", "they are encrypted, and this node has no key"},
+        {"not sealed, and this group has a key", "their sender has no key, and this node has one"},
+        {"sealed with another key, or changed on its way", "they are encrypted with another key"},
+    };
+    for (unsigned i = 0; i < MIN(actor_drop_reasons(), DROP_REASONS_MAX); i++) {
+        if (!episode_persists(&past->drops[i].episode, clock_boottime_ns(), facts->quiet_ns)) {
+            continue;
+        }
+        const char *reason = actor_drop_reason(i);
+        enum cause cause = CAUSE_MESSAGES_REJECTED;
+        for (size_t k = 0; k < sizeof key_texts / sizeof *key_texts; k++) {
+            if (strcmp(reason, key_texts[k][0]) == 0) {
+                cause = CAUSE_KEY_MISMATCH;
+                reason = key_texts[k][1];
+            }
+        }
+        causes_add(&facts->reported, cause, "messages for this group are rejected: %s", reason);
+    }
+}
+
+static bool has_remote_members(const struct directory *directory)
+{
+    for (size_t i = 0; i < directory->count; i++) {
+        const struct directory_node *node = directory->nodes[i];
+        if (node->available && node->is_member && node->ip[0] != '\0' &&
+            strcmp(node->ip, directory->self.ip) != 0 && !endpoint_is_own(node->ip)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// --- Hosts ---------------------------------------------------------------------------------------
+
+// Returns the host of that name, which is added if necessary. NULL: the table is full.
+static struct host_facts *host_of(struct facts *facts, const char *name, bool may_exist)
+{
+    for (int i = 0; may_exist && i < facts->host_count; i++) {
+        if (strcmp(facts->hosts[i].name, name) == 0) {
+            return &facts->hosts[i];
+        }
+    }
+    if (facts->host_count == HOSTS_MAX) {
+        return NULL;
+    }
+    struct host_facts *host = &facts->hosts[facts->host_count++];
+    *host = (struct host_facts){0};
+    snprintf(host->name, sizeof host->name, "%s", name);
+    return host;
+}
+
+static void collect_self(struct facts *facts, const struct agent_group *group)
+{
+    const struct group_settings *settings = group->settings;
+    struct host_facts *self = host_of(facts, actor_link_name(group->agent->link), false);
+    char value[VALUE_BYTES];
+    bool is_null = actor_value(group->actor, value, sizeof value) > 0 && strcmp(value, "null") == 0;
+    bool is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0;
+    self->is_observer = settings->never_leads || (is_disabled && settings->is_disabled);
+    self->is_unready = is_null || !agent_group_is_enabled(group);
+    facts->is_disabled = is_disabled && !settings->is_disabled;
+    const struct health_check *check = agent_group_failing_check(group);
+    if (check != NULL) {
+        facts->failing_check = group->failing_check;
+        facts->is_check_optional = check->is_optional;
+    }
+    // A leader that is stopping its service still holds the lease.
+    facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
+    facts->has_turn_holder = agent_group_has_turn(group) ||
+                             group_state_leader(&group->state, clock_boottime_ns()) != NULL;
+}
+
+static void add_other(void *facts, const struct actor_other *other)
+{
+    struct host_facts *host = host_of(facts, other->name, false);
+    if (host != NULL) {
+        host->presence = other->back_by_ns != 0 ? HOST_AWAY : HOST_PRESENT;
+        host->is_unready = other->is_unready;
+        host->is_unheard = other->heard_ns == 0;
+    }
+}
+
+// Only members that take turns are sure to send.
+static void collect_others(struct facts *facts, const struct agent_group *group)
+{
+    struct actor_params params = {0};
+    actor_params(group->actor, &params);
+    actor_others(group->actor, add_other, facts);
+    for (int i = 0; i < facts->host_count; i++) {
+        facts->hosts[i].is_unheard &=
+            facts->host_count <= params.nodes && !group->settings->is_strict;
+    }
+}
+
+static void collect_absent(struct facts *facts, const struct recollection *past)
+{
+    for (int i = 0; i < past->absent_count; i++) {
+        struct host_facts *host = host_of(facts, past->absent[i].name, true);
+        if (host != NULL) {
+            host->presence = past->absent[i].presence;
+            host->wants_service = past->absent[i].had_service;
+        }
+    }
+}
+
+static json_t *strict_status(const struct agent_group *group)
+{
+    char *text = group->strict != NULL ? malloc(STRICT_STATUS_BYTES) : NULL;
+    bool is_known =
+        text != NULL && actor_strict_status(group->strict, text, STRICT_STATUS_BYTES) > 0;
+    json_t *status = is_known ? json_loads(text, 0, NULL) : NULL;
+    free(text);
+    return status;
+}
+
+// In a strict group, the cluster's own list says who is a member and who is present.
+static void collect_cluster(struct facts *facts, const json_t *status)
+{
+    const json_t *member;
+    size_t i;
+    facts->waits_for = text_of(status, "waits_for");
+    json_array_foreach(json_object_get(status, "members"), i, member)
+    {
+        const char *name = text_of(member, "name");
+        struct host_facts *host = name != NULL ? host_of(facts, name, true) : NULL;
+        bool votes = strcmp(text_of(member, "role"), "voter") == 0;
+        bool is_here = json_is_true(json_object_get(member, "here"));
+        facts->voters += votes;
+        facts->reachable_voters +=
+            votes && is_here && !json_is_true(json_object_get(member, "catching_up"));
+        if (host != NULL) {
+            host->presence = is_here ? HOST_PRESENT : HOST_SILENT;
+            host->is_observer |= !votes;
+        }
+    }
+}
+
+static void collect_runners(struct facts *facts, const json_t *abilities)
+{
+    const json_t *leader = facts->leader != NULL ? json_object_get(abilities, facts->leader) : NULL;
+    for (struct host_facts *host = facts->hosts; host < facts->hosts + facts->host_count; host++) {
+        const json_t *entry = json_object_get(abilities, host->name);
+        host->has_announced = entry != NULL;
+        host->is_unknown = entry == NULL && json_object_size(abilities) > ABILITIES_MAX;
+        host->runners = number_of(entry, "runners");
+        host->lacks = number_of(entry, "lacks");
+        host->failing_check = number_of(entry, "check");
+        host->is_failing = json_is_true(json_object_get(entry, "failing"));
+        host->is_starting = json_is_true(json_object_get(entry, "starting"));
+        host->obstacle = text_of(entry, "cause");
+        host->stuck = text_of(entry, "stuck");
+        host->missing = abilities_first_missing(entry, json_object_get(leader, "names"));
+        host->wants_service |= host->runners > 0 || host->lacks > 0 || host->obstacle != NULL;
+    }
+}
+
+void facts_collect(struct collected_facts *collected, const struct agent_group *group,
+                   const struct recollection *past, const struct link_findings *findings)
+{
+    struct facts *facts = &collected->facts;
+    *facts = (struct facts){.hosts = collected->hosts,
+                            .quiet_ns = quiet_ns(group),
+                            .reported = findings->causes,
+                            .has_local_broker = findings->has_local_broker};
+    facts->has_remote_members = facts->has_local_broker && has_remote_members(group->directory);
+    collect_links(collected, group, past);
+    collect_drops(facts, past);
+    collect_self(facts, group);
+    collect_others(facts, group);
+    collected->strict = strict_status(group);
+    if (group->settings->is_strict) {
+        collect_cluster(facts, collected->strict);
+    } else {
+        collect_absent(facts, past);
+    }
+    if (facts->leader != NULL) {
+        host_of(facts, facts->leader, true);
+    }
+    collected->abilities = runners_of_all(group);
+    collect_runners(facts, collected->abilities);
+}
+
+void facts_release(struct collected_facts *collected)
+{
+    json_decref(collected->abilities);
+    json_decref(collected->strict);
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: MIT
+// Collects the facts for verdict_rules.h from the library and the agent's other modules.
+#ifndef DAEMON_VERDICT_VERDICT_FACTS_H
+#define DAEMON_VERDICT_VERDICT_FACTS_H
+
+#include "daemon/agent/module.h"
+#include "util/episode.h"
+#include "verdict_rules.h"
+
+enum { ABSENT_MAX = 32, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
+
+// What the facts of a group need to know about the past. Zero-initialize, and set `joined_ns`.
+struct recollection {
+    int64_t joined_ns;
+    bool has_service; // at the last assessment
+    int absent_count;
+    struct absent_member {
+        char name[65];
+        enum host_presence presence;
+        bool had_service;
+        int64_t since_ns;
+    } absent[ABSENT_MAX]; // the oldest first
+    struct {
+        uint64_t count;
+        struct episode episode;
+    } drops[DROP_REASONS_MAX];
+};
+
+void recollection_event(struct recollection *past, const struct actor_event *event);
+
+// Follows the counters of dropped messages, and forgets members after the time of --forget.
+void recollection_update(struct recollection *past, const struct agent_group *group,
+                         int64_t now_ns);
+
+// The findings of the transports, which hold for all groups.
+struct link_findings {
+    struct causes causes;
+    bool has_local_broker;
+};
+void facts_diagnose(struct actor_link *link, struct link_findings *findings);
+
+// The facts of one group, with the memory that they point to.
+struct collected_facts {
+    struct facts facts;
+    struct json_t *abilities, *strict;
+    int64_t received_ns[FACTS_LINKS_MAX];
+    struct host_facts hosts[HOSTS_MAX];
+};
+
+// The result is valid until the loop runs again. Call facts_release() afterwards.
+void facts_collect(struct collected_facts *collected, const struct agent_group *group,
+                   const struct recollection *past, const struct link_findings *findings);
+void facts_release(struct collected_facts *collected);
+
+#endif

@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: MIT
+#include "verdict_rules.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#define FOR_HOSTS(host, facts)                             \
+    for (const struct host_facts *(host) = (facts)->hosts; \
+         (host) < (facts)->hosts + (facts)->host_count; (host)++)
+
+static int count_present(const struct facts *facts)
+{
+    int count = 0;
+    FOR_HOSTS(host, facts)
+    {
+        count += host->presence == HOST_PRESENT;
+    }
+    return count;
+}
+
+// --- The service ---------------------------------------------------------------------------------
+
+struct service_facts verdict_service(const struct facts *facts)
+{
+    struct service_facts service = {0};
+    FOR_HOSTS(host, facts)
+    {
+        if (host->wants_service) {
+            service.runners = MAX(service.runners, MAX(host->runners + host->lacks, 1));
+        }
+        if (facts->leader != NULL && strcmp(host->name, facts->leader) == 0) {
+            service.leader = host;
+        }
+    }
+    const struct host_facts *leader = service.leader;
+    service.is_running = service.runners > 0 && leader != NULL && !leader->is_failing &&
+                         (leader->is_unknown || leader->runners >= service.runners);
+    return service;
+}
+
+static void explain_runners(const struct host_facts *host, char reason[SENTENCE_BYTES])
+{
+    if (host->failing_check > 0) {
+        sentence_add(reason, "", "health check number %d fails", host->failing_check);
+    } else if (host->obstacle != NULL) {
+        sentence_add(reason, "", "%s", host->obstacle);
+    } else if (host->missing != NULL) {
+        sentence_add(reason, "", "the runner `%s` is missing", host->missing);
+    } else {
+        sentence_add(reason, "", "%s",
+                     host->runners > 0
+                         ? "one of the runners is missing"
+                         : "no runner (actorctl serve, run, unit or vip) is connected");
+    }
+}
+
+bool verdict_is_able(const struct service_facts *service, const struct host_facts *host,
+                     char reason[SENTENCE_BYTES])
+{
+    static const char *const absences[] = {
+        [HOST_AWAY] = "it is on a planned absence",
+        [HOST_LEFT] = "it has left the group",
+        [HOST_SILENT] = "it is silent",
+        [HOST_ONE_WAY] = "it does not receive this node's messages",
+    };
+    bool lacks_runners = !host->is_unknown && host->runners < service->runners;
+    reason[0] = '\0';
+    if (host->presence != HOST_PRESENT) {
+        sentence_add(reason, "", "%s", absences[host->presence]);
+    } else if (host->is_observer) {
+        sentence_add(reason, "", "it is configured not to lead");
+    } else if (lacks_runners || host->failing_check > 0 || host->obstacle != NULL) {
+        explain_runners(host, reason);
+    } else if (host->is_unready) {
+        sentence_add(reason, "", "it is disabled, unhealthy or not ready");
+    } else if (host->is_unheard && !host->has_announced) {
+        sentence_add(reason, "", "it has not been heard, and may be disabled");
+    }
+    return reason[0] == '\0';
+}
+
+static void assess_service(const struct facts *facts, const struct service_facts *service,
+                           struct causes *causes)
+{
+    const struct host_facts *leader = service->leader;
+    char reason[SENTENCE_BYTES] = "";
+    if (service->runners == 0 || service->is_running) {
+        return;
+    }
+    if (facts->leader == NULL) {
+        causes_add(causes, CAUSE_SERVICE_DOWN, "the service runs nowhere, because no host leads");
+    } else if (leader != NULL && leader->is_failing) {
+        causes_add(causes, CAUSE_SERVICE_DOWN,
+                   "the service keeps failing, and no host is known to do better");
+    } else if (leader != NULL) {
+        explain_runners(leader, reason);
+        causes_add(causes, CAUSE_SERVICE_DOWN, "%sthe service runs nowhere; on the leader %s, %s",
+                   leader->runners > 0 ? "a part of " : "", leader->name, reason);
+    }
+}
+
+// --- Standbys ------------------------------------------------------------------------------------
+
+// Lists why each host but the leader cannot lead. Returns the number of hosts that can.
+static int list_obstacles(const struct facts *facts, const struct service_facts *service,
+                          char list[SENTENCE_BYTES])
+{
+    char reason[SENTENCE_BYTES];
+    int able = 0;
+    FOR_HOSTS(host, facts)
+    {
+        if (host == service->leader || (host->is_observer && service->leader != NULL)) {
+            continue;
+        }
+        if (verdict_is_able(service, host, reason)) {
+            able++;
+        } else {
+            sentence_add(list, ", ", "%s (%s)", host->name, reason);
+        }
+    }
+    return able;
+}
+
+static void assess_leader(const struct facts *facts, const struct service_facts *service,
+                          struct causes *causes)
+{
+    const struct service_facts election = {0};
+    char list[SENTENCE_BYTES] = "";
+    // A group in which every node has `never` uses only the turn.
+    if (facts->leader != NULL ||
+        (facts->hosts[0].is_observer && facts->has_turn_holder && service->runners == 0)) {
+        return;
+    }
+    causes_add(causes, CAUSE_NO_LEADER, "the group has no steady leader");
+    if (facts->waits_for != NULL) {
+        causes_add(causes, CAUSE_NO_LEADER, "%s", facts->waits_for);
+    } else if (list_obstacles(facts, &election, list) == 0) {
+        causes_add(causes, CAUSE_NO_LEADER, "no member can lead: %s", list);
+    }
+}
+
+// A node without a service may be alone, unless it has had company.
+static void assess_standbys(const struct facts *facts, const struct service_facts *service,
+                            struct causes *causes)
+{
+    const struct host_facts *self = &facts->hosts[0];
+    char list[SENTENCE_BYTES] = "", reason[SENTENCE_BYTES];
+    if (service->leader == NULL) {
+        return;
+    }
+    if (list_obstacles(facts, service, list) > 0) {
+        bool is_explained = self->is_unready || self->is_observer || self == service->leader;
+        if (self->wants_service && !is_explained && !verdict_is_able(service, self, reason)) {
+            causes_add(causes, CAUSE_HOST_UNABLE, "this host cannot take over: %s", reason);
+        }
+    } else if (list[0] != '\0' || service->runners > 0) {
+        causes_add(causes, CAUSE_NO_STANDBY, "no standby can take over from %s: %s",
+                   service->leader->name, list[0] != '\0' ? list : "no other member is known");
+    }
+}
+
+// --- Members and links ---------------------------------------------------------------------------
+
+static void assess_hosts(const struct facts *facts, struct causes *causes)
+{
+    FOR_HOSTS(host, facts)
+    {
+        if (host->stuck != NULL) {
+            causes_add(causes, CAUSE_SERVICE_STUCK, "%s cannot be stopped on %s", host->stuck,
+                       host->name);
+        }
+        if (host->presence == HOST_SILENT) {
+            causes_add(causes, CAUSE_MEMBER_SILENT, "the member %s is silent", host->name);
+        } else if (host->presence == HOST_ONE_WAY) {
+            causes_add(causes, CAUSE_ONE_WAY, "the member %s does not receive this node's messages",
+                       host->name);
+        }
+    }
+}
+
+// A check is not named, because its command may contain a secret.
+static void assess_self(const struct facts *facts, struct causes *causes)
+{
+    if (facts->is_disabled) {
+        causes_add(causes, CAUSE_NODE_DISABLED, "this node is disabled");
+    }
+    if (facts->failing_check > 0) {
+        causes_add(causes, CAUSE_CHECK_FAILING, "%shealth check number %d fails, so %s",
+                   facts->is_check_optional ? "optional " : "", facts->failing_check,
+                   facts->is_check_optional ? "other nodes are preferred"
+                                            : "this node cannot lead");
+    }
+}
+
+// Without a majority, the missing leader is the cause.
+static void assess_voters(const struct facts *facts, struct causes *causes)
+{
+    if (facts->host_count > 1 && facts->reachable_voters == facts->voters / 2 + 1) {
+        causes_add(causes, CAUSE_NO_SPARE_VOTER,
+                   "%d of %d voters are reachable, so the group stops if one more fails",
+                   facts->reachable_voters, facts->voters);
+    }
+}
+
+// Returns whether any link is up.
+static bool assess_links(const struct facts *facts, struct causes *causes)
+{
+    const struct link_facts *end = facts->links + facts->link_count;
+    bool is_up = false;
+    for (const struct link_facts *link = facts->links; link < end; link++) {
+        is_up |= link->error == NULL;
+    }
+    for (const struct link_facts *link = facts->links; link < end; link++) {
+        if (link->error != NULL) {
+            causes_add(causes, is_up ? CAUSE_LINK_LOST : CAUSE_DISCONNECTED, "%s is down: %s",
+                       link->url, link->error);
+        } else if (link->lag_ns > facts->quiet_ns && count_present(facts) > 1) {
+            causes_add(causes, CAUSE_LINK_SILENT, "%s delivers nothing, unlike another link",
+                       link->url);
+        }
+    }
+    if (facts->link_count == 1 && facts->has_local_broker && facts->has_remote_members) {
+        causes_add(causes, CAUSE_LOCAL_BROKER,
+                   "the only broker is on this host, so the other members cannot take over if this "
+                   "host fails");
+    }
+    return is_up;
+}
+
+void verdict_assess(const struct facts *facts, struct causes *causes)
+{
+    const struct service_facts service = verdict_service(facts);
+    *causes = facts->reported;
+    assess_self(facts, causes);
+    if (!assess_links(facts, causes)) {
+        return; // this node knows nothing about the others
+    }
+    assess_hosts(facts, causes);
+    assess_leader(facts, &service, causes);
+    assess_service(facts, &service, causes);
+    assess_standbys(facts, &service, causes);
+    assess_voters(facts, causes);
+}
+
+void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
+{
+    const struct service_facts service = verdict_service(facts);
+    char list[SENTENCE_BYTES] = "";
+    sentence[0] = '\0';
+    if (facts->leader == NULL) {
+        sentence_add(sentence, "", "%s",
+                     facts->hosts[0].is_observer && facts->has_turn_holder
+                         ? "the members take turns, without a steady leader"
+                         : "no steady leader is known at the moment");
+        return;
+    }
+    bool is_up = service.is_running && !service.leader->is_starting;
+    int able = list_obstacles(facts, &service, list);
+    sentence_add(sentence, "", "%s %s",
+                 service.runners == 0 ? "the steady leader is"
+                 : is_up              ? "the service runs on"
+                                      : "the service is not up yet on",
+                 facts->leader);
+    if (able > 0) {
+        sentence_add(sentence, "; ", "%d %s can take over", able,
+                     able > 1 ? "standbys" : "standby");
+    } else if (facts->host_count == 1) {
+        sentence_add(sentence, "; ", "it is the only member");
+    }
+}

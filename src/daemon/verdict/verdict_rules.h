@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: MIT
+// Derives the causes of a verdict from what this node knows about a group. Pure.
+#ifndef DAEMON_VERDICT_VERDICT_RULES_H
+#define DAEMON_VERDICT_VERDICT_RULES_H
+
+#include "verdict.h"
+
+enum host_presence {
+    HOST_PRESENT,
+    HOST_AWAY,   // on a planned absence
+    HOST_LEFT,   // it has announced its departure
+    HOST_SILENT, // it has timed out, or lost its connection
+    HOST_ONE_WAY // it does not receive this node's messages
+};
+
+// A present or remembered member. Texts are NULL where they do not apply.
+struct host_facts {
+    char name[65];
+    enum host_presence presence;
+    bool is_observer;     // it is configured never to lead
+    bool is_unready;      // it is disabled or unhealthy, or its value is null
+    bool is_unheard;      // the transport reports it as present, but it has sent nothing
+    bool is_unknown;      // its runners are not tracked, because the group is too large
+    bool has_announced;   // it has announced its runners
+    bool wants_service;   // it has, had or is configured to have a runner
+    bool is_failing;      // the service keeps failing there
+    bool is_starting;     // not all resources of its service run
+    int runners, lacks;   // runners that are able, and runners that are missing
+    int failing_check;    // the number of a required health check that fails; 0: none
+    const char *obstacle; // why it cannot run the service
+    const char *missing;  // the name of a runner that the leader has and this host lacks
+    const char *stuck;    // a resource that cannot be stopped
+};
+
+struct link_facts {
+    const char *url;
+    const char *error; // NULL: the link is up
+    int64_t lag_ns;    // how much older its last packet is than that of the best link
+};
+
+enum { FACTS_LINKS_MAX = 4 };
+
+struct facts {
+    const char *leader;    // the steady leader; NULL: none
+    const char *waits_for; // why a strict group cannot elect one; NULL: unknown
+    bool has_turn_holder;
+    bool is_disabled;  // by `actorctl disable`
+    int failing_check; // the number of one of this node's health checks; 0: all pass
+    bool is_check_optional;
+    bool has_local_broker, has_remote_members;
+    int voters, reachable_voters; // 0 outside of strict groups
+    int64_t quiet_ns;             // members send at least once in this time
+    int link_count, host_count;
+    struct link_facts links[FACTS_LINKS_MAX];
+    struct host_facts *hosts; // the first is this node
+    struct causes reported;   // causes that other parts have found, and that need no rule
+};
+
+// Overwrites `causes`.
+void verdict_assess(const struct facts *facts, struct causes *causes);
+
+// What the hosts' facts say about the service.
+struct service_facts {
+    int runners;                     // how many a host needs; 0: the group has no service
+    const struct host_facts *leader; // NULL: none
+    bool is_running;
+};
+struct service_facts verdict_service(const struct facts *facts);
+
+// Returns whether the host could lead and run the service. Otherwise writes the reason.
+bool verdict_is_able(const struct service_facts *service, const struct host_facts *host,
+                     char reason[SENTENCE_BYTES]);
+
+// Describes a group for which no cause counts.
+void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES]);
+
+#endif

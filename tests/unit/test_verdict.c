@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: MIT
+// The verdict: which facts give which cause, and when a cause counts.
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/verdict/verdict_rules.h"
+#include "util/episode.h"
+#include "util/utf8.h"
+
+// --- Rules ---------------------------------------------------------------------------------------
+
+#define RUNNER .runners = 1, .wants_service = true
+#define NO_RUNNER .lacks = 1, .wants_service = true
+
+// The first host is this node, and a row has one link unless it says otherwise.
+static const struct row {
+    const char *codes;    // of all causes, in order
+    const char *sentence; // a part of the last cause's
+    struct facts facts;
+    struct host_facts hosts[3];
+} rows[] = {
+    {"", "", {.leader = "a"}, {{.name = "a"}}},
+    {"", "", {.leader = "b"}, {{.name = "a"}, {.name = "b"}}},
+    {"", "", {.leader = "b"}, {{.name = "a", RUNNER}, {.name = "b", RUNNER}}},
+    {"", "", {.leader = "b"}, {{.name = "a", .is_observer = true}, {.name = "b"}}},
+    {"", "", {.has_turn_holder = true}, {{.name = "a", .is_observer = true}, {.name = "b"}}},
+    {"", "", {.leader = "b"}, {{.name = "a"}, {.name = "b", RUNNER}, {.name = "c", RUNNER}}},
+    {"", "", {.leader = "b"}, {{.name = "a", RUNNER}, {.name = "b", .is_unknown = true}}},
+    {"", "", {.leader = "a"}, {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_LEFT}}},
+    {"", "", {.leader = "a", .voters = 1, .reachable_voters = 1}, {{.name = "a"}}},
+    {"",
+     "",
+     {.leader = "a", .voters = 3, .reachable_voters = 3},
+     {{.name = "a"}, {.name = "b"}, {.name = "c"}}},
+    {"", "", {.leader = "a", .has_local_broker = true}, {{.name = "a"}, {.name = "b"}}},
+    {"no-leader", "no steady leader", {.has_turn_holder = true}, {{.name = "a"}, {.name = "b"}}},
+    {"no-leader",
+     "no member can lead: a (it is disabled",
+     {0},
+     {{.name = "a", .is_unready = true}}},
+    {"no-leader", "no quorum", {.waits_for = "no quorum"}, {{.name = "a"}}},
+    {"no-leader service-down", "no host leads", {0}, {{.name = "a", RUNNER}}},
+    {"disconnected",
+     "is down: refused",
+     {.links = {{.url = "u", .error = "refused"}}},
+     {{.name = "a", RUNNER}}},
+    {"service-down no-standby",
+     "b (no runner",
+     {.leader = "a"},
+     {{.name = "a", NO_RUNNER}, {.name = "b"}}},
+    {"service-down",
+     "a part of the service",
+     {.leader = "b"},
+     {{.name = "a", .runners = 2, .wants_service = true}, {.name = "b", RUNNER}}},
+    {"service-down",
+     "keeps failing",
+     {.leader = "b"},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .is_failing = true}}},
+    {"service-down member-silent no-standby",
+     "b (it is silent)",
+     {.leader = "a"},
+     {{.name = "a"}, {.name = "b", .presence = HOST_SILENT, .wants_service = true}}},
+    {"service-stuck",
+     "ocf disk cannot be stopped on b",
+     {.leader = "a"},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .stuck = "ocf disk"}}},
+    {"no-standby", "no other member", {.leader = "a"}, {{.name = "a", RUNNER}}},
+    {"no-standby",
+     "b (it has left the group)",
+     {.leader = "a"},
+     {{.name = "a"}, {.name = "b", .presence = HOST_LEFT}}},
+    {"no-standby",
+     "b (it is on a planned",
+     {.leader = "a"},
+     {{.name = "a"}, {.name = "b", .presence = HOST_AWAY}}},
+    {"no-standby",
+     "b (health check number 2 fails), c (unit x cannot run)",
+     {.leader = "a"},
+     {{.name = "a", RUNNER},
+      {.name = "b", .failing_check = 2},
+      {.name = "c", .obstacle = "unit x cannot run"}}},
+    {"no-standby",
+     "the runner `vip` is missing",
+     {.leader = "a"},
+     {{.name = "a", .runners = 2, .wants_service = true}, {.name = "b", RUNNER, .missing = "vip"}}},
+    {"host-unable",
+     "no runner",
+     {.leader = "b"},
+     {{.name = "a", NO_RUNNER}, {.name = "b", RUNNER}, {.name = "c", RUNNER}}},
+    {"one-way",
+     "member c does not receive",
+     {.leader = "a"},
+     {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_ONE_WAY}}},
+    {"node-disabled",
+     "disabled",
+     {.leader = "b", .is_disabled = true},
+     {{.name = "a", .is_unready = true}, {.name = "b"}, {.name = "c"}}},
+    {"check-failing",
+     "optional health check number 3",
+     {.leader = "a", .failing_check = 3, .is_check_optional = true},
+     {{.name = "a"}}},
+    {"no-spare-voter",
+     "2 of 2",
+     {.leader = "a", .voters = 2, .reachable_voters = 2},
+     {{.name = "a"}, {.name = "b"}}},
+    {"member-silent no-spare-voter",
+     "2 of 3",
+     {.leader = "a", .voters = 3, .reachable_voters = 2},
+     {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_SILENT}}},
+    {"link-lost",
+     "v is down: refused",
+     {.leader = "a", .link_count = 2, .links = {{.url = "u"}, {.url = "v", .error = "refused"}}},
+     {{.name = "a"}}},
+    {"link-silent",
+     "v delivers nothing",
+     {.leader = "a", .link_count = 2, .links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
+     {{.name = "a"}, {.name = "b"}}},
+    {"",
+     "",
+     {.leader = "a", .link_count = 2, .links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
+     {{.name = "a"}}},
+    {"local-broker",
+     "only broker",
+     {.leader = "a", .has_local_broker = true, .has_remote_members = true},
+     {{.name = "a"}, {.name = "b"}}},
+    {"",
+     "",
+     {.leader = "a", .link_count = 2, .has_local_broker = true, .has_remote_members = true},
+     {{.name = "a"}, {.name = "b"}}},
+};
+
+START_TEST(facts_give_causes)
+{
+    struct row row = rows[_i];
+    struct causes causes;
+    char codes[SENTENCE_BYTES] = "";
+    const char *last = "";
+    row.facts.hosts = row.hosts;
+    row.facts.link_count += row.facts.link_count == 0;
+    while (row.facts.host_count < 3 && row.hosts[row.facts.host_count].name[0] != '\0') {
+        row.facts.host_count++;
+    }
+    verdict_assess(&row.facts, &causes);
+    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
+        if (causes.sentences[cause][0] != '\0') {
+            sentence_add(codes, " ", "%s", cause_kind(cause)->code);
+            last = causes.sentences[cause];
+        }
+    }
+    ck_assert_str_eq(codes, row.codes);
+    ck_assert_msg(strstr(last, row.sentence) != NULL, "%s", last);
+}
+END_TEST
+
+START_TEST(each_cause_has_a_code_and_a_remedy_and_failures_come_first)
+{
+    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
+        const struct cause_kind *kind = cause_kind(cause);
+        ck_assert(kind->code != NULL && kind->remedy != NULL && kind->level != LEVEL_OK);
+        ck_assert(cause == 0 || kind->level <= cause_kind(cause - 1)->level);
+    }
+}
+END_TEST
+
+START_TEST(sentences_are_valid_text_of_limited_length)
+{
+    char sentence[SENTENCE_BYTES] = "";
+    sentence_add(sentence, "; ", "%s", "a\n\033[2J\xc2\x9b\xff\xe2\x82 \xe2\x82\xac");
+    ck_assert_str_eq(sentence, "a??[2J???? \xe2\x82\xac");
+    sentence_add(sentence, "", "%.*s", _i, "xxx");
+    for (int i = 0; i < SENTENCE_BYTES; i++) {
+        sentence_add(sentence, ", ", "%s", "\xf0\x9f\x98\x80\xe2\x82\xac");
+    }
+    size_t len = strlen(sentence);
+    ck_assert(len < SENTENCE_BYTES && strcmp(sentence + len - 3, "...") == 0 &&
+              sentence[len - 4] != '.');
+    for (size_t at = 0, step; at < len; at += step) {
+        step = utf8_char_len((const uint8_t *)sentence + at, len - at);
+        ck_assert_uint_gt(step, 0);
+    }
+}
+END_TEST
+
+// --- Time ----------------------------------------------------------------------------------------
+
+// One character a second. Input: "." no cause, "l" no leader, "s" no standby, "k" a wrong key, and
+// " " no update. Output: the first letter of the level. The delay is 3 s, and 6 s for an election.
+static const struct {
+    const char *input, *levels;
+    int begins, ends;
+} series[] = {
+    {".lll.sss.lll.", "ooooooooooooo", 0, 0}, // hand-overs
+    {"lllll.", "uuuuuo", 0, 0},
+    {"lllllll", "uuuuuuf", 1, 0},
+    {"ssss", "uuud", 1, 0},
+    {".llll...", "ooooffoo", 1, 1},
+    {".llll.l.l..", "ooooffffffo", 1, 1}, // short recoveries
+    {".k...", "oddoo", 1, 1},
+    {".l     llll", "oo     ooof", 1, 0}, // the process was stalled
+};
+
+START_TEST(causes_count_after_a_delay)
+{
+    struct verdict verdict = {0};
+    char levels[32] = "";
+    int begins = 0, ends = 0;
+    for (int i = 0; series[_i].input[i] != '\0'; i++) {
+        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S};
+        char input = series[_i].input[i];
+        struct causes causes = {0};
+        enum level before = verdict_level(&verdict);
+        levels[i] = ' ';
+        if (input == ' ') {
+            continue;
+        }
+        if (input != '.') {
+            causes_add(&causes,
+                       input == 'l'   ? CAUSE_NO_LEADER
+                       : input == 's' ? CAUSE_NO_STANDBY
+                                      : CAUSE_KEY_MISMATCH,
+                       "text");
+        }
+        const struct verdict_changes changes = verdict_update(&verdict, &causes, &timing);
+        for (int cause = 0; cause < CAUSE_COUNT; cause++) {
+            begins += changes.begins[cause];
+            ends += changes.ends[cause];
+        }
+        levels[i] = level_text(verdict_level(&verdict))[0];
+        ck_assert(changes.is_any == (verdict_level(&verdict) != before));
+    }
+    ck_assert_str_eq(levels, series[_i].levels);
+    ck_assert(begins == series[_i].begins && ends == series[_i].ends);
+}
+END_TEST
+
+START_TEST(a_burst_of_rejected_messages_is_no_episode)
+{
+    const int64_t pause_ns = 10 * NS_PER_S;
+    struct episode episode = {0};
+    for (int i = 0; i < 100; i++) {
+        episode_note(&episode, NS_PER_S + i * NS_PER_MS, pause_ns);
+    }
+    ck_assert(!episode_persists(&episode, 2 * NS_PER_S, pause_ns));
+    episode_note(&episode, 5 * NS_PER_S, pause_ns);
+    ck_assert(episode_persists(&episode, 14 * NS_PER_S, pause_ns));
+    ck_assert(!episode_persists(&episode, 15 * NS_PER_S, pause_ns));
+    episode_note(&episode, 16 * NS_PER_S, pause_ns);
+    ck_assert(!episode_persists(&episode, 16 * NS_PER_S, pause_ns));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("verdict");
+    TCase *tests = tcase_create("verdict");
+    tcase_add_loop_test(tests, facts_give_causes, 0, sizeof rows / sizeof *rows);
+    tcase_add_test(tests, each_cause_has_a_code_and_a_remedy_and_failures_come_first);
+    tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
+    tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);
+    tcase_add_test(tests, a_burst_of_rejected_messages_is_no_episode);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
