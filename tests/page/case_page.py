@@ -203,7 +203,7 @@ def page_stopped(world: World) -> None:
     tag = world.await_event("tag", 10, after=now())
     world.wait("leader", SIGHT, lambda: browser.text("leader") == tag.node.name)
     browser.picture("answers-again")
-    share = float(browser.facts("health")["Nobody led"][0].split()[0])
+    share = float(browser.facts("health")["Turn vacant"][0].split()[0])
     world.check_unless_stalled(share < 15,
                                f"{share} % without a leader: the time in which the page knew nothing is counted")
 
