@@ -1,45 +1,48 @@
 # SPDX-License-Identifier: MIT
-# Rules for Prometheus, for agents whose /metrics it scrapes (doc/api.md). `promtool check rules` passes.
+# Rules for Prometheus, for agents whose /metrics it scrapes (doc/api.md). AgentDown expects the job
+# name "actord". doc/troubleshooting.md explains each `code`.
 groups:
   - name: actord
     rules:
-      - alert: NobodyLeads
-        expr: sum by (group) (actord_leader) == 0
+      - alert: GroupFailed
+        expr: actord_verdict == 2
         for: 1m
+        labels: {severity: critical}
         annotations:
-          summary: "No node has had the turn of group {{ $labels.group }} for a minute."
-      - alert: NoSteadyLeader
-        expr: sum by (group) (actord_steady_leader) == 0
-        for: 2m
+          summary: "Group {{ $labels.group }} has failed, as seen from {{ $labels.instance }}; `actorctl status` there gives the remedy."
+      - alert: GroupDegraded
+        expr: actord_verdict_cause{state="degraded"} == 1
+        for: 5m
+        labels: {severity: warning}
         annotations:
-          summary: "Group {{ $labels.group }} has had no steady leader for two minutes."
+          summary: "Group {{ $labels.group }} is degraded at {{ $labels.instance }}: {{ $labels.code }}."
+      # No single agent can see this. Agents are scraped at different times, so a hand-over may show two for one interval.
       - alert: TwoSteadyLeaders
-        expr: sum by (group) (actord_steady_leader) > 1
+        expr: sum by (group) (min_over_time(actord_steady_leader[2m]) and actord_steady_leader == 1) > 1
         for: 1m
+        labels: {severity: critical}
         annotations:
-          summary: "Group {{ $labels.group }} has several steady leaders: its network is partitioned, or its gap is too short."
-      - alert: LinkDown
-        expr: actord_link_up == 0
+          summary: "Group {{ $labels.group }} has several steady leaders, which do not hear each other."
+      - alert: AgentDown
+        expr: up{job="actord"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The agent at {{ $labels.instance }} does not respond."
+      - alert: NoAgent
+        expr: absent(actord_build_info)
         for: 1m
+        labels: {severity: critical}
         annotations:
-          summary: "The agent at {{ $labels.instance }} does not reach the others."
+          summary: "No agent responds."
+      - alert: GroupVanished
+        expr: count by (group) (max_over_time(actord_verdict[1h])) unless count by (group) (actord_verdict)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent of group {{ $labels.group }} responds."
   - name: actord-strict
     rules:
-      - alert: StrictNoQuorum
-        expr: actord_strict_quorum == 0
-        for: 1m
-        annotations:
-          summary: "{{ $labels.instance }} has no quorum in group {{ $labels.group }}; `actorctl strict status` names the cause."
-      - alert: StrictVoterMissing
-        expr: actord_strict_voters_reachable < actord_strict_voters and actord_leader == 1
-        for: 5m
-        annotations:
-          summary: "The leader of group {{ $labels.group }} can count on only {{ $value }} of its voters."
-      - alert: StrictTwoVoters
-        expr: max by (group) (actord_strict_voters) == 2
-        for: 15m
-        annotations:
-          summary: "Group {{ $labels.group }} has two voters, and stops when either fails."
       - alert: StrictFrequentElections
         expr: max by (group) (changes(actord_strict_term[15m])) > 5
         annotations:
