@@ -24,7 +24,7 @@
 #ifndef ASYNCACTOR_TRANSPORT_H
 #define ASYNCACTOR_TRANSPORT_H
 
-#include "asyncactor/actor.h"
+#include <asyncactor/actor.h>
 
 #include <stdbool.h>
 #include <stddef.h>

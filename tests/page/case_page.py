@@ -14,10 +14,12 @@ from api import Reader, ask
 from browser import Browser
 from cases import case
 from clock import ALLOWANCE, check, check_duration, deadline, now
+from ctl import ctl
 from lan import Lan
 from mqtt import Tap
 from processes import ACTORD, ROOT, Node, free_port
 from proxy import Proxy
+from site_of_hosts import COMMAND, Site
 from world import NAMED, STEADY, World
 
 AWAY = float(os.environ.get("AWAY", "4"))
@@ -126,6 +128,34 @@ def page_takeover(world: World) -> None:
     world.note(f"shown lost after {seen:.2f} s; {remark}")
     shown.browser.picture("take-over")
     shown.check_quiet()
+
+
+@case(seconds=25, timing=STEADY)
+def page_verdict(world: World) -> None:
+    """The page leads with the verdict, the service and the hosts, and calls a hand-over by its name."""
+    browser, site, port = Browser(world), Site(world), free_port()
+    other = "<b>b&amp;"
+    site.start("a", "--listen", f"127.0.0.1:{port}", "--prefer", "1", service=COMMAND)
+    site.serve("a")
+    world.await_event("steady", 10)
+    browser.open(port)
+    world.wait("cause", 15, lambda: list(browser.facts("causes")) == ["no-standby"])
+    check(browser.text("state") == "Degraded" and browser.driver.title.startswith("Degraded"), browser.text("state"))
+    site.start([other], service=COMMAND)
+    world.wait("reason", 10, lambda: "`serve` is missing" in browser.facts("hosts").get(other, ["", ""])[1])
+    check(browser.facts("service")["exec"] == ["sleep", "running on this host"], browser.facts("service"))
+    for width in (1100, 360):
+        browser.resize(width, 1100)
+        browser.picture(f"degraded-{width}")
+        check(browser.run("return document.documentElement.scrollWidth <= innerWidth"), f"too wide at {width} px")
+    site.serve([other])
+    world.wait("ok", 15, lambda: browser.text("state") == "OK")
+    check(ctl(site.agents["a"], "handover", "--steady").returncode == 0, "the hand-over has failed")
+    world.wait("service on the other host", 5, lambda: browser.facts("service").get("Runs on", [""])[0] == other)
+    health = browser.facts("health")
+    check(health["Last hand-over"][1].startswith(f"{other} after a") and health["Last failover"][0] == "none", health)
+    check(not browser.run("return document.querySelector('main b')"), "a name has become markup")
+    check(not browser.messages(), "the console is not empty")
 
 
 @case(seconds=40, long_lease=True)

@@ -25,14 +25,14 @@ def events_to_broker(world: World) -> None:
 
 
 def check_discovery(world: World, tap: Tap, nodes: int) -> None:
-    """Each node and each of the two leaders is an entity of its own, whose state topic gets messages."""
+    """Each node, its verdict and each of the two leaders is an entity of its own, whose state topic gets messages."""
     def entities() -> dict[str, dict]:
         return {message.topic: json.loads(message.payload) for message in list(tap.heard)
                 if message.topic.startswith("homeassistant/")}
 
-    world.wait("descriptions", 5, lambda: len(entities()) == nodes + 2)
+    world.wait("descriptions", 5, lambda: len(entities()) == 2 * nodes + 2)
     found = entities()
-    check(len({entity["unique_id"] for entity in found.values()}) == nodes + 2, f"identifiers collide: {found}")
+    check(len({entity["unique_id"] for entity in found.values()}) == 2 * nodes + 2, f"identifiers collide: {found}")
     check(len({entity["device"]["identifiers"][0] for entity in found.values()}) == nodes + 1, f"devices: {found}")
     check(found["homeassistant/sensor/actor_g/config"]["unique_id"] == "actor_g", "an identifier of 0.2.0 has changed")
     steady = found["homeassistant/sensor/actor_g/steady/config"]

@@ -3,7 +3,6 @@
 
 import contextlib
 import os
-import pathlib
 import re
 import signal
 import subprocess
@@ -13,6 +12,7 @@ from cases import case
 from clock import Skip, check, deadline, now, wait_until
 from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
 from lan import Host
+from processes import family_of
 from world import STEADY, Timing, World
 
 V4, V6 = "10.77.0.99/24", "fd77::99/64"
@@ -77,16 +77,6 @@ def require_vip() -> None:
 
 def mac_of(host: Host) -> str:
     return host.run("ip", "-brief", "link", "show", "eth0").split()[2]
-
-
-def family_of(pid: int) -> list[int]:
-    """The process and its descendants."""
-    family = [pid]
-    for status in pathlib.Path("/proc").glob("[0-9]*/status"):
-        with contextlib.suppress(OSError):
-            if f"\nPPid:\t{pid}\n" in status.read_text(errors="replace"):
-                family += family_of(int(status.parent.name))
-    return family
 
 
 def check_failover(world: World, prefix: str) -> Site:

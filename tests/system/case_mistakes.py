@@ -4,104 +4,19 @@
 import dataclasses
 import math
 import os
-import signal
-import subprocess
 import threading
 from collections.abc import Callable
 
-from case_floating import family_of
-from case_udp import IPV4, start_lan
 from cases import case
 from clock import check, check_duration, now
-from ctl import ACTORCTL, ctl, start_agent
+from ctl import ctl
 from processes import Broker, Node
-from world import Timing, World, side_by_side
+from site_of_hosts import COMMAND, DEFAULTS, DISK, MULTICAST, Site, unicast, verdict_of
+from world import World, side_by_side
 
-DEFAULTS = Timing(10.0, 1.5)
 NAMED_WITHIN = 30
 FIREWALL = """table inet deaf { chain in { type filter hook input priority 0; policy drop;
     ct state established,related accept; iif lo accept; }; }\n"""
-# A file HOST.ACTION holds the exit status of that action on that host.
-OCF_AGENT = """#!/bin/sh
-[ ! -e "$DIR/$HOST.$1" ] || exit "$(cat "$DIR/$HOST.$1")"
-case $1 in
-start) touch "$DIR/$HOST.runs";;
-stop) rm -f "$DIR/$HOST.runs";;
-monitor) [ -e "$DIR/$HOST.runs" ] || exit 7;;
-esac
-"""
-DISK = 'ocf disk { agent = "test:Agent" interval = 0.5 }'
-COMMAND = 'exec = { "sleep", "7200" }'
-
-
-def verdict_of(node: Node) -> dict:
-    """The last `verdict` event."""
-    return next((event.data for event in reversed(node.events) if event.kind == "verdict"), {"causes": []})
-
-
-class Site:
-    """Agents, each with a configuration file and, on request, `actorctl serve`."""
-
-    def __init__(self, world: World) -> None:
-        self.world, self.dir = world, world.dir
-        self.agents: dict[str, Node] = {}
-
-    def lan(self, names: str = "ab") -> None:
-        self.hosts = dict(zip(names, start_lan(self.world, names).hosts, strict=True))
-
-    def start(self, names: str, *options: str, service: str = "", group: str = "g", **how) -> None:
-        """Stops an earlier agent of that name."""
-        for name in names:
-            if name in self.agents and self.agents[name].process.poll() is None:
-                self.agents[name].terminate()
-                self.agents[name].wait(10)
-            file = self.dir / f"{name}.conf"
-            file.write_text(f"group {group} {{\nservice {{\n{service}\n}}\n}}\n" if service else "")
-            file.chmod(0o644)
-            prefix = ("env", f"OCF_ROOT={self.dir}")
-            self.agents[name] = start_agent(
-                self.world, name, "-c", str(file), *options, groups=(group,), prefix=prefix, **how
-            )
-
-    def serve(self, names: str) -> None:
-        for name in names:
-            directory = self.dir / f"{name}.run"
-            directory.mkdir(exist_ok=True)
-            command = ["env", f"HOST={name}", f"DIR={self.dir}", f"OCF_ROOT={self.dir}"]
-            command += [f"RUNTIME_DIRECTORY={directory}", str(ACTORCTL), "-s", str(self.agents[name].socket)]
-            server = self.world.spawn(f"{name}-serve", [*command, "serve", "-c", str(self.dir / f"{name}.conf")])
-            self.world.stack.callback(self.kill_family, server)
-
-    @staticmethod
-    def kill_family(server: Node) -> None:
-        for pid in family_of(server.process.pid) if server.process.poll() is None else ():
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-
-    def install_ocf_agent(self) -> None:
-        # Another process writes the file: a fork in a concurrent case would make it "busy" for execution.
-        path = self.dir / "resource.d/test/Agent"
-        subprocess.run(["install", "-D", "/dev/stdin", path], input=OCF_AGENT.encode(), check=True)
-
-    def key(self, digit: str) -> tuple[str, str]:
-        path = self.dir / f"{digit}.key"
-        if not path.exists():
-            path.touch(0o600)
-            path.write_text(digit * 64 + "\n")
-        return "--key-file", str(path)
-
-    def await_ok(self, names: str, seconds: float = 30) -> None:
-        for name in names:
-            agent = self.agents[name]
-            self.world.wait(f"ok on {name}", seconds, lambda agent=agent: verdict_of(agent).get("state") == "ok")
-
-    def leader(self) -> tuple[str, str]:
-        """The leader and the standby of a pair, once both know the service."""
-        name = self.world.await_event("steady", 15).node.name
-        self.await_ok("ab")
-        return name, "ab".replace(name, "")
 
 
 @dataclasses.dataclass
@@ -124,10 +39,6 @@ def mistake(function: Callable[[Site], Mistake]) -> Callable[[Site], Mistake]:
 def sampled(function: Callable[[Site], Mistake]) -> Callable[[Site], Mistake]:
     SAMPLE.append(function)
     return mistake(function)
-
-
-def unicast(*peers: str) -> str:
-    return "udp://0.0.0.0?" + "&".join(f"peer={peer}" for peer in peers)
 
 
 # --- Two leaders ---------------------------------------------------------------------------------
@@ -175,10 +86,10 @@ def wrong_peer_port(site: Site) -> Mistake:
 def wrong_interface(site: Site) -> Mistake:
     site.lan()
     site.hosts["b"].ip(
-        "link add eth1 type veth peer name eth2", "address add 10.78.0.2/24 dev eth1", "link set eth1 up", "link set eth2 up"
+        "link add eth1 up type veth peer name eth2", "address add 10.78.0.2/24 dev eth1", "link set eth2 up"
     )
     site.start("a")
-    site.start("b", url=IPV4.replace("eth0", "eth1"))
+    site.start("b", url=MULTICAST.replace("eth0", "eth1"))
     return Mistake({"b": (1, "wrong-interface", "eth0, but this node uses eth1")}, lambda: site.start("b"))
 
 
@@ -214,7 +125,7 @@ def hosts_in_different_subnets(site: Site) -> Mistake:
     site.hosts["b"].ip("address flush dev eth0", "address add 10.78.0.2/24 dev eth0", "route replace default dev eth0")
     site.start("ab")
     symptoms = dict.fromkeys("ab", (1, "datagrams-rejected", "outside the local network"))
-    return Mistake(symptoms, lambda: site.start("ab", url=IPV4 + "&ttl=2"))
+    return Mistake(symptoms, lambda: site.start("ab", url=MULTICAST + "&ttl=2"))
 
 
 @mistake
@@ -275,9 +186,9 @@ def second_broker_not_started(site: Site) -> Mistake:
 @mistake
 def second_links_differ(site: Site) -> Mistake:
     site.lan()
-    link = IPV4.replace("7777", "7778")
+    link = MULTICAST.replace("7777", "7778")
     site.start("a", *site.key("1"), "--link", link)
-    site.start("b", *site.key("1"), "--link", IPV4.replace("7777", "7779"))
+    site.start("b", *site.key("1"), "--link", MULTICAST.replace("7777", "7779"))
     return Mistake({"a": (1, "link-silent", "7778")}, lambda: site.start("b", *site.key("1"), "--link", link))
 
 
@@ -290,7 +201,7 @@ def broker_on_a_member(site: Site) -> Mistake:
     url = f"mqtt://10.77.0.1:{broker.port}"
     site.start("ab", url=url)
     return Mistake(
-        {"a": (1, "local-broker", "this host")}, lambda: site.start("ab", *site.key("1"), "--link", IPV4, url=url)
+        {"a": (1, "local-broker", "this host")}, lambda: site.start("ab", *site.key("1"), "--link", MULTICAST, url=url)
     )
 
 
@@ -408,7 +319,7 @@ def serve_missing_on_a_third_host(site: Site) -> Mistake:
 @mistake
 def resource_not_installed(site: Site) -> Mistake:
     site.install_ocf_agent()
-    (site.dir / "b.monitor").write_text("5")
+    (site.dir / "b.monitor").write_text("127")  # as from a shell that finds no program
     site.start("ab", service=DISK)
     site.serve("ab")
     return Mistake({"a": (1, "no-standby", "ocf disk cannot run")}, (site.dir / "b.monitor").unlink)

@@ -179,7 +179,7 @@ def topics(world: World) -> None:
     check_group_topic(world, tap, first, last)
     check_leader_topic(world)
     known = {f"actor/g{topic}" for topic in ("", "/@", "/event", "/leader", "/roster", "/steady")}
-    known |= {f"actor/{of}/{node.name}" for node in nodes for of in ("g/event", "@")} | {"actor/@/"}
+    known |= {f"actor/{of}/{node.name}" for node in nodes for of in ("g/event", "g/verdict", "@")} | {"actor/@/"}
     for heard in tap.heard:
         check(not heard.topic.startswith("actor/@/") or not heard.payload or as_json(heard), "that is no JSON")
     strange = {heard.topic for heard in tap.heard} - known

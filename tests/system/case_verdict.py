@@ -15,12 +15,12 @@ import unicodedata
 
 import api
 from case_ctl import on_terminal
-from case_mistakes import COMMAND, DEFAULTS, Site, unicast, verdict_of
 from case_retained_topics import kept
 from cases import case
 from clock import Skip, check, deadline, now
 from ctl import ACTORCTL, ask, ctl, start_agent
 from processes import ROOT, Node
+from site_of_hosts import COMMAND, DEFAULTS, Site, unicast, verdict_of
 from world import STEADY, World, side_by_side
 
 RULES = ROOT / "doc/alerts.yml"
@@ -91,8 +91,11 @@ def verdict_in_every_output(world: World) -> None:
     done = ctl(node, "check")
     check(done.returncode == 2 and done.stdout.startswith("FAILED: ") and "|" not in done.stdout, done)
     check_plain("check", done.stdout[:-1])
-    for command, first, words in (("status", "g: failed", alone["remedy"]), ("why", "This node is the steady", "no-standby"),
-                                  ("members", "GROUP", "echo `id`")):
+    for command, first, words in (
+        ("status", "g: failed", alone["remedy"]),
+        ("why", "This node is the steady", "no-standby"),
+        ("members", "GROUP", "echo `id`"),
+    ):
         lines = on_terminal(ACTORCTL, "--socket", node.socket, command)
         check(lines[0].startswith(first) and words in "".join(lines), f"{command}: {lines}")
         check_plain(command, *lines)
@@ -118,7 +121,7 @@ def verdict_in_every_output(world: World) -> None:
     check(levels == ["warning:", "notice:"], node.log)
     world.wait("verdict in watch", 5, lambda: any("Z g: ok: " in line for line in watched))
     check_plain("watch", *watched)
-    check(sum(" g steady " in line for line in watched) == 1 and not any(" g ping " in line for line in watched), watched)
+    check(sum(" g steady " in line for line in watched) == 1 and " g slot " not in "".join(watched), watched)
 
     other.terminate()
     node.terminate()
@@ -237,8 +240,9 @@ def stay_healthy(world: World, names: str) -> str:
             file.write_text(re.sub(r'"\d+"', f'"{7201 + second}"', file.read_text()))  # restarts the command
             check(ctl(reloaded, "reload").returncode == 0, "the reload has failed")
             counts["reloads"] += 1
-        others = [event.data for event in world.events("verdict", begin) if event["state"] != "ok"] if second % 60 == 0 else []
-        check(not others, f"a healthy group has these verdicts: {others}")
+        if second % 60 == 0:
+            others = [event.data for event in world.events("verdict") if event["state"] != "ok"]
+            check(not others, f"a healthy group has these verdicts: {others}")
     for agent in agents:
         states = {event["state"] for event in world.events("verdict", node=agent)}
         check(states == {"ok"} and ctl(agent, "check").returncode == 0, f"{agent.name} had the verdicts {states}")

@@ -74,6 +74,16 @@ class Process:
             self.kill()
 
 
+def family_of(pid: int) -> list[int]:
+    """The process and its descendants."""
+    family = [pid]
+    for status in pathlib.Path("/proc").glob("[0-9]*/status"):
+        with contextlib.suppress(OSError):
+            if f"\nPPid:\t{pid}\n" in status.read_text(errors="replace"):
+                family += family_of(int(status.parent.name))
+    return family
+
+
 # --- mosquitto ---------------------------------------------------------------------------------
 
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemon/verdict/verdict_rules.h"
-#include "util/episode.h"
+#include "util/recurrence.h"
 #include "util/utf8.h"
 
 // --- Rules ---------------------------------------------------------------------------------------
@@ -235,19 +235,19 @@ START_TEST(causes_count_after_a_delay)
 }
 END_TEST
 
-START_TEST(a_burst_of_rejected_messages_is_no_episode)
+START_TEST(a_burst_of_rejected_messages_is_no_recurrence)
 {
     const int64_t pause_ns = 10 * NS_PER_S;
-    struct episode episode = {0};
+    struct recurrence recurrence = {0};
     for (int i = 0; i < 100; i++) {
-        episode_note(&episode, NS_PER_S + i * NS_PER_MS, pause_ns);
+        recurrence_note(&recurrence, NS_PER_S + i * NS_PER_MS, pause_ns);
     }
-    ck_assert(!episode_persists(&episode, 2 * NS_PER_S, pause_ns));
-    episode_note(&episode, 5 * NS_PER_S, pause_ns);
-    ck_assert(episode_persists(&episode, 14 * NS_PER_S, pause_ns));
-    ck_assert(!episode_persists(&episode, 15 * NS_PER_S, pause_ns));
-    episode_note(&episode, 16 * NS_PER_S, pause_ns);
-    ck_assert(!episode_persists(&episode, 16 * NS_PER_S, pause_ns));
+    ck_assert(!recurrence_persists(&recurrence, 2 * NS_PER_S, pause_ns));
+    recurrence_note(&recurrence, 5 * NS_PER_S, pause_ns);
+    ck_assert(recurrence_persists(&recurrence, 14 * NS_PER_S, pause_ns));
+    ck_assert(!recurrence_persists(&recurrence, 15 * NS_PER_S, pause_ns));
+    recurrence_note(&recurrence, 16 * NS_PER_S, pause_ns);
+    ck_assert(!recurrence_persists(&recurrence, 16 * NS_PER_S, pause_ns));
 }
 END_TEST
 
@@ -259,7 +259,7 @@ int main(void)
     tcase_add_test(tests, each_cause_has_a_code_and_a_remedy_and_failures_come_first);
     tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
     tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);
-    tcase_add_test(tests, a_burst_of_rejected_messages_is_no_episode);
+    tcase_add_test(tests, a_burst_of_rejected_messages_is_no_recurrence);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

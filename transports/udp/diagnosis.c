@@ -46,8 +46,8 @@ void diagnosis_note_rejected(struct diagnosis *diagnosis, enum verdict verdict,
                              const union udp_address *from, int64_t now_ns)
 {
     struct rejections *rejections = &diagnosis->rejections[verdict];
-    episode_note(&rejections->episode, now_ns, PAUSE_NS);
-    if (rejections->episode.count == 1) {
+    recurrence_note(&rejections->recurrence, now_ns, PAUSE_NS);
+    if (rejections->recurrence.count == 1) {
         rejections->from = *from;
     }
 }
@@ -58,7 +58,7 @@ void diagnose_rejections(const struct diagnosis *diagnosis, const char *const te
     for (int i = 0; i < VERDICTS; i++) {
         const struct rejections *rejections = &diagnosis->rejections[i];
         char ip[INET6_ADDRSTRLEN];
-        if (episode_persists(&rejections->episode, findings->now_ns, PAUSE_NS)) {
+        if (recurrence_persists(&rejections->recurrence, findings->now_ns, PAUSE_NS)) {
             endpoint_format_ip(&rejections->from.any, ip);
             report(findings, ACTOR_FINDING_REJECTED, "datagrams from %s are rejected: %s", ip,
                    texts[i]);

@@ -6,7 +6,7 @@
 #include "datagram.h"
 #include "multicast.h"
 #include "unicast.h"
-#include "util/episode.h"
+#include "util/recurrence.h"
 
 // The state for one socket. Begin with diagnosis_open(), and end with diagnosis_close().
 struct diagnosis {
@@ -14,8 +14,8 @@ struct diagnosis {
     int64_t
         received_ns; // when the last datagram of another node was accepted; at first `opened_ns`
     struct rejections {
-        struct episode episode;
-        union udp_address from; // the first sender of the episode
+        struct recurrence recurrence;
+        union udp_address from; // the first sender of the recurrence
     } rejections[VERDICTS];
     uint32_t drops, sent; // the socket's counters when an own datagram last came back
     int scout_fd;         // listens on the other interfaces; -1: closed

@@ -78,7 +78,7 @@ void recollection_update(struct recollection *past, const struct agent_group *gr
         uint64_t count = actor_dropped(group->actor, i);
         if (count != past->drops[i].count) {
             past->drops[i].count = count;
-            episode_note(&past->drops[i].episode, now_ns, quiet_ns(group));
+            recurrence_note(&past->drops[i].recurrence, now_ns, quiet_ns(group));
         }
     }
 }
@@ -141,7 +141,8 @@ static void collect_drops(struct facts *facts, const struct recollection *past)
         {"sealed with another key, or changed on its way", "they are encrypted with another key"},
     };
     for (unsigned i = 0; i < MIN(actor_drop_reasons(), DROP_REASONS_MAX); i++) {
-        if (!episode_persists(&past->drops[i].episode, clock_boottime_ns(), facts->quiet_ns)) {
+        if (!recurrence_persists(&past->drops[i].recurrence, clock_boottime_ns(),
+                                 facts->quiet_ns)) {
             continue;
         }
         const char *reason = actor_drop_reason(i);

@@ -4,7 +4,7 @@
 #define DAEMON_VERDICT_VERDICT_FACTS_H
 
 #include "daemon/agent/module.h"
-#include "util/episode.h"
+#include "util/recurrence.h"
 #include "verdict_rules.h"
 
 enum { ABSENT_MAX = 32, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
@@ -22,7 +22,7 @@ struct recollection {
     } absent[ABSENT_MAX]; // the oldest first
     struct {
         uint64_t count;
-        struct episode episode;
+        struct recurrence recurrence;
     } drops[DROP_REASONS_MAX];
 };
 
