@@ -60,7 +60,7 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                            "start the missing runner, or install the missing resource"},
     [CAUSE_NO_STANDBY] = {"no-standby", LEVEL_DEGRADED, false,
                           "start or repair a second host, and compare its group, prefix and "
-                          "transport; to do without one, run `actorctl reload`"},
+                          "transport; after removing a host for good, run `actorctl reload`"},
     [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
                               "bring the missing voters back, or add voters until there are three"},
     [CAUSE_LINK_LOST] = {"link-lost", LEVEL_DEGRADED, false,
@@ -120,10 +120,9 @@ void sentence_add(char sentence[SENTENCE_BYTES], const char *separator, const ch
 static int64_t delay_of(const struct verdict *verdict, enum cause cause,
                         const struct verdict_timing *timing)
 {
-    bool awaits_election = cause == CAUSE_NO_LEADER || cause == CAUSE_SERVICE_DOWN;
-    return kinds[cause].is_proven                  ? 0
-           : awaits_election && !verdict->is_known ? timing->election_ns
-                                                   : timing->delay_ns;
+    return kinds[cause].is_proven                           ? 0
+           : cause == CAUSE_NO_LEADER && !verdict->is_known ? timing->election_ns
+                                                            : timing->delay_ns;
 }
 
 // Whether to adopt a sentence. A changed one must last first, so that hooks do not run for each
@@ -142,12 +141,15 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
     struct verdict_changes changes = {0};
     int64_t now_ns = timing->now_ns;
     bool has_stalled = verdict->updated_ns != 0 && now_ns - verdict->updated_ns > STALL_NS;
+    // The service's time begins after the first election.
+    bool is_electing = !verdict->is_known && causes->sentences[CAUSE_NO_LEADER][0] != '\0';
     bool holds_any = false, counts_any = false;
     for (int i = 0; i < CAUSE_COUNT; i++) {
         struct cause_state *state = &verdict->states[i];
         bool holds = causes->sentences[i][0] != '\0';
         if (holds) {
-            bool is_new = state->since_ns == 0 || (has_stalled && !state->counts);
+            bool is_new = state->since_ns == 0 || (has_stalled && !state->counts) ||
+                          (is_electing && i == CAUSE_SERVICE_DOWN);
             state->since_ns = is_new ? now_ns : state->since_ns;
             state->seen_ns = now_ns;
             changes.begins[i] =
