@@ -57,8 +57,8 @@ void diagnose_rejections(const struct diagnosis *diagnosis, const char *const te
 {
     for (int i = 0; i < VERDICTS; i++) {
         const struct rejections *rejections = &diagnosis->rejections[i];
-        char ip[INET6_ADDRSTRLEN];
         if (recurrence_persists(&rejections->recurrence, findings->now_ns, PAUSE_NS)) {
+            char ip[INET6_ADDRSTRLEN];
             endpoint_format_ip(&rejections->from.any, ip);
             report(findings, ACTOR_FINDING_REJECTED, "datagrams from %s are rejected: %s", ip,
                    texts[i]);

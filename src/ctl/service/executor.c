@@ -42,9 +42,7 @@ void executor_init(struct executor *executor, struct service *service, enum sequ
                                                                         : service->leading,
                                   .sequence.mode = mode};
     for (int i = 0; mode != SEQUENCE_STANDBY && i < SEQUENCE_ITEMS_MAX; i++) {
-        if (service->leading[i].state != NULL) { // unused pages stay untouched
-            service->leading[i].state = NULL;
-        }
+        service->leading[i].state = NULL;
     }
 }
 

@@ -123,11 +123,10 @@ static uint64_t news_of(const struct agent_group *group)
 {
     const struct condition condition = condition_of(group);
     const char *cause = cause_of(group);
-    int numbers[] = {condition.lacks, condition.check, condition.is_failing, condition.is_starting};
-    bool has_numbers = (numbers[0] | numbers[1] | numbers[2] | numbers[3]) != 0;
+    uint64_t numbers = (uint64_t)condition.lacks << 32 | (uint64_t)condition.check << 2 |
+                       (uint64_t)condition.is_failing << 1 | (uint64_t)condition.is_starting;
     return (cause != NULL ? fnv1a_text(cause) : 0) +
-           (condition.stuck != NULL ? fnv1a_text(condition.stuck) : 0) +
-           (has_numbers ? fnv1a(FNV1A_BASIS, numbers, sizeof numbers) : 0);
+           (condition.stuck != NULL ? fnv1a_text(condition.stuck) : 0) + numbers;
 }
 
 // Returns a new object with the part of an announcement that the placers ignore.

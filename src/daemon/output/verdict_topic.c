@@ -96,8 +96,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 static void on_leave(void *self, struct agent_group *group)
 {
     struct verdict_topics *topics = self;
-    char topic[TOPIC_MAX];
     if (topics->due_ns[group->number] != 0) {
+        char topic[TOPIC_MAX];
         actor_link_publish(link_of(group, topic), topic, "", 0, true);
     }
     topics->due_ns[group->number] = 0;

@@ -144,11 +144,12 @@ static void assess_standbys(const struct facts *facts, const struct service_fact
                             struct causes *causes)
 {
     const struct host_facts *self = &facts->hosts[0];
-    char list[SENTENCE_BYTES] = "", reason[SENTENCE_BYTES];
+    char list[SENTENCE_BYTES] = "";
     if (service->leader == NULL) {
         return;
     }
     if (list_obstacles(facts, service, list) > 0) {
+        char reason[SENTENCE_BYTES];
         bool is_explained = self->is_unready || self->is_observer || self == service->leader;
         if (self->wants_service && !is_explained && !verdict_is_able(service, self, reason)) {
             causes_add(causes, CAUSE_HOST_UNABLE, "this host cannot take over: %s", reason);
