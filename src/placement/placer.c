@@ -117,10 +117,6 @@ static void receive_announcement(struct placer *placer, const struct group_view 
                                   heard->is_new ? group->now_ns + 3 * group->gap_ns : 0};
     memcpy(standby.node, input->node, MIN(strlen(input->node), sizeof standby.node - 1));
     placer->is_elected = false;
-    if (group->now_ns < placer->move_ns && strcmp(input->node, placer->successor) == 0) {
-        placer->move_ns = group->now_ns + hand_over_ns(group);
-        placer->successor[0] = '\0';
-    }
     bool had_runners = leader_has_runners(placer, group);
     placement_update_standby(&placer->placement, &standby, group->now_ns);
     if (had_runners && !leader_has_runners(placer, group) && placer->announced > 0) {
@@ -163,15 +159,14 @@ static void seek_successor(struct placer *placer, const struct group_view *group
     }
 }
 
-// A new leader tries the next member early unless its first choice announces itself, because that
-// one may have failed together with the previous leader.
+// The service may be down meanwhile, so the next member is asked after one round trip. The request
+// stands if there is none. A new leader waits even less, because its first choice may have failed
+// together with the previous leader.
 static void await_hand_over(struct placer *placer, const struct group_view *group, const char *node)
 {
-    bool is_doubtful = placer->is_elected && group->election_ns == 0;
-    placer->move_ns = group->now_ns + (is_doubtful ? group->gap_ns / 3 : hand_over_ns(group));
-    memset(placer->successor, 0, sizeof placer->successor);
-    memcpy(placer->successor, node,
-           is_doubtful ? MIN(strlen(node), sizeof placer->successor - 1) : 0);
+    bool is_urgent = group->election_ns == 0 && !placer->placement.is_departing;
+    placer->move_ns = group->now_ns + (is_urgent ? group->gap_ns / (placer->is_elected ? 3 : 2)
+                                                 : hand_over_ns(group));
     placer->pending_ns = group->now_ns + 6 * group->gap_ns;
     placement_defer(&placer->placement, node,
                     placer->placement.is_departing ? placer->move_ns

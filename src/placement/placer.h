@@ -25,7 +25,6 @@ struct placer {
     int64_t until_ns;   // end of this node's last lease as the steady leader
     uint64_t epoch;     // fencing token of the last leader seen; a change means a new leader
     bool is_elected;    // this node has become the leader, and has had no announcement since
-    char successor[65]; // of a hand-over that was requested in that state
     int64_t move_ns;    // a hand-over is in progress until then
     int64_t pending_ns; // the library may still complete it until then
     int64_t changed_ns; // when a member last joined or left

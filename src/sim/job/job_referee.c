@@ -28,6 +28,7 @@ struct job_referee {
         bool is_active;  // its command runs, and is not paused
         bool has_failed; // its agent knows of a crash, and the command has not run here since
         int64_t started_ns, ended_ns; // of its command
+        int64_t ending_ns;            // when that command was first asked to stop
         int64_t able_ns;              // since when it is able, or UNABLE
     } hosts[JOB_HOSTS_MAX];
     int active;
@@ -158,11 +159,13 @@ static int64_t suspension_ns(const struct job_referee *r)
 
 // Whether the last fault stopped the job's agent gracefully, while other hosts had at most lost
 // their agents. The agent then waits for a successor to confirm, however new or dead its deputy is.
+// It cannot wait for a host of which no message can have told it yet, nor once the job is stopping.
 static bool is_orderly_stop(const struct job_referee *r, int64_t able_ns, int64_t recent_ns)
 {
     const struct hit *last = &r->hits[r->hit_count - 1];
-    bool is_orderly =
-        last->fault == FAULT_STOP_AGENT && last->host == r->last_host && able_ns < last->at_ns;
+    bool is_orderly = last->fault == FAULT_STOP_AGENT && last->host == r->last_host &&
+                      able_ns + r->rules.gap_ns / 4 < last->at_ns &&
+                      last->at_ns <= r->hosts[r->last_host].ending_ns;
     for (const struct hit *hit = r->hits; hit < last; hit++) {
         bool ends_agent = hit->fault == FAULT_POWER || hit->fault == FAULT_KILL_AGENT ||
                           hit->fault == FAULT_STOP_AGENT;
@@ -323,10 +326,12 @@ void job_referee_observe(void *referee, const struct job_event *event)
     case JOB_STARTED:
         r->verdict.restarts += host->ended_ns == r->now_ns;
         host->started_ns = r->now_ns;
+        host->ending_ns = INT64_MAX;
         host->has_failed = false;
         set_active(r, event->host, true);
         return;
     case JOB_ENDING:
+        host->ending_ns = MIN(host->ending_ns, r->now_ns);
         if (host->is_active) {
             judge_stop(r, event->host);
         }
