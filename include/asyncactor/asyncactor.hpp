@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // C++17 wrapper for libasyncactor: RAII objects, std::function callbacks and std::chrono times.
-// actor.h and strict.h document the underlying functions; `c_link()`, `c_actor()` and `c_strict()`
+// The C headers document the underlying functions; `c_link()`, `c_actor()` and `c_strict()`
 // return the C handles.
 //
 // A constructor that fails throws asyncactor::error. An exception from an event callback is passed
@@ -10,6 +10,7 @@
 #define ASYNCACTOR_ASYNCACTOR_HPP
 
 #include <asyncactor/actor.h>
+#include <asyncactor/sharding.h>
 #include <asyncactor/strict.h>
 
 #include <array>
@@ -383,6 +384,28 @@ class actor
     {
         check(actor_release_lease(c_actor()));
     }
+    // `layout` is a count, or names separated by commas; see actor_set_shards().
+    void set_shards(const std::string &layout)
+    {
+        check(actor_set_shards(c_actor(), layout.c_str()),
+              actor_shards_check(layout.c_str(), nullptr));
+    }
+    void hand_over_shards()
+    {
+        check(actor_set_shards(c_actor(), nullptr));
+    }
+    void retain_shards(bool retain = true)
+    {
+        check(actor_retain_shards(c_actor(), retain));
+    }
+    void release_shard(uint32_t shard)
+    {
+        check(actor_release_shard(c_actor(), shard));
+    }
+    bool shard_may_act(uint32_t shard, nanoseconds time = nanoseconds(0)) const noexcept
+    {
+        return actor_shard_may_act(c_actor(), shard, time.count());
+    }
     void drained()
     {
         check(actor_drained(c_actor()));
@@ -415,6 +438,11 @@ class actor
     }
     std::shared_ptr<state> state_;
 };
+
+inline uint32_t shard_of(const std::string &key, uint32_t count) noexcept
+{
+    return actor_shard_of(key.data(), key.size(), count);
+}
 
 // --- Strict groups -------------------------------------------------------------------------------
 

@@ -5,6 +5,7 @@
 
 #include "core/base/engine_state.h"
 #include "core/membership/ranks.h"
+#include "core/shards/shard_data.h"
 
 #include <string.h>
 
@@ -334,6 +335,56 @@ enum {
     NODE_FIELDS = sizeof node_fields / sizeof *node_fields,
 };
 
+// The shards follow the rest of a checkpoint only if they are in use, and have a format hash of
+// their own. Checkpoints without shards therefore keep their format.
+#define OF_SHARDS(path, encoding, most) ONE(struct shards, path, encoding, most, NEVER)
+#define OF_SHARD(path, encoding) ONE(struct shard, path, encoding, 0, NEVER)
+#define OF_RECORD(path, encoding, most) ONE(struct shard_record, path, encoding, most, 0)
+
+static const struct field shards_fields[] = {
+    OF_SHARDS(setup.layout, AS_SIGNED, 0),
+    OF_SHARDS(setup.count, AS_NUMBER, SHARDS_MAX),
+    OF_SHARDS(setup.has_program, AS_FLAG, 1),
+    OF_SHARDS(setup.retains, AS_FLAG, 1),
+    OF_SHARDS(gap_ns, AS_NUMBER, 3600 * NS_PER_S),
+    OF_SHARDS(is_linked, AS_FLAG, 1),
+    OF_SHARDS(is_ready, AS_FLAG, 1),
+    OF_SHARDS(has_logged_layout, AS_FLAG, 1),
+    OF_SHARDS(is_urgent, AS_FLAG, 1),
+    OF_SHARDS(has_news, AS_FLAG, 1),
+    OF_SHARDS(quit_ns, AS_SIGNED, 0),
+    OF_SHARDS(listen_end_ns, AS_SIGNED, 0),
+    OF_SHARDS(silence_end_ns, AS_SIGNED, 0),
+    OF_SHARDS(until_ns, AS_SIGNED, 0),
+    OF_SHARDS(seq, AS_NUMBER, EPOCH_MAX),
+    OF_SHARDS(epoch, AS_NUMBER, EPOCH_MAX),
+    ONE(struct shards, sent_ns, AS_SIGNED, 0, 0),
+    ONE(struct shards, counted_ns, AS_SIGNED, 0, 0),
+    OF_SHARDS(pending_count, AS_NUMBER, SHARD_PENDING_MAX),
+    MANY(struct shards, pending_ns, AS_SIGNED),
+    OF_SHARDS(ack_request_ns, AS_SIGNED, 0),
+    OF_SHARDS(due_ns, AS_SIGNED, 0),
+    OF_SHARDS(report.until_ns, AS_SIGNED, 0),
+    OF_SHARDS(records.count, AS_NUMBER, SHARD_RECORDS_MAX),
+};
+static const struct field shard_fields[] = {
+    OF_SHARD(listed_ns, AS_SIGNED), OF_SHARD(epoch, AS_SIGNED),
+    OF_SHARD(taker, AS_NUMBER),     ONE(struct shard, asked_ns, AS_SIGNED, 0, 0),
+    OF_SHARD(held_ns, AS_SIGNED),
+};
+static const struct field record_fields[] = {
+    OF_RECORD(name_len, AS_NUMBER, NAME_MAX_BYTES),
+    MANY(struct shard_record, name, AS_TEXT),
+    OF_RECORD(nonce, AS_NUMBER, NONCE_MAX),
+    OF_RECORD(seq, AS_SIGNED, 0),
+    OF_RECORD(layout, AS_SIGNED, 0),
+    OF_RECORD(overdue_ns, AS_SIGNED, 0),
+    OF_RECORD(end_ns, AS_SIGNED, 0),
+    OF_RECORD(is_ready, AS_FLAG, 1),
+};
+
+#define TABLE(fields) (fields), sizeof(fields) / sizeof *(fields)
+
 static uint64_t hash_names(uint64_t hash, const struct field *fields, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -598,6 +649,52 @@ static void get_ranks(struct in *in, struct engine *e)
     }
 }
 
+// --- Shards --------------------------------------------------------------------------------------
+
+// Writes to `out`, or reads from `in` if `out` is NULL.
+static void copy_fields(struct out *out, struct in *in, void *object, const struct field *fields,
+                        size_t count)
+{
+    if (out != NULL) {
+        put_fields(out, object, fields, count);
+    } else {
+        get_fields(in, object, fields, count, 0);
+    }
+}
+
+// A set that is read must have no shard from `limit` on.
+static void copy_set(struct out *out, struct in *in, struct shard_set *set, uint32_t limit)
+{
+    static const struct field word = {.encoding = AS_NUMBER, .size = sizeof *set->words};
+    for (int i = 0; i < SHARD_WORDS; i++) {
+        copy_fields(out, in, &set->words[i], &word, 1);
+    }
+    in->is_bad |= shard_set_next(set, limit) < SHARDS_MAX;
+}
+
+static void copy_shards(struct out *out, struct in *in, struct shards *s)
+{
+    struct shard_set *const sets[] = {&s->owns, &s->wants, &s->working, &s->stopping, &s->busy};
+    copy_fields(out, in, s, TABLE(shards_fields));
+    for (size_t i = 0; i < sizeof sets / sizeof *sets && !in->is_bad; i++) {
+        copy_set(out, in, sets[i], s->setup.count);
+    }
+    for (uint32_t i = 0; i < s->setup.count && !in->is_bad; i++) {
+        copy_fields(out, in, &s->items[i], TABLE(shard_fields));
+    }
+    for (uint32_t i = 0; i < s->records.count && !in->is_bad; i++) {
+        copy_fields(out, in, &s->records.items[i], TABLE(record_fields));
+        copy_set(out, in, &s->records.items[i].owns, SHARDS_MAX);
+        copy_set(out, in, &s->records.items[i].wants, SHARDS_MAX);
+    }
+}
+
+static uint64_t shards_format_hash(void)
+{
+    return hash_names(hash_names(hash_names(0, TABLE(shards_fields)), TABLE(shard_fields)),
+                      TABLE(record_fields));
+}
+
 // --- Whole checkpoint ----------------------------------------------------------------------------
 
 size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
@@ -606,6 +703,10 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
     put_nodes(&out, &e->nodes);
     put_fields(&out, e, engine_fields, ENGINE_FIELDS);
     put_ranks(&out, e);
+    if (e->shards != NULL && e->shards->setup.count > 0) {
+        put_number(&out, shards_format_hash());
+        copy_shards(&out, &(struct in){0}, e->shards);
+    }
     return out.is_full ? 0 : (size_t)(out.at - bytes);
 }
 
@@ -627,7 +728,7 @@ static bool ranks_are_consistent(const struct engine *e)
     return ranked == 0;
 }
 
-struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
+struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes, size_t len,
                                uint32_t (*get_random)(void *context), void *random_context)
 {
     struct engine *e = memory;
@@ -637,6 +738,11 @@ struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
     e->ranks.ids = (node_id *)(tables + nodes_bytes(e->nodes.allocated));
     get_fields(&in, e, engine_fields, ENGINE_FIELDS, e->nodes.used);
     get_ranks(&in, e);
+    e->shards = shards;
+    if (shards != NULL && in.at != in.end) {
+        in.is_bad |= get_number(&in) != shards_format_hash();
+        copy_shards(NULL, &in, e->shards);
+    }
     if (in.is_bad || in.at != in.end || params_validate(&e->params) != NULL ||
         !ranks_are_consistent(e)) {
         return NULL;

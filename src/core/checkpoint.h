@@ -16,8 +16,8 @@ size_t checkpoint_write(const struct engine *engine, uint8_t *bytes, size_t size
 // Restores an engine from a checkpoint. `memory` must be zeroed and sized for the original engine's
 // capacity; use ENGINE_NODES_MAX for a checkpoint of unknown origin. Returns NULL for invalid
 // bytes. Each field is range-checked on its own, so the engine stays within its memory, but
-// inconsistent fields may still fail an assertion later.
-struct engine *checkpoint_read(void *memory, const uint8_t *bytes, size_t len,
+// inconsistent fields may still fail an assertion later. `shards` is as for shards_attach().
+struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes, size_t len,
                                uint32_t (*get_random)(void *context), void *random_context);
 
 // Time of the last step; INT64_MIN before the first step.

@@ -109,6 +109,7 @@ static void handle_main_channel(struct engine *e, const struct message *m, struc
     case MESSAGE_VIEW:
     case MESSAGE_DRAINED:
     case MESSAGE_TELL:
+    case MESSAGE_SHARDS:
     case MESSAGE_CLAIM:
     case MESSAGE_BEAT:
     case MESSAGE_RELEASE:
@@ -119,6 +120,9 @@ static void handle_main_channel(struct engine *e, const struct message *m, struc
 
 void dispatch_message(struct engine *e, const struct message *m, struct effects *fx)
 {
+    if (CORE_HAS_LEASE && m->type == MESSAGE_SHARDS) {
+        return; // it affects no other role (rule N0)
+    }
     index_note_traffic(e);
     if (m->type == MESSAGE_VIEW) {
         roster_view_received(e, m, fx);

@@ -87,6 +87,7 @@ static void deliver_event(const struct actor_core *core, const struct event *eve
     case EVENT_SEND_ONLY:
     case EVENT_SETTLING:
     case EVENT_SETTLED:
+    case EVENT_SHARDS:
     case EVENT_ROSTER:
     case EVENT_STEADY:
     case EVENT_UNSTEADY:

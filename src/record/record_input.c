@@ -30,6 +30,10 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
     [INPUT_DRAINED] = {.input = "drained"},
     [INPUT_OVERRUN] = {.input = "overrun"},
+    [INPUT_SHARDS] = {.input = "shards", .numbers = {"layout", "count", "has_program", "retains"}},
+    [INPUT_SHARD_RELEASE] = {.input = "shard-release", .numbers = {"shard"}},
+    [INPUT_SHARDS_SENT] = {.input = "shards-sent", .numbers = {"sent_ns"}},
+    [INPUT_SHARDS_MISSED] = {.input = "shards-missed"},
     [INPUT_CLOCK] = {.input = "clock", .numbers = {"offset_us"}},
     [INPUT_EPOCH] = {.input = "epoch", .numbers = {"epoch"}},
     [INPUT_HAND_OVER_STEADY] = {.input = "move", .bytes = "node", .is_name = true},
@@ -76,6 +80,13 @@ struct record_input record_input_from(const struct input *input,
         recorded.numbers[2] = (int64_t)input->limits.view_max;
         recorded.numbers[3] = input->limits.crowd;
         break;
+    case INPUT_SHARDS:
+        recorded.numbers[0] = input->shards.layout;
+        recorded.numbers[1] = input->shards.count;
+        recorded.numbers[2] = input->shards.has_program;
+        recorded.numbers[3] = input->shards.retains;
+        break;
+    case INPUT_SHARDS_SENT:
     case INPUT_ACK:
         recorded.numbers[0] = input->sent_ns;
         break;
@@ -98,12 +109,14 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_AWAY:
         recorded.numbers[0] = input->span_ns;
         break;
+    case INPUT_SHARD_RELEASE:
     case INPUT_CLOCK:
     case INPUT_EPOCH:
     case INPUT_RETAIN:
     case INPUT_HEALTH:
         recorded.numbers[0] = input->number;
         break;
+    case INPUT_SHARDS_MISSED:
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:
     case INPUT_TIMER:
@@ -163,6 +176,16 @@ static const char *read_limits(const struct record_input *recorded, struct input
     return is_allowed ? NULL : "packet_max and view_max must be at most 4096";
 }
 
+static const char *read_shards(const struct record_input *recorded, struct input *input)
+{
+    const int64_t *numbers = recorded->numbers;
+    input->shards =
+        (struct shard_setup){numbers[0], (uint32_t)numbers[1], numbers[2] != 0, numbers[3] != 0};
+    bool is_allowed =
+        numbers[0] >= 1 && numbers[0] < EPOCH_MAX && numbers[1] >= 1 && numbers[1] <= SHARDS_MAX;
+    return is_allowed ? NULL : "the layout or the count of shards is out of range";
+}
+
 static const char *read_value(const struct record_input *recorded, struct input *input)
 {
     input->value = (struct value){recorded->bytes, recorded->len};
@@ -193,6 +216,11 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_message(recorded, buffer, input);
     case INPUT_LINK_UP:
         return read_limits(recorded, input);
+    case INPUT_SHARDS:
+        return read_shards(recorded, input);
+    case INPUT_SHARD_RELEASE:
+        return read_number(recorded, 0, SHARDS_MAX - 1, input);
+    case INPUT_SHARDS_SENT:
     case INPUT_ACK:
         input->sent_ns = recorded->numbers[0];
         break;
@@ -220,6 +248,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_RETAIN:
     case INPUT_HEALTH:
         return read_number(recorded, 0, 1, input);
+    case INPUT_SHARDS_MISSED:
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:
     case INPUT_TIMER:

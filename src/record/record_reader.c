@@ -2,6 +2,7 @@
 #include "record_reader.h"
 
 #include "core/checkpoint.h"
+#include "core/shards/shards.h"
 #include "util/hex.h"
 
 #include <inttypes.h>
@@ -33,10 +34,11 @@ static int load_checkpoint(struct record_reader *reader, const char *hex,
     size_t size = strlen(hex) / 2 + 1;
     uint8_t *image = malloc(size);
     reader->memory = calloc(1, engine_bytes(ENGINE_NODES_MAX));
-    if (image != NULL && reader->memory != NULL) {
+    reader->shards = calloc(1, shards_bytes());
+    if (image != NULL && reader->memory != NULL && reader->shards != NULL) {
         size_t len = hex[strspn(hex, HEX_DIGITS)] == '\0' ? hex_decode(hex, image, size) : SIZE_MAX;
-        reader->engine = len != SIZE_MAX ? checkpoint_read(reader->memory, image, len, get_random,
-                                                           random_context)
+        reader->engine = len != SIZE_MAX ? checkpoint_read(reader->memory, reader->shards, image,
+                                                           len, get_random, random_context)
                                          : NULL;
     }
     free(image);
@@ -82,6 +84,7 @@ void record_reader_close(struct record_reader *reader)
 {
     free(reader->line);
     free(reader->memory);
+    free(reader->shards);
 }
 
 // --- Steps ---------------------------------------------------------------------------------------

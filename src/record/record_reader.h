@@ -15,7 +15,7 @@ struct record_reader {
     int number; // line number, from 1
     int64_t steps, steps_read;
     int64_t now_ns;
-    void *memory;
+    void *memory, *shards;
     struct engine *engine; // owned by the reader; NULL if this build cannot load the recorded state
     char version[41];      // version of the actord that wrote the record
     bool is_foreign;       // the record's version or state layout differs from this build's

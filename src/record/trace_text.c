@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "trace_text.h"
+#include "core/shards/shards.h"
 #include "format/decimal.h"
 
 #include <inttypes.h>
@@ -102,10 +103,38 @@ static void put_lease(struct out *out, const struct message *m)
     put_name(out, m->lease.asked.len > 0 ? " ask " : "", m->lease.asked);
 }
 
+// Appends `label` and the shards as ranges, unless there are none.
+static void put_shards(struct out *out, const char *label, struct shard_set set)
+{
+    put(out, shard_set_is_empty(&set) ? "" : label);
+    for (uint32_t first = 0, last = 0; (first = shard_set_next(&set, first)) < SHARDS_MAX;
+         first = last + 1) {
+        for (last = first; last + 1 < SHARDS_MAX && shard_set_has(&set, last + 1);) {
+            last++;
+        }
+        put_format(out, " %" PRIu32, first);
+        if (last > first) {
+            put_format(out, "-%" PRIu32, last);
+        }
+    }
+}
+
+static void put_shard_report(struct out *out, const struct shard_report *report)
+{
+    uint32_t first = shard_set_next(&report->stopped, 0);
+    put(out, "shards");
+    put_shards(out, " start", report->started);
+    put_shards(out, " stop", report->stopped);
+    if (first < SHARDS_MAX) {
+        put_format(out, " %s", shard_reason_text((enum shard_reason)report->reasons[first]));
+    }
+    put_format(out, " until=%s", decimal_fixed((double)report->until_ns / 1e9, 3).text);
+}
+
 static void put_message(struct out *out, const struct message *m)
 {
-    static const char *const types[] = {"init", "vers",  "ping", "hist",    "view", "drained",
-                                        "tell", "claim", "beat", "release", "wait"};
+    static const char *const types[] = {"init", "vers",   "ping",  "hist", "view",    "drained",
+                                        "tell", "shards", "claim", "beat", "release", "wait"};
     put(out, types[m->type]);
     put_history(out, &m->history);
     if (m->type == MESSAGE_VIEW) {
@@ -116,6 +145,10 @@ static void put_message(struct out *out, const struct message *m)
         put(out, m->shared ? " shared" : "");
     } else if (message_is_lease_type(m->type)) {
         put_lease(out, m);
+    } else if (m->type == MESSAGE_SHARDS) {
+        put(out, m->unready ? " unready" : "");
+        put_shards(out, " owns", shard_set_decode(m->shards.owns));
+        put_shards(out, " wants", shard_set_decode(m->shards.wants));
     } else if (m->type == MESSAGE_DRAINED) {
         put_format(out, " %" PRId64, m->view);
     } else if (m->type == MESSAGE_VERS && m->asks) {
@@ -174,10 +207,8 @@ static void put_event(struct out *out, const struct event *event)
         put_name(out, " by ", event->who);
         break;
     case EVENT_TAG:
-        put_tag(out, "tag", event);
-        break;
     case EVENT_RENEW:
-        put_tag(out, "renew", event);
+        put_tag(out, event->type == EVENT_TAG ? "tag" : "renew", event);
         break;
     case EVENT_UNTAG:
         put(out, "untag ");
@@ -200,10 +231,8 @@ static void put_event(struct out *out, const struct event *event)
         put_recover(out, event);
         break;
     case EVENT_JOIN:
-        put_member(out, "join ", event);
-        break;
     case EVENT_LEAVE:
-        put_member(out, "leave ", event);
+        put_member(out, event->type == EVENT_JOIN ? "join " : "leave ", event);
         break;
     case EVENT_SEND_ONLY:
         put_name(out, "deaf ", event->who);
@@ -218,6 +247,9 @@ static void put_event(struct out *out, const struct event *event)
     case EVENT_ROSTER:
         put(out, "roster");
         put_view(out, event->view, event->who, event->settled, &event->roster);
+        break;
+    case EVENT_SHARDS:
+        put_shard_report(out, event->shards);
         break;
     case EVENT_STEADY:
         put(out, "steady");

@@ -35,6 +35,14 @@ static inline uint32_t fnv1a32_text(const char *text)
     return hash;
 }
 
+// The 64-bit finalizer of MurmurHash3.
+static inline uint64_t murmur_mix(uint64_t bits)
+{
+    bits = (bits ^ bits >> 33) * UINT64_C(0xff51afd7ed558ccd);
+    bits = (bits ^ bits >> 33) * UINT64_C(0xc4ceb9fe1a85ec53);
+    return bits ^ bits >> 33;
+}
+
 // The output function of SplitMix64.
 static inline uint64_t splitmix_mix(uint64_t bits)
 {

@@ -409,6 +409,33 @@ static enum drop read_used(struct reader *r, enum params_usage *use)
 }
 
 #if CORE_HAS_LEASE
+static enum drop read_shards_key(struct reader *r, enum key key, struct shard_fields *shards)
+{
+    if (key == KEY_LAYOUT) {
+        return read_integer(r, 1, NONCE_MAX, &shards->layout);
+    }
+    enum drop drop = read_item_of(r, TOKEN_BYTES);
+    *(key == KEY_OWNS ? &shards->owns : &shards->wants) =
+        (struct shard_bitmap){r->item.bytes, r->item.len};
+    return drop == DROP_NONE && r->item.len > SHARD_BITMAP_MAX ? DROP_BOUNDS : drop;
+}
+
+// Whether a node could have sent these sets (rule N0).
+static bool has_possible_shards(const struct message *m)
+{
+    const struct shard_fields *shards = &m->shards;
+    for (size_t i = 0; i < shards->owns.len || i < shards->wants.len; i++) {
+        unsigned owns = i < shards->owns.len ? shards->owns.bytes[i] : 0;
+        unsigned wants = i < shards->wants.len ? shards->wants.bytes[i] : 0;
+        int64_t room = shards->layout - 8 * (int64_t)i;
+        unsigned allowed = room >= 8 ? 0xffU : room > 0 ? (1U << room) - 1 : 0;
+        if ((owns & wants) != 0 || ((owns | wants) & ~allowed) != 0 || (wants != 0 && m->unready)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 // Reads the value of a lease-related key, and skips the value of any other key. On the main
 // channel, only `epoch` is read.
 static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_channel,
@@ -421,6 +448,9 @@ static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_cha
     if (key == KEY_EPOCH || key == KEY_SEQ || key == KEY_HEARD) {
         int64_t *to = key == KEY_EPOCH ? &m->epoch : key == KEY_SEQ ? &lease->seq : &lease->heard;
         return read_integer(r, key == KEY_EPOCH ? 0 : 1, EPOCH_MAX, to);
+    }
+    if (key >= KEY_LAYOUT && key <= KEY_WANTS) {
+        return read_shards_key(r, key, &m->shards);
     }
     if (key == KEY_FOR || key == KEY_NEXT) {
         return read_uint32(r, 1, LEASE_MAX_MS, key == KEY_FOR ? &lease->for_ms : &lease->next_ms);
@@ -584,6 +614,9 @@ static enum drop check_message(const struct message *m, key_set seen)
         return DROP_BOUNDS;
     }
 #if CORE_HAS_LEASE
+    if (m->type == MESSAGE_SHARDS && !has_possible_shards(m)) {
+        return DROP_BOUNDS;
+    }
     if (message_is_lease_type(m->type) && !name_is_none(m->successor) && m->lease.for_ms == 0) {
         return DROP_MISSING;
     }

@@ -151,9 +151,34 @@ static int64_t number_of(enum key key, const struct message *m)
 }
 
 #if CORE_HAS_LEASE
+static void write_shards_value(struct writer *w, enum key key, const struct shard_fields *shards)
+{
+    const struct shard_bitmap *bitmap = key == KEY_OWNS ? &shards->owns : &shards->wants;
+    if (key == KEY_LAYOUT) {
+        write_int(w, shards->layout);
+    } else {
+        advance(w, cbor_encode_bytestring_start(bitmap->len, w->at, remaining(w)));
+        write_bytes(w, bitmap->bytes, bitmap->len);
+    }
+}
+
+// Lists the optional keys of `shards`, like list_optional_keys().
+static void list_shards_keys(const struct message *m, enum key *optional)
+{
+    *optional = KEY_READY;
+    optional += m->unready;
+    *optional = KEY_OWNS;
+    optional += m->shards.owns.len > 0;
+    *optional = KEY_WANTS;
+    optional += m->shards.wants.len > 0;
+    *optional = KEY_COUNT;
+}
+
 static void write_lease_value(struct writer *w, enum key key, const struct message *m)
 {
-    if (key == KEY_DEPUTY || key == KEY_ASK) {
+    if (key >= KEY_LAYOUT && key <= KEY_WANTS) {
+        write_shards_value(w, key, &m->shards);
+    } else if (key == KEY_DEPUTY || key == KEY_ASK) {
         write_text(w, key == KEY_DEPUTY ? m->lease.deputy : m->lease.asked);
     } else if (key == KEY_NEXT) {
         write_int(w, m->lease.next_ms);
@@ -167,6 +192,7 @@ static void write_lease_value(struct writer *w, enum key key, const struct messa
 }
 #else
 #define write_lease_value(w, key, m) (void)0
+#define list_shards_keys(m, optional) (void)0
 #endif
 
 static void write_entry(struct writer *w, enum key key, const struct message *m)
@@ -317,6 +343,8 @@ size_t codec_encode(const struct message *m, uint8_t *buffer, size_t size)
     enum key optional[OPTIONAL_KEYS_MAX + 1] = {KEY_COUNT};
     if (m->type == MESSAGE_VERS || m->type == MESSAGE_VIEW || message_is_lease_type(m->type)) {
         list_optional_keys(m, optional);
+    } else if (m->type == MESSAGE_SHARDS) {
+        list_shards_keys(m, optional);
     }
     size_t count = count_keys(keys) + count_keys(optional) + 1;
     advance(&w, cbor_encode_map_start(count, w.at, remaining(&w)));

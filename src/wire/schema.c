@@ -38,6 +38,9 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_EPOCH] = {"epoch", 5},
     [KEY_SEQ] = {"seq", 3},
     [KEY_FOR] = {"for", 3},
+    [KEY_LAYOUT] = {"layout", 6},
+    [KEY_OWNS] = {"owns", 4},
+    [KEY_WANTS] = {"wants", 5},
     [KEY_DEPUTY] = {"deputy", 6},
     [KEY_FORCED] = {"forced", 6},
     [KEY_LATE] = {"late", 4},
@@ -51,13 +54,14 @@ const struct name schema_key_names[KEYS_NAMED] = {
 };
 
 const struct name schema_type_names[TYPES] = {
-    [MESSAGE_INIT] = {"init", 4},       [MESSAGE_VERS] = {"vers", 4},
-    [MESSAGE_PING] = {"ping", 4},       [MESSAGE_HIST] = {"hist", 4},
-    [MESSAGE_VIEW] = {"view", 4},       [MESSAGE_DRAINED] = {"drained", 7},
+    [MESSAGE_INIT] = {"init", 4},     [MESSAGE_VERS] = {"vers", 4},
+    [MESSAGE_PING] = {"ping", 4},     [MESSAGE_HIST] = {"hist", 4},
+    [MESSAGE_VIEW] = {"view", 4},     [MESSAGE_DRAINED] = {"drained", 7},
     [MESSAGE_TELL] = {"tell", 4},
 #if CORE_HAS_LEASE
-    [MESSAGE_CLAIM] = {"claim", 5},     [MESSAGE_BEAT] = {"beat", 4},
-    [MESSAGE_RELEASE] = {"release", 7}, [MESSAGE_WAIT] = {"wait", 4},
+    [MESSAGE_SHARDS] = {"shards", 6}, [MESSAGE_CLAIM] = {"claim", 5},
+    [MESSAGE_BEAT] = {"beat", 4},     [MESSAGE_RELEASE] = {"release", 7},
+    [MESSAGE_WAIT] = {"wait", 4},
 #endif
 };
 
@@ -70,15 +74,19 @@ static const enum key view_keys[] = {KEY_NODE, KEY_VIEW, KEY_SETTLED, KEY_MEMBER
 static const enum key drained_keys[] = {KEY_NODE, KEY_VIEW, KEY_COUNT};
 static const enum key tell_keys[] = {KEY_NODE, KEY_NONCE, KEY_DATA, KEY_COUNT};
 #if CORE_HAS_LEASE
+static const enum key shards_keys[] = {KEY_NODE, KEY_NONCE,  KEY_SEQ,  KEY_EPOCH,
+                                       KEY_FOR,  KEY_LAYOUT, KEY_COUNT};
 static const enum key lease_keys[] = {KEY_NODE, KEY_NONCE, KEY_SEQ, KEY_EPOCH, KEY_FOR, KEY_COUNT};
 static const enum key release_keys[] = {KEY_NODE, KEY_NONCE, KEY_SEQ, KEY_EPOCH, KEY_COUNT};
 #endif
 const enum key *const schema_required_keys[TYPES] = {
-    [MESSAGE_INIT] = init_keys,   [MESSAGE_VERS] = vers_keys,  [MESSAGE_PING] = ping_keys,
-    [MESSAGE_HIST] = hist_keys,   [MESSAGE_VIEW] = view_keys,  [MESSAGE_DRAINED] = drained_keys,
+    [MESSAGE_INIT] = init_keys,     [MESSAGE_VERS] = vers_keys,
+    [MESSAGE_PING] = ping_keys,     [MESSAGE_HIST] = hist_keys,
+    [MESSAGE_VIEW] = view_keys,     [MESSAGE_DRAINED] = drained_keys,
     [MESSAGE_TELL] = tell_keys,
 #if CORE_HAS_LEASE
-    [MESSAGE_CLAIM] = lease_keys, [MESSAGE_BEAT] = lease_keys, [MESSAGE_RELEASE] = release_keys,
+    [MESSAGE_SHARDS] = shards_keys, [MESSAGE_CLAIM] = lease_keys,
+    [MESSAGE_BEAT] = lease_keys,    [MESSAGE_RELEASE] = release_keys,
     [MESSAGE_WAIT] = lease_keys,
 #endif
 };

@@ -41,6 +41,9 @@ enum key {
     KEY_EPOCH,
     KEY_SEQ,
     KEY_FOR,
+    KEY_LAYOUT,
+    KEY_OWNS,
+    KEY_WANTS,
     KEY_DEPUTY,
     KEY_FORCED,
     KEY_LATE,
@@ -56,7 +59,7 @@ enum key {
 // The number of message types and keys in this build. The lease types and keys come last in their
 // enums, so that a build without leases can omit them.
 enum {
-    TYPES = CORE_HAS_LEASE ? MESSAGE_WAIT + 1 : MESSAGE_CLAIM,
+    TYPES = CORE_HAS_LEASE ? MESSAGE_WAIT + 1 : MESSAGE_SHARDS,
     KEYS_NAMED = CORE_HAS_LEASE ? KEY_COUNT : KEY_EPOCH,
 };
 

@@ -114,6 +114,24 @@ static void test_steady()
     actor.release_lease();
 }
 
+static void test_shards()
+{
+    asyncactor::link link(asyncactor::link_config().name("shards"));
+    asyncactor::actor actor(link, quick("cpp-6"));
+    actor.retain_shards();
+    actor.set_shards("door,yard");
+    const asyncactor::event *event = await(link, ACTOR_EVENT_SHARD);
+    expect(event != nullptr && std::string(event->shard) == "door" && event->epoch > 0,
+           "a lone node gets the shards, with their names");
+    expect(actor_set_shards(actor.c_actor(), "3") == ACTOR_ESTATE,
+           "and keeps its layout meanwhile");
+    actor.hand_over_shards();
+    expect(await(link, ACTOR_EVENT_UNSHARD) != nullptr &&
+               !actor.shard_may_act(asyncactor::shard_of("key", 2)),
+           "a shard that has ended allows no action");
+    actor.release_shard(0);
+}
+
 static void test_strict()
 {
     asyncactor::link link(asyncactor::link_config().name("strict"));
@@ -146,6 +164,7 @@ int main()
     test_order_of_ends();
     test_refusal();
     test_steady();
+    test_shards();
     test_strict();
     return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,6 +3,7 @@
 // bytes a change (where, and what). Such a state is refused, or the engine goes on from it within
 // its memory. A state that no engine can have may end it by an assertion.
 #include "core/checkpoint.h"
+#include "core/shards/shards.h"
 
 #include <assert.h>
 #include <setjmp.h>
@@ -46,6 +47,17 @@ static void step(struct engine *engine, int number, int64_t now_ns)
         message.type = MESSAGE_VIEW;
         message.view = number;
         message.members = (struct members){.count = 3, .names = names};
+    } else if (number == 1) {
+        input =
+            (struct input){.type = INPUT_SHARDS, .now_ns = now_ns, .shards = {5, 5, true, false}};
+    } else if (number % 7 == 2) {
+        input.type = INPUT_MESSAGE;
+        message.type = MESSAGE_SHARDS;
+        message.nonce = 9;
+        message.lease = (struct lease_fields){.seq = number, .for_ms = 3000};
+        message.shards = (struct shard_fields){.layout = 5, .owns = {(const uint8_t *)"\x03", 1}};
+    } else if (number % 7 == 4) {
+        input = (struct input){.type = INPUT_SHARDS_SENT, .now_ns = now_ns, .sent_ns = now_ns};
     } else if (number % 30 == 0) {
         input = (struct input){.type = INPUT_LINK_UP, .now_ns = now_ns};
     }
@@ -80,8 +92,11 @@ static size_t make_image(uint8_t image[IMAGE_MAX])
         .random_context = &chance,
     };
     struct engine *engine = engine_init(memory, &config);
+    void *shards = calloc(1, shards_bytes());
+    shards_attach(engine, shards);
     run(engine);
     size_t len = checkpoint_write(engine, image, IMAGE_MAX);
+    free(shards);
     free(memory);
     return len;
 }
@@ -92,7 +107,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     static uint8_t made[IMAGE_MAX];
     static size_t image_len;
-    static void *memory;
+    static void *memory, *shards;
     static uint32_t chance;
     uint8_t image[IMAGE_MAX];
     image_len = image_len == 0 ? make_image(made) : image_len;
@@ -103,9 +118,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     }
     free(memory); // of the input before, which may have ended by an assertion
     memory = calloc(1, engine_bytes(ENGINE_NODES_MIN));
+    free(shards);
+    shards = calloc(1, shards_bytes());
     chance = 0;
     if (setjmp(refused) == 0) {
-        struct engine *engine = checkpoint_read(memory, image, image_len, draw, &chance);
+        struct engine *engine = checkpoint_read(memory, shards, image, image_len, draw, &chance);
         if (engine != NULL) {
             run(engine);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "message_checks.h"
 
+#include "core/shards/shard_set.h"
 #include "wire/codec.h"
 
 #include <stdlib.h>
@@ -77,6 +78,20 @@ static bool same_lease(const struct message *a, const struct message *b)
            name_equal(x->asked, y->asked);
 }
 
+static bool same_bitmap(struct shard_bitmap a, struct shard_bitmap b)
+{
+    return a.len == b.len && (a.len == 0 || memcmp(a.bytes, b.bytes, a.len) == 0);
+}
+
+static bool same_shards(const struct message *a, const struct message *b)
+{
+    return name_equal(a->node, b->node) && a->nonce == b->nonce && a->epoch == b->epoch &&
+           a->lease.seq == b->lease.seq && a->lease.for_ms == b->lease.for_ms &&
+           a->unready == b->unready && a->shards.layout == b->shards.layout &&
+           same_bitmap(a->shards.owns, b->shards.owns) &&
+           same_bitmap(a->shards.wants, b->shards.wants);
+}
+
 bool same_message(const struct message *a, const struct message *b)
 {
     if (a->type != b->type) {
@@ -108,6 +123,8 @@ bool same_message(const struct message *a, const struct message *b)
     case MESSAGE_RELEASE:
     case MESSAGE_WAIT:
         return same_lease(a, b);
+    case MESSAGE_SHARDS:
+        return same_shards(a, b);
     }
     return false;
 }
@@ -146,6 +163,20 @@ static bool legal_view(const struct message *m)
     return legal;
 }
 
+static bool legal_shards(const struct message *m)
+{
+    const struct shard_fields *fields = &m->shards;
+    if (fields->owns.len > SHARD_BITMAP_MAX || fields->wants.len > SHARD_BITMAP_MAX ||
+        fields->layout < 1) {
+        return false;
+    }
+    struct shard_set owns = shard_set_decode(fields->owns), wants = shard_set_decode(fields->wants);
+    uint32_t count = fields->layout < SHARDS_MAX ? (uint32_t)fields->layout : SHARDS_MAX;
+    return name_is_valid(m->node) && m->nonce > 0 && m->lease.seq > 0 && m->lease.for_ms > 0 &&
+           !shard_set_intersects(&owns, &wants) && shard_set_next(&owns, count) == SHARDS_MAX &&
+           shard_set_next(&wants, m->unready ? 0 : count) == SHARDS_MAX;
+}
+
 bool legal_message(const struct message *m)
 {
     switch (m->type) {
@@ -163,6 +194,8 @@ bool legal_message(const struct message *m)
         return legal_turn(m);
     case MESSAGE_VIEW:
         return legal_view(m);
+    case MESSAGE_SHARDS:
+        return legal_shards(m);
     case MESSAGE_DRAINED:
         return name_is_valid(m->node) && m->view > 0 && m->view <= VIEW_MAX;
     case MESSAGE_TELL:

@@ -135,6 +135,14 @@ static const char *const note_texts[] = {
          "shard indexes; split the group or shorten the node names"),
     [NOTE_VIEW_NO_CANDIDATE] =
         "S3: no member is eligible for index 1; not publishing a member list",
+#if CORE_HAS_LEASE
+    [NOTE_SHARD_LAYOUT] = ("N2: a node uses other shards, and only one layout runs at a time; give "
+                           "all nodes the same count, or the same names in the same order"),
+    [NOTE_SHARD_CONFLICT] =
+        "N6: a partition has healed, and another node owns the same shards; stopping them",
+    [NOTE_SHARD_TABLE_FULL] =
+        "N1: more than 256 other processes use shards, so this node takes none; split the group",
+#endif
     [NOTE_CLAIM] = "L2: no heartbeat from a steady leader; claiming the role",
     [NOTE_INHERIT] = "L5: the steady leader hands over to this node; taking the role",
     [NOTE_LEASE_EXPIRED] =

@@ -448,6 +448,7 @@ struct engine {
     PART(absence) struct absence absence;
 
 #if CORE_HAS_LEASE
+    PART(shards) struct shards *shards; // NULL: this engine has no shards
     PART(lease) struct lease lease;
     PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;

@@ -25,10 +25,10 @@
 #ifndef CORE_EFFECTS_MAX
 // Maximum number of outputs (messages, events, log entries) of one engine step. 8 is enough for a
 // build without member lists and logging.
-#define CORE_EFFECTS_MAX 26
+#define CORE_EFFECTS_MAX 30
 #endif
 #ifndef CORE_HAS_LEASE
-// Define as 0 to build without the steady leader, which is elected by lease.
+// Define as 0 to build without the steady leader and the shards, which both use leases.
 #define CORE_HAS_LEASE 1
 #endif
 #ifndef CORE_HAS_PRESENCE

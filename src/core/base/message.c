@@ -9,6 +9,7 @@ void message_clear(struct message *m)
 #if CORE_HAS_LEASE
     m->epoch = 0;
     m->lease = (struct lease_fields){0};
+    m->shards = (struct shard_fields){0};
 #endif
     m->successor = m->follows = NAME_NONE;
     m->preference = (struct preference){0};

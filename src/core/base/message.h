@@ -32,6 +32,7 @@ enum message_type {
     MESSAGE_VIEW,    // the member list (rule S1)
     MESSAGE_DRAINED, // the sender has stopped working on its old shard (rule S4)
     MESSAGE_TELL,    // application data, not handled by the engine (rule S6)
+    MESSAGE_SHARDS,  // the shards that the sender owns and wants (rule N0)
     MESSAGE_CLAIM,   // the sender wants to lead (rule L2)
     MESSAGE_BEAT,    // the leader's heartbeat (rule L3)
     MESSAGE_RELEASE, // the sender gives up its lease or claim, or answers the leader
@@ -76,6 +77,20 @@ struct lease_fields {
     uint32_t next_ms;
     struct name asked;  // an overdue member that is asked to respond; may be empty (rule H5)
     struct name deputy; // in a heartbeat: the backup leader, which takes over first; may be empty
+};
+
+// A layout up to SHARDS_MAX is the number of shards, and a higher one is a hash of their names.
+enum { SHARDS_MAX = 1024, SHARD_BITMAP_MAX = SHARDS_MAX / 8 };
+
+struct shard_bitmap {
+    const uint8_t *bytes; // shard s is bit s % 8 of byte s / 8
+    size_t len;           // at most SHARD_BITMAP_MAX
+};
+
+// Fields that only `shards` has. It also uses `seq` and `for_ms` of struct lease_fields.
+struct shard_fields {
+    int64_t layout;
+    struct shard_bitmap owns, wants;
 };
 
 struct history {
@@ -175,6 +190,7 @@ struct message {
     // status messages and member lists carry the highest epoch that the sender knows.
     int64_t epoch;
     struct lease_fields lease; // set only in lease messages
+    struct shard_fields shards;
 #endif
 };
 

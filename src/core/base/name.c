@@ -23,9 +23,7 @@ int name_compare(struct name a, struct name b)
 
 uint64_t hash_mix(uint64_t bits)
 {
-    bits = (bits ^ bits >> 33) * UINT64_C(0xff51afd7ed558ccd);
-    bits = (bits ^ bits >> 33) * UINT64_C(0xc4ceb9fe1a85ec53);
-    return bits ^ bits >> 33;
+    return murmur_mix(bits);
 }
 
 uint64_t name_hash(struct name name)

@@ -2,6 +2,7 @@
 // Feeds inputs to a group's election engine, and carries out the actions ("effects") that the
 // engine returns.
 #include "driver.h"
+#include "group_shards.h"
 #include "lib/link/packet.h"
 
 #include <errno.h>
@@ -121,6 +122,7 @@ static void cache_event(struct actor *actor, const struct event *event)
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
     case EVENT_SEND_ONLY:
+    case EVENT_SHARDS:
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;
@@ -148,6 +150,10 @@ static bool is_introduced(const struct actor *actor, struct name node)
 
 static void emit_event(struct actor *actor, const struct event *event)
 {
+    if (event->type == EVENT_SHARDS) {
+        group_shards_emit(actor, event->shards);
+        return;
+    }
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
     actor->is_unacked &= event->type != EVENT_TAG;
     cache_event(actor, event);
@@ -220,6 +226,8 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
         actor->beacon = (struct send_window){now_ns, clock_boottime_ns()};
     } else if (is_renewal) {
         actor->renewal = (struct send_window){now_ns, clock_boottime_ns()};
+    } else if (message->type == MESSAGE_SHARDS) {
+        group_shards_note_send(actor, now_ns);
     }
     int error = link->ops->send(link->transport, channel, packet, len);
     if (error != 0) {
@@ -228,6 +236,8 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
     }
     if (is_renewal && !link->ops->proves && !is_refusal(error)) {
         actor->accepted_ns = now_ns;
+    } else if (message->type == MESSAGE_SHARDS && !link->ops->proves && !is_refusal(error)) {
+        actor->shards->accepted_ns = now_ns;
     }
 }
 
@@ -292,6 +302,7 @@ void driver_publish_roles(struct actor *actor)
         bool is_over = (actor->given_up & 1U << i) != 0;
         atomic_store_explicit(&actor->until_ns[i], is_over ? 0 : until_ns[i], memory_order_relaxed);
     }
+    group_shards_publish(actor);
 }
 
 enum { INITIAL_CAPACITY = 4 };
@@ -366,6 +377,13 @@ static void step_with(struct actor *actor, const struct input *input,
         actor->accepted_ns = 0;
         step_once(actor, &ack, NULL);
     }
+    if (actor->shards != NULL && actor->shards->accepted_ns != 0) {
+        const struct input sent = {.type = INPUT_SHARDS_SENT,
+                                   .now_ns = input->now_ns,
+                                   .sent_ns = actor->shards->accepted_ns};
+        actor->shards->accepted_ns = 0;
+        step_with(actor, &sent, NULL);
+    }
 }
 
 // Passes the link's latest acknowledgement to the engine, with the time of its arrival, unless the
@@ -379,6 +397,7 @@ static void deliver_ack(struct actor *actor, int64_t now_ns)
         actor->acknowledged_ns = link->acked_ns;
         ack.sent_ns = send_window_correct(actor->beacon, link->acked_ns);
         ack.sent_ns = send_window_correct(actor->renewal, ack.sent_ns);
+        ack.sent_ns = group_shards_correct_ack(actor, ack.sent_ns);
         ack.now_ns = link->ack_received_ns < now_ns ? link->ack_received_ns : now_ns;
         actor->engine_acked_ns = ack.sent_ns;
         step_with(actor, &ack, NULL);

@@ -119,6 +119,9 @@ static const char *const event_names[] = {
     [ACTOR_EVENT_STOPPING] = "stopping",
     [ACTOR_EVENT_TRANSPORT_UP] = "transport-up",
     [ACTOR_EVENT_TRANSPORT_DOWN] = "transport-down",
+    [ACTOR_EVENT_SHARD] = "shard",
+    [ACTOR_EVENT_UNSHARD] = "unshard",
+    [ACTOR_EVENT_SHARDS] = "shards",
 };
 _Static_assert(sizeof event_names / sizeof *event_names <= 64,
                "every event type must fit into the 64 bits of event_field.events");

@@ -121,6 +121,8 @@ static enum actor_event_type public_type(enum event_type type)
         return ACTOR_EVENT_SETTLED;
     case EVENT_ROSTER:
         return ACTOR_EVENT_ROSTER;
+    case EVENT_SHARDS:
+        return ACTOR_EVENT_SHARDS;
     case EVENT_STEADY:
         return ACTOR_EVENT_STEADY;
     case EVENT_UNSTEADY:
@@ -242,7 +244,10 @@ enum actor_log_level events_level(enum note note)
 {
     switch (note) {
     case NOTE_LACKS_LEASE:
+    case NOTE_SHARD_LAYOUT:
+    case NOTE_SHARD_TABLE_FULL:
         return ACTOR_LOG_ERROR;
+    case NOTE_SHARD_CONFLICT:
     case NOTE_SUSPENDED:
     case NOTE_NO_ACK:
     case NOTE_VIEW_TOO_LONG:

@@ -197,6 +197,7 @@ static void record_event(const struct recording *recording, const struct event *
     case EVENT_GOOD_NODE:
     case EVENT_RECOVER:
     case EVENT_SEND_ONLY: // skipped: NOTE_SEND_ONLY records the same fact in more detail
+    case EVENT_SHARDS:
     case EVENT_ROSTER:
     case EVENT_STOPPING:
         break;

@@ -2,6 +2,7 @@
 // The lifecycle of a group: the application's requests, opening and closing.
 #include "group.h"
 #include "driver.h"
+#include "group_shards.h"
 #include "receive.h"
 #include "sealed.h"
 
@@ -71,6 +72,24 @@ static void step_first(struct actor *actor)
     }
 }
 
+static struct shard_setup shard_setup_of(const struct actor *actor)
+{
+    const struct group_shards *shards = actor->shards;
+    return (struct shard_setup){shards->layout.id, shards->layout.count, shards->has_program,
+                                actor->retains_shards};
+}
+
+static void release_shards(struct actor *actor)
+{
+    const struct shard_set released = actor->shards->released;
+    actor->shards->released = (struct shard_set){0};
+    FOR_EACH_SHARD (shard, &released) {
+        driver_step(actor, &(struct input){.type = INPUT_SHARD_RELEASE,
+                                           .now_ns = clock_boottime_ns(),
+                                           .number = shard});
+    }
+}
+
 static void run_request(struct actor *actor, enum request_type request)
 {
     const struct request_args *args = actor->args;
@@ -103,6 +122,13 @@ static void run_request(struct actor *actor, enum request_type request)
         input.type = INPUT_HAND_OVER_TURN;
         input.name = name_of(args->hand_over_to);
         break;
+    case REQUEST_SHARDS:
+        input.type = INPUT_SHARDS;
+        input.shards = shard_setup_of(actor);
+        break;
+    case REQUEST_SHARD_RELEASE:
+        release_shards(actor);
+        return;
     case REQUEST_AWAY:
         input.type = INPUT_AWAY;
         input.span_ns = args->away_ns;
@@ -199,6 +225,7 @@ static void leave_channels(struct actor *actor)
 static void free_memory(struct actor *actor)
 {
     free(actor->engine);
+    free(actor->shards);
     guard_free(actor->guard);
     recorder_free(actor->recorder);
     explain_free(&actor->explain);

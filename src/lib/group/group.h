@@ -28,6 +28,8 @@ enum request_type {
     REQUEST_DISABLE,
     REQUEST_PARAMS,
     REQUEST_HAND_OVER,
+    REQUEST_SHARDS,
+    REQUEST_SHARD_RELEASE,
     REQUEST_AWAY,
     REQUEST_DRAINED,
     REQUEST_MOVE,
@@ -104,6 +106,7 @@ struct actor {
     // Set by actor_retain_lease(): after stepping down as leader, this node keeps its lease until
     // the application has stopped its work (PROTOCOL.md L7).
     bool retains_lease;
+    bool retains_shards; // likewise, set by actor_retain_shards()
     // Set by actor_suspend_preempt(): this node does not ask to take over (PROTOCOL.md L10).
     bool withholds_offers;
     // The wall clock minus CLOCK_BOOTTIME, as last passed to the engine (PROTOCOL.md L8).
@@ -138,6 +141,7 @@ struct actor {
     // This node's rank among the members and the number of members, as last reported in events.
     uint32_t index, total;
     struct peer_events peer_events;
+    _Atomic(struct group_shards *) shards; // NULL until actor_set_shards()
     uint64_t beacons_sent, beacons_received;
     struct drop_stats *drops; // counters of dropped packets; NULL until the first drop
 };

@@ -240,7 +240,8 @@ static bool is_fresh(struct actor *actor, const struct guard_time *time,
         .bytes = received->packet,
         .len = received->len,
         .is_view = received->is_view,
-        .is_urgent = m->type == MESSAGE_PING || message_is_lease_type(m->type),
+        .is_urgent =
+            m->type == MESSAGE_PING || m->type == MESSAGE_SHARDS || message_is_lease_type(m->type),
         .sender = sender_of(m, header),
     };
     enum guard_verdict verdict = guard_receive(actor->guard, time, header, &packet);
@@ -248,6 +249,9 @@ static bool is_fresh(struct actor *actor, const struct guard_time *time,
         log_clock(actor, time, header);
     } else if (verdict == GUARD_ACCEPT && header->is_legacy && !name_is_none(packet.sender)) {
         peers_set_legacy(&actor->link->peers, packet.sender, true);
+    } else if (verdict == GUARD_DEFER && m->type == MESSAGE_SHARDS && actor->shards != NULL &&
+               guard_is_verifying(actor->guard, header->incarnation)) {
+        driver_step(actor, &(struct input){.type = INPUT_SHARDS_MISSED, .now_ns = time->now_ns});
     }
     return is_accepted(actor, verdict);
 }

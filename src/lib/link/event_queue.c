@@ -83,7 +83,16 @@ static struct queued_event *copy_event(const struct actor_event *original)
 
 // The kind of state that an event begins, renews or ends, such as being the leader or holding a
 // lock. After a queue overflow, the remaining events of each kind must still form a valid sequence.
-enum role { ROLE_NONE, ROLE_LINK, ROLE_TURN, ROLE_STEADY, ROLE_INDEX, ROLE_LOCK, ROLE_FATAL };
+enum role {
+    ROLE_NONE,
+    ROLE_LINK,
+    ROLE_TURN,
+    ROLE_STEADY,
+    ROLE_INDEX,
+    ROLE_LOCK,
+    ROLE_SHARD,
+    ROLE_FATAL
+};
 enum phase { BEGINS, CONTINUES, ENDS };
 
 struct transition {
@@ -117,9 +126,14 @@ static struct transition transition_of(const struct queued_event *item)
         return (struct transition){ROLE_LOCK, CONTINUES};
     case ACTOR_EVENT_UNLOCK:
         return (struct transition){ROLE_LOCK, ENDS};
+    case ACTOR_EVENT_SHARD:
+        return (struct transition){ROLE_SHARD, BEGINS};
+    case ACTOR_EVENT_UNSHARD:
+        return (struct transition){ROLE_SHARD, ENDS};
     case ACTOR_EVENT_NAME_TAKEN:
     case ACTOR_EVENT_STRICT_FAILED:
         return (struct transition){ROLE_FATAL, ENDS};
+    case ACTOR_EVENT_SHARDS:
     case ACTOR_EVENT_SETUP:
     case ACTOR_EVENT_PING:
     case ACTOR_EVENT_SLOT:
@@ -166,12 +180,13 @@ static bool is_same(const char *a, const char *b)
     return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
 }
 
-// Whether the event concerns `role` in the same group as `other` and, for a lock, the same lock.
+// Whether the event concerns `role` in the same group as `other` and the same lock or shard.
 static bool concerns(const struct queued_event *item, enum role role,
                      const struct queued_event *other)
 {
     return transition_of(item).role == role && is_same(item->event.group, other->event.group) &&
-           (role != ROLE_LOCK || is_same(item->event.object, other->event.object));
+           (role != ROLE_LOCK || is_same(item->event.object, other->event.object)) &&
+           (role != ROLE_SHARD || item->event.shard_number == other->event.shard_number);
 }
 
 // Tries to shorten the queue by combining `item` with the next event about the same state, such as
@@ -194,7 +209,8 @@ static bool compact(struct event_queue *queue, struct queued_event *item)
         drop(queue, next);
         return true;
     }
-    if (transition.phase == BEGINS && then == ENDS) {
+    // The end of a shard stays, because the application may have to release the shard.
+    if (transition.phase == BEGINS && then == ENDS && transition.role != ROLE_SHARD) {
         drop(queue, next);
     }
     drop(queue, item);

@@ -335,6 +335,16 @@ void guard_note_departure(struct replay_guard *guard, struct name name)
     count_crowd(guard);
 }
 
+bool guard_is_verifying(const struct replay_guard *guard, uint64_t incarnation)
+{
+    for (size_t i = 0; i < guard->count; i++) {
+        if (guard->senders[i].incarnation == incarnation) {
+            return !guard->senders[i].is_verified && !guard->senders[i].is_retired;
+        }
+    }
+    return false;
+}
+
 bool guard_is_crowded(const struct replay_guard *guard)
 {
     return guard->crowd >= CROWD;

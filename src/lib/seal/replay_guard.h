@@ -83,6 +83,10 @@ void guard_check(struct replay_guard *guard, const struct guard_time *time, stru
 // are still accepted, so a forged report of its departure does no harm.
 void guard_note_departure(struct replay_guard *guard, struct name name);
 
+// Whether the process is unverified, and has neither failed a challenge nor been replaced. Replays
+// therefore keep this true only for the duration of one challenge.
+bool guard_is_verifying(const struct replay_guard *guard, uint64_t incarnation);
+
 // Whether the group has so many processes that its handshakes are slowed down (PROTOCOL.md M5).
 bool guard_is_crowded(const struct replay_guard *guard);
 

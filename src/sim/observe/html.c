@@ -118,6 +118,7 @@ static json_t *details_of(const struct html *html, const struct world_event *wor
     case EVENT_SETTLED:
         return json_pack("{s:I, s:I}", "index", (json_int_t)event->index, "total",
                          (json_int_t)event->roster.count);
+    case EVENT_SHARDS:
     case EVENT_STOPPING:
     case EVENT_NAME_TAKEN:
         return json_object();

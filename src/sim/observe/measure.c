@@ -141,7 +141,8 @@ static uint64_t message_bytes(const struct message *m)
     case MESSAGE_WAIT:
         return bytes + node + lease_bytes(m);
     case MESSAGE_TELL:
-        break; // the engine never sends this message type, so it has no size here
+    case MESSAGE_SHARDS:
+        break; // measured runs have neither, so they have no size here
     }
     return 0;
 }
@@ -298,6 +299,7 @@ static void on_event(struct measure *m, const struct world_event *world_event)
     case EVENT_SEND_ONLY:
     case EVENT_ROSTER:
     case EVENT_STEADY_PING:
+    case EVENT_SHARDS:
     case EVENT_STOPPING:
     case EVENT_NAME_TAKEN:
         break;

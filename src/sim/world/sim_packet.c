@@ -66,9 +66,16 @@ static void copy_members(struct sim_packet *packet, char **at)
     members->away_s = packet->away_s = copy_numbers(members->away_s, members->count);
 }
 
+static void copy_bitmap(struct shard_bitmap *bitmap, char **at)
+{
+    const struct name bytes = {(const char *)bitmap->bytes, bitmap->len};
+    bitmap->bytes = (const uint8_t *)copy_name(at, bytes).text;
+}
+
 struct sim_packet *sim_packet_new(const struct message *m)
 {
-    struct sim_packet *packet = xcalloc(1, sizeof *packet + names_len(m) + m->data_len);
+    struct sim_packet *packet = xcalloc(1, sizeof *packet + names_len(m) + m->data_len +
+                                               m->shards.owns.len + m->shards.wants.len);
     char *at = packet->names;
     packet->references = 1;
     packet->type = INPUT_MESSAGE;
@@ -82,6 +89,8 @@ struct sim_packet *sim_packet_new(const struct message *m)
         packet->message.history.names[i] = copy_name(&at, m->history.names[i]);
     }
     copy_members(packet, &at);
+    copy_bitmap(&packet->message.shards.owns, &at);
+    copy_bitmap(&packet->message.shards.wants, &at);
     if (m->data_len > 0) {
         packet->message.data = memcpy(at, m->data, m->data_len);
     }

@@ -40,6 +40,11 @@ int64_t world_time_of(const struct world *w, int node, int64_t ns)
     return world_ns(&w->nodes[node], ns);
 }
 
+int64_t world_local_ns(const struct world *w, int node)
+{
+    return local_ns(&w->nodes[node], w->now_ns);
+}
+
 // --- Steps -------------------------------------------------------------------------------------
 
 static void arm_timer(struct world *w, int index)
@@ -80,6 +85,9 @@ static void deliver_ack(struct world *w, int index, int64_t sent_ns)
 // keepalive period.
 static void acknowledge(struct world *w, int index, bool is_requested)
 {
+    if (w->config.manual_acks) {
+        return;
+    }
     if (w->config.links > 0) {
         if (is_requested) {
             sim_bond_send(w, index, NULL);
@@ -306,6 +314,11 @@ void world_set_value(struct world *w, int index, int value)
 void world_set_preference(struct world *w, int index, struct preference preference)
 {
     w->nodes[index].preference = preference;
+}
+
+void world_set_skew(struct world *w, int index, int ppm)
+{
+    w->nodes[index].skew_ppm = ppm;
 }
 
 void world_set_initial_params(struct world *w, int index, const struct params *params)
@@ -750,6 +763,11 @@ int64_t world_steady_until_ns(const struct world *w, int node)
 uint64_t world_deliveries(const struct world *w)
 {
     return w->deliveries;
+}
+
+struct engine *world_engine(struct world *w, int node)
+{
+    return w->nodes[node].engine;
 }
 
 struct prng *world_prng(struct world *w)

@@ -91,7 +91,8 @@ struct world_config {
     int links;
     // bit mask of the links that acknowledge packets, as a broker does
     unsigned acknowledging_links;
-    bool echoes; // senders receive their own messages
+    bool manual_acks; // acknowledgements come only from world_input()
+    bool echoes;      // senders receive their own messages
     struct presence_model hints;
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // when a node may take over from a leader that is gone (rule H2)
@@ -147,6 +148,8 @@ void world_set_partition(struct world *world, int node, int partition);
 void world_set_value(struct world *world, int node, int value);
 // Sets the node's leadership preference, which applies from its next start (rule S3).
 void world_set_preference(struct world *world, int node, struct preference preference);
+void world_set_skew(struct world *world, int node,
+                    int ppm); // its clock's rate error, before it starts
 // Sets the node's initial parameters, which apply at its next start (rule V1).
 void world_set_initial_params(struct world *world, int node, const struct params *params);
 void world_enable(struct world *world, int node, bool enabled);
@@ -191,10 +194,12 @@ struct preference world_preference(const struct world *world, int node);
 int64_t world_tagged_until_ns(const struct world *world, int node);
 // Returns when the node's lease as steady leader ends, or 0 if it has none.
 int64_t world_steady_until_ns(const struct world *world, int node);
+int64_t world_local_ns(const struct world *world, int node); // the node's own clock now
 // Converts a time on the node's own, drifting clock to simulation time.
 int64_t world_time_of(const struct world *world, int node, int64_t local_ns);
 // Returns the number of message deliveries so far, counting each receiver of a message.
 uint64_t world_deliveries(const struct world *world);
+struct engine *world_engine(struct world *world, int node); // NULL while the node is not running
 struct prng *world_prng(struct world *world);
 
 // Parses the name of a takeover mode (rule H2). Returns false if the name is unknown.
