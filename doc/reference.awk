@@ -25,7 +25,7 @@ BEGIN {
     print ".nh"
     print ".TH LIBASYNCACTOR 3 \"\" \"libasyncactor " version "\""
     print ".SH NAME\nlibasyncactor \\- leader election, membership and replicated objects"
-    print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.B #include <asyncactor/strict.h>"
+    print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.B #include <asyncactor/sharding.h>\n.B #include <asyncactor/strict.h>"
     print ".B #include <asyncactor/transport.h>\n.PP"
     print ".B cc program.c $(pkg\\-config \\-\\-cflags \\-\\-libs asyncactor)\n.fi\n.SH DESCRIPTION"
 }

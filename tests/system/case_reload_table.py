@@ -227,6 +227,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "preempt": plain("true", "perhaps"),
     "preempt-delay": plain("5", "-1"),
     "away": plain("5", "-1"),
+    "shards": plain("4", "0"),
     "value": plain("9", quoted("{"), effect=shows("value", value=9)),
     "strict": lambda world: Row(
         quoted(world.dir / "a.db"), missing(world), emits("strict-ready"), {"strict-expect": "1", "election": "2"}

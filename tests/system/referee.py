@@ -29,6 +29,9 @@ KEYS = {
     "steady": "until",
     "unsteady": "reason",
     "steady-ping": "leader",
+    "shard": "shard shard_number epoch until",
+    "unshard": "shard shard_number epoch reason",
+    "shards": "owned until",
     "lost": "count",
 }
 REASONS = {

@@ -14,6 +14,7 @@ struct args {
     bool waits, abandons_others, deletes; // --wait, --lose-quorum and --delete
     const char *level;                    // read consistency; NULL: not given
     const char *config;                   // the configuration file; NULL: not given
+    const char *shards;                   // a count or names; NULL: not given
     const char *lock;                     // the lock's name
     double timeout_s, ttl_s;              // 0: not given
     int64_t grace_ns;                     // negative: not given

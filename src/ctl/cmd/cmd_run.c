@@ -2,6 +2,7 @@
 // Implements `actorctl run`, `actorctl lock` and `actorctl is-leader`.
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner.h"
+#include "ctl/shards/shard_runner.h"
 #include "handlers.h"
 #include "os/clock.h"
 #include "rest.h"
@@ -29,6 +30,21 @@ static bool is_local(const struct agent *agent)
     return true;
 }
 
+static int run_for_shards(const struct agent *agent, const struct args *args,
+                          const struct run_settings *settings)
+{
+    struct shard_layout layout;
+    const char *problem = shard_layout_parse(&layout, args->shards);
+    if (problem != NULL) {
+        return fail(STATUS_USAGE, "--shards: %s", problem);
+    }
+    if (args->is_turn || args->never_waits || args->timeout_s > 0) {
+        return fail(STATUS_USAGE,
+                    "--shards cannot be combined with --turn, --no-wait or --timeout");
+    }
+    return run_shards(agent, settings, &layout, args->shards);
+}
+
 int cmd_run(const struct agent *agent, const struct args *args)
 {
     double timeout_s =
@@ -42,7 +58,11 @@ int cmd_run(const struct agent *agent, const struct args *args)
                                           .timeout_ns = ns_of(timeout_s),
                                           .never_waits = args->never_waits,
                                           .task = task_from_command(args->arguments)};
-    return is_local(agent) ? run_task(agent, &settings) : STATUS_USAGE;
+    if (!is_local(agent)) {
+        return STATUS_USAGE;
+    }
+    return args->shards != NULL ? run_for_shards(agent, args, &settings)
+                                : run_task(agent, &settings);
 }
 
 // Returns how many seconds to wait for the lock, or 0 to wait indefinitely.

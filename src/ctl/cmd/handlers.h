@@ -20,6 +20,8 @@ command_fn cmd_value, cmd_enable, cmd_disable, cmd_drain, cmd_handover, cmd_epoc
 command_fn cmd_why, cmd_record, cmd_decode;
 // Defined in cmd_run.c.
 command_fn cmd_run, cmd_lock, cmd_is_leader;
+// Defined in ../shards/cmd_shards.c.
+command_fn cmd_shards, cmd_shard_of;
 // Defined in cmd_strict.c.
 command_fn cmd_call, cmd_read, cmd_strict;
 // Defined in cmd_handover.c, cmd_reload.c and cmd_keygen.c.

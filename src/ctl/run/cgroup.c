@@ -45,13 +45,21 @@ static bool find_current(char path[PATH_BYTES])
 
 void cgroup_create(struct cgroup *cgroup)
 {
-    char mount_point[PATH_BYTES], current[PATH_BYTES];
+    cgroup_create_numbered(cgroup, 0);
+}
+
+void cgroup_create_numbered(struct cgroup *cgroup, unsigned number)
+{
+    char mount_point[PATH_BYTES], current[PATH_BYTES], suffix[16] = "";
     cgroup->fd = -1;
     if (!find_mount(mount_point) || !find_current(current)) {
         return;
     }
-    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s" NAME_PREFIX "%d", mount_point,
-                       strcmp(current, "/") != 0 ? current : "", (int)getpid());
+    if (number > 0) {
+        snprintf(suffix, sizeof suffix, ".%u", number);
+    }
+    int len = snprintf(cgroup->path, sizeof cgroup->path, "%s%s" NAME_PREFIX "%d%s", mount_point,
+                       strcmp(current, "/") != 0 ? current : "", (int)getpid(), suffix);
     if (len < (int)sizeof cgroup->path && mkdir(cgroup->path, 0755) == 0) {
         cgroup->fd = open(cgroup->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }

@@ -14,6 +14,8 @@ struct cgroup {
 // Creates a child of this process's cgroup. `fd` is -1 if cgroups are unavailable or the user lacks
 // permission.
 void cgroup_create(struct cgroup *cgroup);
+// For a process with several cgroups, each with another `number` above 0.
+void cgroup_create_numbered(struct cgroup *cgroup, unsigned number);
 
 // Moves this process into the cgroup. Does nothing without a cgroup.
 void cgroup_enter(const struct cgroup *cgroup);

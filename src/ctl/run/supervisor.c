@@ -380,6 +380,9 @@ bool supervisor_start(struct supervisor *supervisor, const struct task *task, st
     supervisor->pid = fork();
     if (supervisor->pid == 0) {
         close(ends[0]);
+        if (task->detach != NULL) {
+            task->detach(task->detach_context);
+        }
         supervise(ends[1], task, cgroup);
     }
     close(ends[1]);

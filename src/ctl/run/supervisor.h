@@ -48,8 +48,8 @@ struct supervisor {
     int fd; // socket to the supervisor process; end of file means that the process has ended
 };
 
-// Forks the supervisor, which inherits all descriptors: call this before opening others. Returns
-// false, with errno, on failure.
+// Forks the supervisor, which inherits all descriptors: call this before opening others, or close
+// them in the task's detach(). Returns false, with errno, on failure.
 bool supervisor_start(struct supervisor *supervisor, const struct task *task,
                       struct cgroup *cgroup);
 

@@ -25,6 +25,9 @@ struct task {
     // if no cleanup is needed.
     void (*clean_up)(const void *context);
     const void *context;
+    // Runs in the supervisor right after it is forked, to undo what it has inherited. May be NULL.
+    void (*detach)(const void *detach_context);
+    const void *detach_context;
     struct role_view *view; // kept up to date by the runner; NULL: none
     // Only the task's own process gets SIGTERM, and stops its descendants in an order of its own.
     bool stops_descendants;

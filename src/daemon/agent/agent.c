@@ -105,7 +105,8 @@ void agent_group_retain_lease(struct agent_group *group)
 
 bool agent_group_must_stop_first(const struct agent_group *group)
 {
-    return group->is_stopping || (group->retains_lease && group->is_steady);
+    return group->is_stopping || group->held_shards > 0 ||
+           (group->retains_lease && group->is_steady);
 }
 
 bool agent_group_has_turn(const struct agent_group *group)

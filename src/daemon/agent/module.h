@@ -41,6 +41,7 @@ struct agent_group {
     bool is_stopping;   // the leadership has ended, but the lease is not released yet
     bool is_departing;  // the agent is stopping, and waits for a successor to confirm
     bool wants_drain;   // the operator's request to leave the group waits for the lease's release
+    int held_shards;    // shards on which work runs here, or has yet to stop
 };
 
 // The result of a reload.
@@ -83,6 +84,7 @@ struct agent {
     struct holds *holds;
     struct hooks *hooks;
     struct monitor *monitor;
+    struct shard_holder *shard_holder;
     int closing_members; // Raft members that are still closing, and still lock their stores
     bool joins_later;    // a reload is waiting until `closing_members` is 0
     struct actor_link *link;
@@ -155,6 +157,7 @@ extern const struct module homeassistant_module;   // Home Assistant's discovery
 extern const struct module systemd_module;         // sends notifications to systemd
 extern const struct module holds_module;           // orders addresses, runners and hooks
 extern const struct module hooks_module;           // hook programs and HTTP receivers
+extern const struct module shard_holder_module;    // releases shards once their work has stopped
 extern const struct module health_module;          // health checks
 extern const struct module ranking_module;         // optional health checks, and --preempt-delay
 extern const struct module runners_module;         // follows commands that run on the leader

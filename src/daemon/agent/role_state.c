@@ -37,6 +37,10 @@ enum event_subject event_subject_of(enum actor_event_type type)
     case ACTOR_EVENT_LINK_UP:
     case ACTOR_EVENT_LINK_DOWN:
         return SUBJECT_LINK;
+    case ACTOR_EVENT_SHARD:
+    case ACTOR_EVENT_UNSHARD:
+        return SUBJECT_SHARD;
+    case ACTOR_EVENT_SHARDS:
     case ACTOR_EVENT_SETUP:
     case ACTOR_EVENT_PING:
     case ACTOR_EVENT_SLOT:
@@ -70,12 +74,14 @@ enum event_subject event_subject_of(enum actor_event_type type)
 bool event_begins_state(enum actor_event_type type)
 {
     return type != ACTOR_EVENT_UNTAG && type != ACTOR_EVENT_DETAG && type != ACTOR_EVENT_UNSTEADY &&
-           type != ACTOR_EVENT_SETTLING && type != ACTOR_EVENT_LINK_DOWN;
+           type != ACTOR_EVENT_SETTLING && type != ACTOR_EVENT_UNSHARD &&
+           type != ACTOR_EVENT_LINK_DOWN;
 }
 
 bool event_is_renewal(const struct actor_event *event)
 {
-    return (event->type == ACTOR_EVENT_LOCK && strcmp(event->reason, "renewed") == 0) ||
+    return event->type == ACTOR_EVENT_SHARDS ||
+           (event->type == ACTOR_EVENT_LOCK && strcmp(event->reason, "renewed") == 0) ||
            (event->type == ACTOR_EVENT_RENEW && event->reason != NULL);
 }
 

@@ -15,6 +15,7 @@ enum event_subject {
     SUBJECT_INDEX,  // this node's index among the members: settled and settling events
     ROLE_COUNT,
     SUBJECT_LINK = ROLE_COUNT, // whether this node is connected: link-up and link-down events
+    SUBJECT_SHARD,             // whether this node owns one shard: its shard and unshard events
     SUBJECT_OTHER,             // an event such as `ping`, superseded only by one of its type
     SUBJECT_NONE,              // an event such as `join`, which is never superseded
 };
@@ -23,8 +24,8 @@ enum event_subject event_subject_of(enum actor_event_type type);
 // Whether the event reports the start of a state, such as leadership, and not its end.
 bool event_begins_state(enum actor_event_type type);
 
-// Whether the event only extends the expiry time of a lock or of the turn. Such events are
-// frequent.
+// Whether the event only extends the expiry time of a lock, of shards or of the turn. Such events
+// are frequent.
 bool event_is_renewal(const struct actor_event *event);
 
 struct role_state {

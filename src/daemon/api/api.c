@@ -7,6 +7,7 @@
 #include "metrics.h"
 #include "registration.h"
 #include "reload_route.h"
+#include "shard_route.h"
 #include "strict_routes.h"
 
 #include "daemon/agent/agent.h"
@@ -434,6 +435,12 @@ static void put_resources(void *context, const struct request *request, struct r
     control(context, request, registration_resources, response);
 }
 
+static void serve_shards(void *context, const struct request *request, struct response *response)
+{
+    const char *name = request_query(request, "group");
+    shard_route_serve(find_group(context, name, response), request, response);
+}
+
 static void put_obstacle(void *context, const struct request *request, struct response *response)
 {
     control(context, request, registration_obstacle, response);
@@ -490,6 +497,8 @@ static const struct route routes[] = {
     {"POST", "/v1/groups/*/call", post_call},
     {"GET", "/v1/groups/*/lock", get_lock},
     {"GET", "/v1/events", get_events},
+    {"GET", "/v1/shard-runner", serve_shards},
+    {"PUT", "/v1/shard-runner", serve_shards},
     {"POST", "/v1/decode", post_decode},
     {"GET", "/v1/reload", get_reload},
     {"POST", "/v1/reload", post_reload},
@@ -522,7 +531,8 @@ static bool renews_lease(const struct api_state *state, const struct agent_group
     if (event->type == ACTOR_EVENT_STEADY) {
         return !group->state.steady.has_changed && event->epoch == state->own_epoch;
     }
-    return event->type == ACTOR_EVENT_RENEW && event->term != 0;
+    return event->type == ACTOR_EVENT_SHARDS ||
+           (event->type == ACTOR_EVENT_RENEW && event->term != 0);
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
@@ -538,7 +548,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (is_renewal) {
         event_stream_publish_transient(api->events, event->group, json);
     } else {
-        event_stream_publish(api->events, event->group, json);
+        (event->shard != NULL ? event_stream_publish_in_burst
+                              : event_stream_publish)(api->events, event->group, json);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/failover/runners.h"
+#include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
@@ -209,6 +210,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "runners", json_integer(runners_count(group)));
     json_object_set_new(object, "standbys", runners_of_members(group));
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
+    json_object_set_new(object, "shards", shard_holder_json(group));
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
     copy_keys(parameters, state->setup, setup_keys);

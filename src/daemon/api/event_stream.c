@@ -102,18 +102,28 @@ static void write_event(const struct event_stream *events, struct stream *stream
     }
 }
 
-void event_stream_publish(struct event_stream *events, const char *group, const char *json)
+static void publish_to(struct event_stream *events, int places, const char *group, const char *json)
 {
     struct entry *entry = &events->entries[events->count % EVENT_STREAM_EVENTS_MAX];
     free(entry->json);
     entry->json = strdup(json);
     snprintf(entry->group, sizeof entry->group, "%s", group);
-    for (int i = 0; i < PLACES; i++) {
+    for (int i = 0; i < places; i++) {
         if (wants(&events->readers[i], group)) {
             write_event(events, events->readers[i].stream, events->count, json);
         }
     }
     events->count++;
+}
+
+void event_stream_publish(struct event_stream *events, const char *group, const char *json)
+{
+    publish_to(events, PLACES, group, json);
+}
+
+void event_stream_publish_in_burst(struct event_stream *events, const char *group, const char *json)
+{
+    publish_to(events, EVENT_STREAM_READERS_MAX, group, json);
 }
 
 void event_stream_send_to(struct stream *stream, const char *json)

@@ -37,6 +37,9 @@ void event_stream_close(struct event_stream *events);
 
 // Sends an event (a JSON object) to the group's readers and stores it in the history.
 void event_stream_publish(struct event_stream *events, const char *group, const char *json);
+// Like event_stream_publish(), but leaves out the runners, whose streams must not overflow.
+void event_stream_publish_in_burst(struct event_stream *events, const char *group,
+                                   const char *json);
 // Like event_stream_publish(), but does not store the event.
 void event_stream_publish_transient(struct event_stream *events, const char *group,
                                     const char *json);

@@ -16,7 +16,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_TRANSPORT_DOWN < HOOK_EVENT_VERDICT,
+_Static_assert(ACTOR_EVENT_SHARDS < HOOK_EVENT_VERDICT,
                "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
@@ -44,10 +44,11 @@ static const char *event_name(int type)
     return strcmp(name, "?") != 0 ? name : NULL;
 }
 
-// Returns the next event type. Skips `stopping`, which is not available to hooks.
+// Returns the next event type. Skips `stopping` and `shards`, which are not available to hooks.
 static int next_event(int type)
 {
-    int next = type + 1 == ACTOR_EVENT_STOPPING ? type + 2 : type + 1;
+    int next =
+        type + 1 == ACTOR_EVENT_STOPPING || type + 1 == ACTOR_EVENT_SHARDS ? type + 2 : type + 1;
     return next < (int)HOOK_EVENT_VERDICT && event_name(next) == NULL ? (int)HOOK_EVENT_VERDICT
                                                                       : next;
 }

@@ -253,6 +253,15 @@ const struct option_def options_table[] = {
      .default_value = "0",
      .field = GROUP_FIELD(value),
      .set_value = option_set_value},
+    {.name = "shards",
+     .type = TEXT,
+     .is_per_group = true,
+     .argument = "COUNT|NAME,...",
+     .help =
+         "divide 1 to 1024 shards among the nodes, for the hooks on shard and unshard; the same "
+         "on all nodes; not needed for actorctl run --shards",
+     .field = GROUP_FIELD(shards),
+     .set_value = option_check_shards},
     {.name = "strict",
      .type = TEXT,
      .is_per_group = true,

@@ -300,6 +300,16 @@ static bool shares_output_file(const struct settings *settings, const struct gro
 }
 
 // Checks combinations of settings that are individually valid.
+static bool uses_serf(const struct settings *settings)
+{
+    const char *url = raw_values_text(settings->raw_values, "transport");
+    bool uses = url != NULL && strncmp(url, "serf:", 5) == 0;
+    for (int i = 0; i < settings->added_link_count; i++) {
+        uses |= strncmp(settings->added_links[i], "serf:", 5) == 0;
+    }
+    return uses;
+}
+
 static void check_groups(const struct settings *settings, struct diagnostics *diagnostics)
 {
     char where[80];
@@ -308,6 +318,12 @@ static void check_groups(const struct settings *settings, struct diagnostics *di
         snprintf(where, sizeof where, "group %s", group->name);
         if (actor_config_check(group->config) != ACTOR_OK) {
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
+        }
+        if (group->shards != NULL && (group->is_strict || uses_serf(settings))) {
+            diagnostics_add(diagnostics, where, "%s",
+                            group->is_strict
+                                ? "a strict group has no shards; use its locks, or another group"
+                                : "Serf cannot carry shards; use MQTT or UDP");
         }
         if (shares_output_file(settings, group)) {
             diagnostics_add(diagnostics, where,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "setters.h"
 
+#include "format/shard_layout.h"
 #include "redis_url.h"
 #include "spelling.h"
 #include "util/time_units.h"
@@ -97,6 +98,12 @@ const char *option_set_never(const struct option_value *value)
     value->group->never_leads = value->is_on;
     return actor_config_set_never(config, value->is_on) == ACTOR_OK ? NULL
                                                                     : actor_config_why(config);
+}
+
+const char *option_check_shards(const struct option_value *value)
+{
+    struct shard_layout layout;
+    return shard_layout_parse(&layout, value->text);
 }
 
 const char *option_set_check(const struct option_value *value)

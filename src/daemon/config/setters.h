@@ -13,6 +13,7 @@ const char *option_set_value(const struct option_value *value);
 const char *option_set_takeover(const struct option_value *value);
 const char *option_set_hook(const struct option_value *value);
 const char *option_set_never(const struct option_value *value);
+const char *option_check_shards(const struct option_value *value);
 const char *option_set_check(const struct option_value *value);
 const char *option_require_path(const struct option_value *value);
 const char *option_set_store(const struct option_value *value);

@@ -238,7 +238,8 @@ void hook_exec_begin_shutdown(struct hook_exec *exec, int64_t left_ms)
 void hook_exec_prepare_leave(struct hook_exec *exec)
 {
     hook_queue_begin_shutdown(&exec->queue);
-    if (exec->child != NULL && exec->event->type != ACTOR_EVENT_UNSTEADY) {
+    if (exec->child != NULL && exec->event->type != ACTOR_EVENT_UNSTEADY &&
+        exec->event->shard < 0) {
         child_limit(exec->child, SHUTDOWN_MS, SHUTDOWN_GRACE_MS);
     }
 }
@@ -246,6 +247,11 @@ void hook_exec_prepare_leave(struct hook_exec *exec)
 bool hook_exec_is_stopping(const struct hook_exec *exec)
 {
     return hook_queue_has_unsteady(&exec->queue, exec->event);
+}
+
+void hook_exec_mark_unshards(const struct hook_exec *exec, bool *marks)
+{
+    hook_queue_mark_unshards(&exec->queue, exec->event, marks);
 }
 
 bool hook_exec_is_busy(const struct hook_exec *exec)

@@ -41,6 +41,9 @@ void hook_exec_prepare_leave(struct hook_exec *exec);
 // Whether a hook program for the `unsteady` event (loss of leadership) is running or queued.
 bool hook_exec_is_stopping(const struct hook_exec *exec);
 
+// See hook_queue_mark_unshards().
+void hook_exec_mark_unshards(const struct hook_exec *exec, bool *marks);
+
 // Kills the running program and closes the loop handles. NULL is allowed.
 void hook_exec_free(struct hook_exec *exec);
 

@@ -2,6 +2,7 @@
 // The bounded event queue of hooks, and its rules for dropping events.
 #include "hook_queue.h"
 
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,10 +34,10 @@ static bool is_same_subject(enum actor_event_type a, enum actor_event_type b)
 }
 
 // Returns the first queued event, from `event` on, that reports on the same piece of state as
-// events of `type`, or NULL.
-static struct queued_event *find(struct queued_event *event, enum actor_event_type type)
+// events of `type` about `shard`, or NULL.
+static struct queued_event *find(struct queued_event *event, enum actor_event_type type, int shard)
 {
-    while (event != NULL && !is_same_subject(event->type, type)) {
+    while (event != NULL && (event->shard != shard || !is_same_subject(event->type, type))) {
         event = TAILQ_NEXT(event, entry);
     }
     return event;
@@ -55,7 +56,7 @@ static void drop_counted(struct hook_queue *queue, struct queued_event *event)
 // or member index whose start the hooks have already received.
 static bool try_evict(struct hook_queue *queue, struct queued_event *event)
 {
-    struct queued_event *next = find(TAILQ_NEXT(event, entry), event->type);
+    struct queued_event *next = find(TAILQ_NEXT(event, entry), event->type, event->shard);
     bool is_repeated = event->is_reassert || event->type == ACTOR_EVENT_RENEW;
     if (event_subject_of(event->type) == SUBJECT_NONE || (next != NULL && is_repeated)) {
         drop_counted(queue, event);
@@ -70,19 +71,34 @@ static bool try_evict(struct hook_queue *queue, struct queued_event *event)
     return true;
 }
 
-static void evict_one(struct hook_queue *queue)
+// An event about a shard displaces only events about that shard, which keeps the search short.
+static void evict_one(struct hook_queue *queue, int shard)
 {
     struct queued_event *event = TAILQ_FIRST(&queue->list);
-    while (event != NULL && !try_evict(queue, event)) {
+    while (event != NULL && (event->shard != shard || !try_evict(queue, event))) {
         event = TAILQ_NEXT(event, entry);
     }
 }
 
 // --- Queue operations ----------------------------------------------------------------------------
 
-static void drop_older(struct hook_queue *queue, enum actor_event_type type)
+static int shard_of(enum actor_event_type type, const char *json)
 {
-    struct queued_event *older = find(TAILQ_FIRST(&queue->list), type);
+    json_t *event = event_subject_of(type) == SUBJECT_SHARD ? json_loads(json, 0, NULL) : NULL;
+    int shard =
+        event != NULL ? (int)json_integer_value(json_object_get(event, "shard_number")) : -1;
+    json_decref(event);
+    return shard;
+}
+
+static bool outlasts_shutdown(enum actor_event_type type)
+{
+    return event_subject_of(type) < ROLE_COUNT || event_subject_of(type) == SUBJECT_SHARD;
+}
+
+static void drop_older(struct hook_queue *queue, const struct queued_event *event)
+{
+    struct queued_event *older = find(TAILQ_FIRST(&queue->list), event->type, event->shard);
     if (older != NULL) {
         drop(queue, older);
     }
@@ -92,8 +108,8 @@ bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const
                      bool is_reassert)
 {
     size_t size = strlen(json) + 1;
-    bool is_queued = is_reassert && find(TAILQ_FIRST(&queue->list), type) != NULL;
-    if (is_queued || (queue->is_shutting_down && event_subject_of(type) >= ROLE_COUNT)) {
+    bool is_queued = is_reassert && find(TAILQ_FIRST(&queue->list), type, -1) != NULL;
+    if (is_queued || (queue->is_shutting_down && !outlasts_shutdown(type))) {
         return true;
     }
     struct queued_event *event = malloc(sizeof *event + size);
@@ -101,13 +117,15 @@ bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const
         return false;
     }
     event->type = type;
+    event->shard = shard_of(type, json);
     event->is_reassert = is_reassert;
     memcpy(event->json, json, size);
     if (queue->coalesces) {
-        drop_older(queue, type);
+        drop_older(queue, event);
     }
-    if (queue->count == HOOK_QUEUE_MAX) {
-        evict_one(queue);
+    // A few events for each shard may exceed the limit, because they cannot be dropped.
+    if (queue->count >= HOOK_QUEUE_MAX) {
+        evict_one(queue, event->shard);
     }
     TAILQ_INSERT_TAIL(&queue->list, event, entry);
     queue->count++;
@@ -123,6 +141,21 @@ bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued
     return event != NULL || (current != NULL && current->type == ACTOR_EVENT_UNSTEADY);
 }
 
+void hook_queue_mark_unshards(const struct hook_queue *queue, const struct queued_event *current,
+                              bool *marks)
+{
+    const struct queued_event *event;
+    if (current != NULL && current->type == ACTOR_EVENT_UNSHARD && current->shard >= 0) {
+        marks[current->shard] = true;
+    }
+    TAILQ_FOREACH(event, &queue->list, entry)
+    {
+        if (event->type == ACTOR_EVENT_UNSHARD && event->shard >= 0) {
+            marks[event->shard] = true;
+        }
+    }
+}
+
 struct queued_event *hook_queue_pop(struct hook_queue *queue)
 {
     struct queued_event *event = TAILQ_FIRST(&queue->list);
@@ -135,7 +168,7 @@ struct queued_event *hook_queue_pop(struct hook_queue *queue)
 
 void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event)
 {
-    if (queue->coalesces && find(TAILQ_FIRST(&queue->list), event->type) != NULL) {
+    if (queue->coalesces && find(TAILQ_FIRST(&queue->list), event->type, event->shard) != NULL) {
         free(event);
         return;
     }
@@ -149,7 +182,7 @@ void hook_queue_begin_shutdown(struct hook_queue *queue)
     queue->coalesces = queue->is_shutting_down = true;
     for (; event != NULL; event = next) {
         next = TAILQ_NEXT(event, entry);
-        if (event_subject_of(event->type) >= ROLE_COUNT || find(next, event->type) != NULL) {
+        if (!outlasts_shutdown(event->type) || find(next, event->type, event->shard) != NULL) {
             drop(queue, event);
         }
     }

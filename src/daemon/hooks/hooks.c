@@ -62,16 +62,28 @@ static void reassert(struct group_hooks *group_hooks, const struct actor_event *
     }
 }
 
-int64_t hooks_stop_time_ns(const struct group_settings *settings)
+int64_t hooks_time_ns(const struct group_settings *settings, enum actor_event_type type)
 {
     int64_t sum_ns = 0, longest_ns = 0;
     for (int i = 0; i < settings->hook_count; i++) {
         const struct hook *hook = &settings->hooks[i];
         int64_t item_ns = hook->task.timeout_ns + HOOK_EXEC_GRACE_MS * NS_PER_MS;
-        sum_ns += hook_event_matches(hook->events, ACTOR_EVENT_UNSTEADY) ? item_ns : 0;
+        sum_ns += hook_event_matches(hook->events, type) ? item_ns : 0;
         longest_ns = item_ns > longest_ns ? item_ns : longest_ns;
     }
     return sum_ns > 0 ? sum_ns + longest_ns : 0;
+}
+
+int64_t hooks_stop_time_ns(const struct group_settings *settings)
+{
+    return hooks_time_ns(settings, ACTOR_EVENT_UNSTEADY);
+}
+
+void hooks_mark_unshards(const struct agent_group *group, bool *marks)
+{
+    const struct group_hooks *group_hooks = group->agent->hooks->groups[group->number];
+    hook_exec_mark_unshards(group_hooks->exec, marks);
+    webhooks_mark_unshards(group_hooks->webhooks, marks);
 }
 
 static bool is_stopping(const void *self, const struct agent_group *group)

@@ -9,6 +9,11 @@
 // including the wait for one other hook that is already running. Returns 0 if there are no such
 // hooks.
 int64_t hooks_stop_time_ns(const struct group_settings *settings);
+// The same for any event.
+int64_t hooks_time_ns(const struct group_settings *settings, enum actor_event_type type);
+
+// Sets `marks[N]` for each shard N whose hooks for the `unshard` event are running or queued.
+void hooks_mark_unshards(const struct agent_group *group, bool *marks);
 
 // Whether hooks for the `unsteady` event are running or queued.
 bool hooks_are_stopping(const struct agent_group *group);

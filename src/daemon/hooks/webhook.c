@@ -245,6 +245,15 @@ bool webhooks_are_stopping(const struct webhooks *webhooks)
     return is_any;
 }
 
+void webhooks_mark_unshards(const struct webhooks *webhooks, bool *marks)
+{
+    for (const struct receiver *item = webhooks->first; item != NULL; item = item->next) {
+        if (item->event != NULL) {
+            hook_queue_mark_unshards(&item->queue, item->event, marks);
+        }
+    }
+}
+
 void webhooks_free(struct webhooks *webhooks)
 {
     while (webhooks != NULL && webhooks->first != NULL) {

@@ -31,6 +31,8 @@ bool webhooks_are_busy(const struct webhooks *webhooks);
 // Whether a webhook has yet to acknowledge an `unsteady` event (loss of leadership). Webhooks that
 // are waiting to retry a failed request are ignored.
 bool webhooks_are_stopping(const struct webhooks *webhooks);
+// See hook_queue_mark_unshards(). A receiver that is waiting to retry does not count.
+void webhooks_mark_unshards(const struct webhooks *webhooks, bool *marks);
 
 // Cancels the requests in flight and closes the loop handles. NULL is allowed.
 void webhooks_free(struct webhooks *webhooks);

@@ -2,6 +2,7 @@
 // Publishes, renews and clears the retained topics of a group.
 #include "retained.h"
 
+#include "asyncactor/sharding.h"
 #include "daemon/agent/role_state.h"
 #include "os/clock.h"
 
@@ -24,6 +25,8 @@ void retained_init(struct retained_topics *topics, struct actor_link *link, cons
     snprintf(topics->leader_topic, TOPIC_MAX, "%s/%s/leader", prefix, group);
     snprintf(topics->roster_topic, TOPIC_MAX, "%s/%s/roster", prefix, group);
     snprintf(topics->steady_topic, TOPIC_MAX, "%s/%s/steady", prefix, group);
+    snprintf(topics->shards_topic, TOPIC_MAX, "%s/%s/shards/%s", prefix, group,
+             actor_link_name(link));
 }
 
 void retained_forget_roster(struct retained_topics *topics)
@@ -75,6 +78,42 @@ static struct retained_now time_of(const struct actor_event *event)
 static void clear(struct retained_topics *topics, const char *topic)
 {
     actor_link_publish(topics->link, topic, "", 0, true);
+}
+
+// --- Shards --------------------------------------------------------------------------------------
+
+struct own_shards {
+    const struct actor *actor;
+    json_t *names;
+};
+
+static void add_if_own(void *context, uint32_t shard, const char *name, const char *owner)
+{
+    const struct own_shards *own = context;
+    if (owner != NULL && actor_shard_until(own->actor, shard) != 0) {
+        json_array_append_new(own->names, json_string(name));
+    }
+}
+
+void retained_shards(struct retained_topics *topics, const struct actor *actor,
+                     const struct actor_event *event)
+{
+    topics->shards_due_ns = event->shard != NULL ? 0 : topics->shards_due_ns;
+    if (event->type != ACTOR_EVENT_SHARDS || event->mono_ns < topics->shards_due_ns) {
+        return;
+    }
+    topics->shards_due_ns = event->mono_ns + topics->cycle_ns;
+    if (event->owned > 0) {
+        struct own_shards own = {actor, json_array()};
+        int64_t for_ns = topics->cycle_ns + 2 * topics->gap_ns;
+        actor_shard_owners(actor, add_if_own, &own);
+        publish(topics, topics->shards_topic,
+                json_pack("{s:s, s:o}", "node", event->node, "shards", own.names), time_of(event),
+                for_ns, for_ns / NS_PER_S + 2);
+    } else if (topics->has_shards) {
+        clear(topics, topics->shards_topic);
+    }
+    topics->has_shards = event->owned > 0;
 }
 
 // --- Leaders -------------------------------------------------------------------------------------

@@ -30,6 +30,9 @@ struct retained_topics {
     char leader_topic[TOPIC_MAX];
     char roster_topic[TOPIC_MAX];
     char steady_topic[TOPIC_MAX];
+    char shards_topic[TOPIC_MAX];
+    int64_t shards_due_ns; // when this node's shards are published again
+    bool has_shards;       // the topic lists some
 };
 
 void retained_init(struct retained_topics *topics, struct actor_link *link, const char *group,
@@ -43,6 +46,10 @@ int64_t retained_repeat_time(int64_t now_ns, int64_t until_ns);
 
 // Publishes the state that an event changes, and renews state that would expire.
 void retained_event(struct retained_topics *topics, const struct actor_event *event);
+
+// Publishes this node's shards after a change, and once in a cycle.
+void retained_shards(struct retained_topics *topics, const struct actor *actor,
+                     const struct actor_event *event);
 
 // Republishes the message that names this node as the turn holder, before the broker expires it.
 void retained_renew(struct retained_topics *topics, struct retained_now now);

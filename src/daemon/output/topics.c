@@ -177,6 +177,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 {
     const struct publishers *publishers = self;
     struct publisher *publisher = publishers->per_group[group->number];
+    if (publisher->topics == TOPICS_ALL) {
+        retained_shards(&publisher->retained, group->actor, event);
+    }
     if (!skips_repeat(publisher, event)) {
         if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
             retained_event(&publisher->retained, event);

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MIT
+// The runner's decisions for one shard: when its command starts, stops and restarts, and when the
+// agent may release the shard. Reads no clock.
+#ifndef CTL_SHARDS_SHARD_JOB_H
+#define CTL_SHARDS_SHARD_JOB_H
+
+#include "ctl/run/role.h"
+
+// Zero-initialize, then set `control.grace_ns`.
+struct shard_job {
+    struct role role;
+    struct role_control control;
+    int64_t ended_epoch; // the agent awaits a report that this epoch's command has stopped; or 0
+    int64_t started_ns, retry_ns;
+    int failures; // how often in a row the command has soon exited by itself
+};
+
+// Handle the agent's events `shard`, `shards` (sent at `sent_ns`) and `unshard`.
+void shard_job_grant(struct shard_job *job, int64_t epoch, int64_t until_ns, int64_t gap_ns);
+void shard_job_renew(struct shard_job *job, int64_t sent_ns, int64_t until_ns, int64_t gap_ns);
+void shard_job_revoke(struct shard_job *job);
+
+void shard_job_disconnect(struct shard_job *job, int64_t now_ns);
+
+// As role_control_next(). No command starts unless `may_start`.
+struct order shard_job_next(struct shard_job *job, bool may_start, int64_t now_ns);
+
+// Records that all processes of the command have ended. Returns whether that was a failure, after
+// which the command restarts at `retry_ns`.
+bool shard_job_ended(struct shard_job *job, bool was_terminated, int64_t now_ns);
+
+// Whether the command has failed so often that this host seems unable to run it.
+bool shard_job_keeps_failing(const struct shard_job *job);
+
+// Whether the agent must be told that the command of `ended_epoch` has stopped.
+bool shard_job_owes_report(const struct shard_job *job);
+
+#endif

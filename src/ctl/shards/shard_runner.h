@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: MIT
+// The main loop of `actorctl run --shards`, which runs one command for each of this node's shards.
+// Each command has its own supervisor (ctl/run/supervisor.h).
+#ifndef CTL_SHARDS_SHARD_RUNNER_H
+#define CTL_SHARDS_SHARD_RUNNER_H
+
+#include "ctl/run/runner.h"
+#include "format/shard_layout.h"
+
+// `text` is the source of `layout`. Uses `group`, `grace_ns` and `task` of the settings, and
+// returns actorctl's exit status.
+int run_shards(const struct agent *agent, const struct run_settings *settings,
+               const struct shard_layout *layout, const char *text);
+
+#endif

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: MIT
+// The route of `actorctl run --shards`: GET registers the runner and streams its events, and PUT
+// takes its reports (doc/api.md).
+#ifndef DAEMON_API_SHARD_ROUTE_H
+#define DAEMON_API_SHARD_ROUTE_H
+
+#include "daemon/agent/module.h"
+#include "daemon/http/server.h"
+
+// Does nothing if `group` is NULL.
+void shard_route_serve(struct agent_group *group, const struct request *request,
+                       struct response *response);
+
+#endif

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MIT
+// Holds each of this node's shards until its hooks and its command have stopped (PROTOCOL.md N5).
+// A group's shards come from the setting `shards`, or from one runner (`actorctl run --shards`).
+#ifndef DAEMON_SHARDS_SHARD_HOLDER_H
+#define DAEMON_SHARDS_SHARD_HOLDER_H
+
+#include "daemon/agent/module.h"
+
+#include <jansson.h>
+
+enum { SHARD_RUNNER_ID_MAX = 32 };
+
+struct shard_client {
+    char id[SHARD_RUNNER_ID_MAX + 1];
+    void *connection;
+    void (*send)(void *connection, const char *json);
+    void (*close)(void *connection);
+};
+
+// Whether no runner is registered, and the shards of the last one have been released.
+bool shard_holder_is_free(const struct agent_group *group);
+
+// Registers a runner in a free group, which then gets the events about its shards. Returns false if
+// out of memory.
+bool shard_holder_register(struct agent_group *group, const struct shard_client *client);
+bool shard_holder_has_runner(const struct agent_group *group, const char *id);
+
+// Handles a report of the registered runner: pairs of a shard and its epoch, whose commands have
+// stopped. With `has_left`, all have stopped, and the registration ends.
+void shard_holder_report(struct agent_group *group, const json_t *stopped, bool has_left);
+
+// Call when a runner's connection has closed.
+void shard_holder_disconnect(struct agent *agent, const void *connection);
+
+// Returns a new object with the names and owners of the shards, or JSON null without shards.
+json_t *shard_holder_json(const struct agent_group *group);
+
+#endif
