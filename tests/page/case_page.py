@@ -158,6 +158,19 @@ def page_verdict(world: World) -> None:
     check(not browser.messages(), "the console is not empty")
 
 
+@case(seconds=15, timing=STEADY)
+def page_shards(world: World) -> None:
+    """The page lists the shards of each owner, and the vacant ones."""
+    shown = Shown(world, "ab", "--shards", "door,<b>yard", *with_token(world))
+    shown.open()
+    shown.sees("both owners", 10, lambda: set(shown.browser.facts("shards")) == {"a", "b"})
+    shown.browser.picture("shards")
+    for name in "ab":
+        shown.put(name, "enabled", False)
+    shown.sees("vacant shards", 10, lambda: shown.browser.facts("shards") == {"Vacant": ["2 of 2", "door, <b>yard"]})
+    shown.check_quiet()
+
+
 @case(seconds=40, long_lease=True)
 def page_troubles(world: World) -> None:
     """One that is frozen, away, not ready, disabled; a hand-over; a link that is cut, and heals."""

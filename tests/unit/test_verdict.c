@@ -66,6 +66,8 @@ static const struct row {
      "ocf disk cannot be stopped on b",
      {.leader = "a"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .stuck = "ocf disk"}}},
+    {"shards-vacant", "the first is 7", {.leader = "a", .vacant_shard = "7"}, {{.name = "a"}}},
+    {"shard-layout", "member b has", {.leader = "a", .other_layout = "b"}, {{.name = "a"}}},
     {"no-standby", "no other member", {.leader = "a"}, {{.name = "a", RUNNER}}},
     {"no-standby",
      "b (it has left the group)",

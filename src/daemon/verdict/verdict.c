@@ -28,6 +28,11 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_SERVICE_DOWN] = {"service-down", LEVEL_FAILED, false,
                             "start `actorctl serve` or the other runner, and read its log; after "
                             "removing a service, run `actorctl reload` on each host"},
+    [CAUSE_SHARDS_VACANT] = {"shards-vacant", LEVEL_FAILED, false,
+                             "start `actorctl run --shards` on an enabled host, and read its log; "
+                             "after removing the shards, restart the agents"},
+    [CAUSE_SHARD_LAYOUT] = {"shard-layout", LEVEL_DEGRADED, false,
+                            "give every host the same `shards`, in the same order"},
     [CAUSE_MULTICAST_BLOCKED] = {"multicast-blocked", LEVEL_DEGRADED, true,
                                  "allow the transport's UDP port in this host's firewall"},
     [CAUSE_WRONG_INTERFACE] =

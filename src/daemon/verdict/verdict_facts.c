@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "verdict_facts.h"
 
+#include "asyncactor/sharding.h"
 #include "daemon/agent/agent.h"
 #include "daemon/directory/directory.h"
 #include "daemon/failover/abilities.h"
@@ -293,6 +294,15 @@ static void collect_runners(struct facts *facts, const json_t *abilities)
     }
 }
 
+static void note_vacancy(void *context, uint32_t shard, const char *name, const char *owner)
+{
+    struct facts *facts = context;
+    (void)shard;
+    if (owner == NULL && facts->vacant_shard[0] == '\0') {
+        snprintf(facts->vacant_shard, sizeof facts->vacant_shard, "%s", name);
+    }
+}
+
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
                    const struct recollection *past, const struct link_findings *findings)
 {
@@ -306,6 +316,8 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_drops(facts, past);
     collect_self(facts, group);
     collect_others(facts, group);
+    actor_shard_owners(group->actor, note_vacancy, facts);
+    actor_other_layout(group->actor, facts->other_layout, sizeof facts->other_layout);
     collected->strict = strict_status(group);
     if (group->settings->is_strict) {
         collect_cluster(facts, collected->strict);

@@ -99,6 +99,18 @@ static void assess_service(const struct facts *facts, const struct service_facts
     }
 }
 
+static void assess_shards(const struct facts *facts, struct causes *causes)
+{
+    if (facts->vacant_shard[0] != '\0') {
+        causes_add(causes, CAUSE_SHARDS_VACANT, "not all shards have an owner; the first is %s",
+                   facts->vacant_shard);
+    }
+    if (facts->other_layout[0] != '\0') {
+        causes_add(causes, CAUSE_SHARD_LAYOUT, "the member %s has another layout of shards",
+                   facts->other_layout);
+    }
+}
+
 // --- Standbys ------------------------------------------------------------------------------------
 
 // Lists why each host but the leader cannot lead. Returns the number of hosts that can.
@@ -239,6 +251,7 @@ void verdict_assess(const struct facts *facts, struct causes *causes)
     assess_hosts(facts, causes);
     assess_leader(facts, &service, causes);
     assess_service(facts, &service, causes);
+    assess_shards(facts, causes);
     assess_standbys(facts, &service, causes);
     assess_voters(facts, causes);
 }

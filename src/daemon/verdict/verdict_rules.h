@@ -48,6 +48,8 @@ struct facts {
     int failing_check; // the number of one of this node's health checks; 0: all pass
     bool is_check_optional;
     bool has_local_broker, has_remote_members;
+    char vacant_shard[65];        // the first shard without an owner; "": none
+    char other_layout[65];        // a member with other shards than this node; "": none
     int voters, reachable_voters; // 0 outside of strict groups
     int64_t quiet_ns;             // members send at least once in this time
     int link_count, host_count;
