@@ -5,16 +5,26 @@ from cffi import FFI
 binding = FFI()
 # setup.py adds the flags that find the C library.
 binding.set_source("libasyncactor._binding", """
+#include <asyncactor/sharding.h>
 #include <asyncactor/strict.h>
 #include <string.h>
 #include <sys/socket.h>
 
-// Records the epoch of this node's steady role, so that the link's thread needs no interpreter lock for it.
+#define SHARDS_MAX 1024
+#define SHARD_ENDED (1ULL << 62)
+
+// Records the epoch of this node's steady role, so that the link's thread needs no interpreter lock for it. The epochs
+// of the shards follow it, and then a count of their changes.
 static void note_epoch_and_keep(void *epoch, struct actor *actor, const struct actor_event *event)
 {
     if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_UNSTEADY) {
         uint64_t token = event->epoch != 0 ? event->epoch : event->term;
         __atomic_store_n((uint64_t *)epoch, event->type == ACTOR_EVENT_STEADY ? token : 0, __ATOMIC_SEQ_CST);
+    }
+    if (event->type == ACTOR_EVENT_SHARD || event->type == ACTOR_EVENT_UNSHARD) {
+        uint64_t *shards = (uint64_t *)epoch + 1, ended = event->type == ACTOR_EVENT_UNSHARD ? SHARD_ENDED : 0;
+        __atomic_store_n(shards + event->shard_number, event->epoch | ended, __ATOMIC_SEQ_CST);
+        __atomic_add_fetch(shards + SHARDS_MAX, 1, __ATOMIC_SEQ_CST);
     }
     actor_keep_event(NULL, actor, event);
 }
@@ -38,6 +48,9 @@ binding.cdef("""
 #define ACTOR_ROLE_INDEX ...
 #define ACTOR_EVENT_JSON_MAX ...
 #define ACTOR_LEASE_SHORTEST ...
+#define ACTOR_EUNSUPPORTED ...
+#define SHARDS_MAX ...
+#define SHARD_ENDED ...
 struct actor_link; struct actor_link_config; struct actor; struct actor_config;
 struct actor_event { uint32_t skipped; ...; };
 struct actor_params {
@@ -114,6 +127,12 @@ int actor_hand_over(struct actor *, const char *);
 int actor_hand_over_steady(struct actor *, const char *);
 int actor_retain_lease(struct actor *, bool);
 int actor_release_lease(struct actor *);
+int actor_set_shards(struct actor *, const char *);
+const char *actor_shards_check(const char *, uint32_t *);
+int actor_retain_shards(struct actor *, bool);
+int actor_release_shard(struct actor *, uint32_t);
+bool actor_shard_may_act(const struct actor *, uint32_t, int64_t);
+uint32_t actor_shard_of(const void *, size_t, uint32_t);
 int actor_tell(struct actor *, const void *, size_t);
 int actor_set_value(struct actor *, const char *);
 int actor_value(const struct actor *, char *, size_t);

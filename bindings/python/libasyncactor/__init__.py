@@ -10,11 +10,12 @@ from .actor import Actor, Params, Role
 from .events import (
     DeafEvent, DetagEvent, Event, GoodNodeEvent, JoinEvent, LeaveEvent, LinkDownEvent, LinkUpEvent, NameTakenEvent,
     OtherEvent, PeerEvent, PingEvent, RecoverEvent, RenewEvent, RosterEvent, SettledEvent, SettlingEvent,
-    SetupEvent, SlotEvent, SteadyEvent, SteadyPingEvent, StoppingEvent, TagEvent, TransportDownEvent,
-    TransportUpEvent, UnsteadyEvent, UntagEvent, Value,
+    SetupEvent, ShardEvent, ShardsEvent, SlotEvent, SteadyEvent, SteadyPingEvent, StoppingEvent, TagEvent,
+    TransportDownEvent, TransportUpEvent, UnshardEvent, UnsteadyEvent, UntagEvent, Value,
 )
 from .leadership import Leadership
 from .link import Link
+from .shards import Shard, shard_of
 
 __all__ = [
     "Actor", "DeafEvent", "DetagEvent", "Error", "Event", "GoodNodeEvent", "JoinEvent", "Leadership", "LeaveEvent",
@@ -22,6 +23,7 @@ __all__ = [
     "RecoverEvent", "RenewEvent", "Role", "RosterEvent", "SettledEvent", "SettlingEvent", "SetupEvent", "SlotEvent",
     "SteadyEvent", "SteadyPingEvent", "StoppingEvent", "TagEvent", "TransportDownEvent", "TransportUpEvent",
     "UnsteadyEvent", "UntagEvent", "Value", "version",
+    "Shard", "ShardEvent", "ShardsEvent", "UnshardEvent", "shard_of",
 ]
 
 version: str = _native.text(lib.actor_version())

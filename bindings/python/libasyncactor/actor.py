@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import dataclasses
 import enum
+import inspect
 import json
 import logging
 import os
 import threading
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence, overload
 
 from ._binding import ffi, lib
 from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
@@ -16,6 +17,7 @@ from ._waiting import in_thread
 from .events import Event, Value
 from .leadership import Leadership
 from .link import NOT_STARTED, Link
+from .shards import Layout, Shard, run_in_tasks, run_in_threads
 
 if TYPE_CHECKING:
     from .strict import Strict
@@ -93,7 +95,8 @@ class Actor:
             "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
         check(lib.actor_config_check(config), lib.actor_config_why(config))
         self._handle = Handle(NOT_STARTED)
-        self._steady_epoch = ffi.new("uint64_t *")  # written by the link's thread; 0 without the role
+        self._steady_epoch = ffi.new("uint64_t[]", lib.SHARDS_MAX + 2)  # see note_epoch_and_keep(); 0 without the role
+        self._shard_epochs = self._steady_epoch + 1
         self._strict: Strict | None = None
         if self.link._handle:
             self._join()
@@ -103,7 +106,8 @@ class Actor:
 
     def _join(self) -> None:
         made = ffi.new("struct actor **")
-        self._steady_epoch[0] = 0
+        self._steady_epoch[0:lib.SHARDS_MAX + 2] = [0] * (lib.SHARDS_MAX + 2)
+        self._runs_shards = threading.Lock()
         self._leaderships: set[Leadership] = set()  # the blocks for which the lease is retained
         self._retaining = threading.Lock()
         with self.link._handle as link:
@@ -180,6 +184,22 @@ class Actor:
     def leadership(self, timeout: float | None = None) -> Leadership:
         """`with actor.leadership() as lead:` waits until this node is the steady leader; see Leadership."""
         return Leadership(self, timeout)
+
+    @overload
+    def run_shards(self, shards: Layout,  # type: ignore[overload-overlap]
+                   work: Callable[[Shard], Coroutine[Any, Any, object]]) -> Coroutine[Any, Any, None]: ...
+
+    @overload
+    def run_shards(self, shards: Layout, work: Callable[[Shard], object]) -> None: ...
+
+    def run_shards(self, shards: Layout, work: Callable[[Shard], Any]) -> Any:
+        """Runs work(shard) once each time this node gets a shard. `shards` is a count, or a list of names.
+
+        A plain function runs in a thread, and must return when shard.sleep() or shard.may_act() is false. For an
+        `async def`, await the result on asyncio: each shard is a task, which is cancelled when the shard ends.
+        The call lasts until the actor is closed. An exception, also of a worker, first hands the shards over.
+        """
+        return (run_in_tasks if inspect.iscoroutinefunction(work) else run_in_threads)(self, shards, work)
 
     def _ask_roles(self, function: Any, *arguments: int) -> int:
         """An actor that is not started, is closed, or was inherited through fork() has no roles."""

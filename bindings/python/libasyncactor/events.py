@@ -206,6 +206,32 @@ class StoppingEvent(Event):
 
 
 @dataclasses.dataclass(frozen=True)
+class ShardEvent(Event):
+    """This node may work on the shard."""
+
+    shard: str
+    shard_number: int
+    epoch: int
+    until: float
+
+
+@dataclasses.dataclass(frozen=True)
+class UnshardEvent(Event):
+    shard: str
+    shard_number: int
+    epoch: int
+    reason: str
+
+
+@dataclasses.dataclass(frozen=True)
+class ShardsEvent(Event):
+    """This node's shards have changed or were renewed."""
+
+    owned: int
+    until: float
+
+
+@dataclasses.dataclass(frozen=True)
 class NameTakenEvent(Event):
     """Another process has my name and stays; this actor is silent for good."""
 
