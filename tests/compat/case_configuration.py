@@ -16,7 +16,8 @@ def configuration_meaning(world: World) -> None:
     daemon = ROOT / "src/daemon"
     sources = [path for path in (daemon / "config").glob("*.c") if path.name != "config_file_stub.c"]
     compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{ROOT}/src", HERE / "print_settings.c", *sources,
-              ROOT / "src/format/duration.c", ROOT / "src/format/url.c", ROOT / "src/os/ip_prefix.c", *LINK_FLAGS,
+              ROOT / "src/format/duration.c", ROOT / "src/format/url.c", ROOT / "src/os/ip_prefix.c",
+              ROOT / "src/format/shard_layout.c", *LINK_FLAGS,
               "-lconfuse", "-ljansson", "-lm", "-o", program)
     for release in RELEASES:
         done = execute(program, "syntax.conf", cwd=release.dir, env={**os.environ, "COMPAT_SET": "7 {x}"})

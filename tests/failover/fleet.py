@@ -304,9 +304,8 @@ class Fleet:
                 poll=1.0,
             )
 
-    def start(self, build: pathlib.Path | None = None) -> None:
-        """Returns when the group has settled and the job runs."""
-        build = build or self.setup.build
+    def prepare(self, build: pathlib.Path) -> None:
+        """Starts everything but the agents and runners."""
         (self.directory / "hook").write_text(HOOK)
         (self.directory / "hook").chmod(0o755)
         (self.directory / "key").touch(0o600)
@@ -314,6 +313,11 @@ class Fleet:
         self.start_transport()
         check = [*self.agent_command(self.members[0], build), "--check"]
         self.promise = read_promise(self.members[0].host.run(*check))
+
+    def start(self, build: pathlib.Path | None = None) -> None:
+        """Returns when the group has settled and the job runs."""
+        build = build or self.setup.build
+        self.prepare(build)
         for member in self.members:
             self.start_agent(member, build)
             if not self.row.hooks:

@@ -16,6 +16,7 @@ import time
 import address
 import builds
 import role_ends
+import shard_faults
 import targets
 import trials
 from clock import INCONCLUSIVE_MAX, Failure, Skip
@@ -106,6 +107,8 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
         cells = [cell for cell in cells if cell.name in SAMPLE]
     elif options.mode == "soak":
         cells = trials.soaks()
+    elif options.mode == "shards":
+        cells = shard_faults.cells()
     else:  # the slow cells start first
         slow = trials.comparisons() + address.cells() if options.mode == "long" else []
         cells = slow + trials.upgrades() + cells
@@ -153,7 +156,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
 
 def main(description: str) -> int:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    modes = ("sample", "all", "long", "soak", "ends", "mutants")
+    modes = ("sample", "all", "long", "soak", "shards", "ends", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
     parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")

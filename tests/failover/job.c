@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The job that the failover harness watches: job PREFIX STOP_SECONDS
+// The job that the failover harness watches: job PREFIX STOP_SECONDS [PERIOD_SECONDS]
 //
 // Keeps the CLOCK_BOOTTIME of its start and of its latest sign of life in the file PREFIX.PID, as
 // two doubles. After SIGTERM the job goes on for STOP_SECONDS.
@@ -25,10 +25,11 @@ int main(int argc, char **argv)
     double end_s = stamps[0] + LIFE_S;
     char path[4096];
     sigset_t term;
-    if (argc != 3) {
-        fputs("usage: job PREFIX STOP_SECONDS\n", stderr);
+    if (argc != 3 && argc != 4) {
+        fputs("usage: job PREFIX STOP_SECONDS [PERIOD_SECONDS]\n", stderr);
         return 2;
     }
+    long period_ns = argc == 4 ? (long)(strtod(argv[3], NULL) * 1e9) : PERIOD_NS;
     sigemptyset(&term);
     sigaddset(&term, SIGTERM);
     sigprocmask(SIG_BLOCK, &term, NULL);
@@ -43,7 +44,7 @@ int main(int argc, char **argv)
         if (stamps[1] >= end_s) {
             return 0;
         }
-        if (sigtimedwait(&term, NULL, &(struct timespec){.tv_nsec = PERIOD_NS}) == SIGTERM) {
+        if (sigtimedwait(&term, NULL, &(struct timespec){.tv_nsec = period_ns}) == SIGTERM) {
             double stop_s = now_s() + strtod(argv[2], NULL);
             end_s = stop_s < end_s ? stop_s : end_s;
         }

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: MIT
+"""Shards: commands under `actorctl run --shards`, hooks, topics and refusals."""
+import collections
+import itertools
+import json
+import os
+import signal
+import subprocess
+
+import api
+import manual
+from cases import case
+from clock import check, check_duration, now
+from ctl import Runner, ask, ctl, start_agent
+from processes import ACTORD, ROOT, Node
+from world import STEADY, Timing, World
+
+# Logs its start and its end, and needs a moment to stop.
+COMMAND = """trap 'sleep 0.2; echo "end $ACTOR_SHARD $0 $ACTOR_EPOCH" >>$1; exit' TERM
+echo "start $ACTOR_SHARD $0 $ACTOR_EPOCH" >>$1; sleep 600 & wait"""
+
+
+def read_log(world: World) -> list[list[str]]:
+    (world.dir / "log").touch()
+    return [line.split() for line in (world.dir / "log").read_text().split("\n")[:-1]]
+
+
+def await_loads(world: World, **loads: int) -> None:
+    def current() -> collections.Counter:
+        last = {shard: (what, node) for what, shard, node, _ in read_log(world)}
+        return collections.Counter(node for what, node in last.values() if what == "start")
+    world.wait(f"loads {loads}", 8, lambda: current() == loads)
+
+
+def check_terms(world: World, starts: int) -> None:
+    """Each shard has ended before it starts again, with a higher epoch."""
+    log = read_log(world)
+    check(sum(line[0] == "start" for line in log) == starts, f"not {starts} starts: {log}")
+    for shard in {line[1] for line in log}:
+        for old, new in itertools.pairwise(line for line in log if line[1] == shard):
+            check(old[0] != new[0] and (new[0] == "end" or int(new[3]) > int(old[3])), f"{new} follows {old}")
+
+
+def run(world: World, node: Node, layout: str) -> Runner:
+    return Runner(world, node, "--shards", layout, "--", "sh", "-c", COMMAND, node.name, str(world.dir / "log"))
+
+
+@case(seconds=14, timing=STEADY)
+def shards_run(world: World) -> None:
+    """With a key, a join, a stopping runner and a stopping agent move only what they must, and stop before start."""
+    world.start_broker()
+    key, layout = world.dir / "key", manual.block("shards-run").split()[5]
+    key.touch(0o600)
+    key.write_text(os.urandom(32).hex())
+    a, b = (start_agent(world, name, "--key-file", str(key)) for name in "ab")
+    first = run(world, a, layout)
+    await_loads(world, a=4)
+    run(world, b, layout)
+    await_loads(world, a=2, b=2)
+    world.wait("owners", 3, lambda: ctl(a, "shards").stdout == "door\ta\nyard\ta\ngate\tb\nroof\tb\n")
+    heard = world.tap("actor/g/shards/b")
+    world.wait("retained topic", 5,
+               lambda: heard.heard and json.loads(heard.heard[-1].payload)["shards"] == ["gate", "roof"])
+    run(world, a, layout)  # waits for the first one
+    first.process.terminate()
+    world.wait("exit of the runner", 5, lambda: first.process.poll() is not None)
+    check(first.process.returncode == 0, f"the runner has failed: {first.process.stderr.read()}")
+    await_loads(world, b=4)
+    await_loads(world, a=2, b=2)
+    record = world.dir / "record"
+    record.write_text(ctl(a, "record").stdout)
+    b.terminate()
+    check(b.wait(5) == 0, "the agent has failed")
+    await_loads(world, a=4)
+    check_terms(world, 12)
+    replay = subprocess.run([ACTORD.with_name("actor-sim"), "--replay", record],
+                            capture_output=True, text=True, check=False)
+    check(replay.returncode == 0 and "shards start" in replay.stdout, f"no replay: {replay.stdout[-500:]}")
+
+
+@case(seconds=14, timing=STEADY)
+def shards_runner_fails(world: World) -> None:
+    """Shards leave a runner whose commands keep failing, and one that is frozen."""
+    a, b, c = (start_agent(world, name) for name in "abc")
+    run(world, a, "6")
+    frozen = run(world, b, "6")
+    await_loads(world, a=3, b=3)
+    failing = Runner(world, c, "--shards", "6", "--", "sh", "-c", "exit 7")
+    world.wait("exit of the failing runner", 8, lambda: failing.process.poll() is not None)
+    check(failing.process.returncode == 7, f"status {failing.process.returncode}: {failing.process.stderr.read()}")
+    await_loads(world, a=3, b=3)
+    frozen.process.send_signal(signal.SIGSTOP)
+    await_loads(world, a=6)
+    check(not frozen.command(), "a command of the frozen runner still runs")
+
+
+@case(seconds=14, timing=STEADY)
+def shards_hooks(world: World) -> None:
+    """A shard moves only after its `unshard` hook has ended. A node with other shards gets none, and is reported."""
+    line = f"$ACTOR_SHARD $ACTOR_NODE $ACTOR_EPOCH >>{world.dir}/log"
+    hooks = ("--on", f"shard=echo start {line}", "--on", f"unshard=sleep 0.2; echo end {line}")
+    a = start_agent(world, "a", "--shards", "4", *hooks)
+    await_loads(world, a=4)
+    b, c = start_agent(world, "b", "--shards", "4", *hooks), start_agent(world, "c", "--shards", "5", *hooks)
+    await_loads(world, a=2, b=2)
+    world.await_word(c, "a node uses other shards")
+    world.wait("report of the other layout", 5, lambda: ask(a, "shards")["other_layout"] == "c")
+    world.wait("verdicts", 10,
+               lambda: "[shard-layout]" in ctl(a, "check").stdout and "[shards-vacant]" in ctl(c, "check").stdout)
+    c.kill()
+    a.terminate()
+    check(a.wait(5) == 0, "the agent has failed")
+    await_loads(world, b=4)
+    check_terms(world, 8)
+    check(api.ask(b.socket, "/v1/shard-runner?runner=x")[0] == 409, "a runner is accepted beside the setting")
+
+
+@case(seconds=2)
+def shards_refused(world: World) -> None:
+    """Bad layouts, Serf and strict groups are refused with the cause. shard-of gives the published results."""
+    for options, cause in ((("--shards", "a,a"), "named twice"), (("--shards", "1025"), "1 to 1024"),
+                           (("--shards", "4", "--strict", "none"), "strict group has no shards"),
+                           (("--shards", "4", "-t", "serf://127.0.0.1"), "Serf cannot carry shards")):
+        done = world.run("--check", *options)
+        check(done.returncode == 2 and cause in done.stderr, f"{options}: {done.stderr}")
+    node = start_agent(world, "a", "--strict", "none", "--strict-expect", "1")
+    for words, status, cause in ((("run", "--shards", "4", "true"), 125, "strict group has no shards"),
+                                 (("run", "--shards", "4", "--turn", "true"), 2, "cannot be combined"),
+                                 (("shards",), 1, "uses no shards")):
+        done = ctl(node, *words)
+        check(done.returncode == status and cause in done.stderr, f"{words}: {done.returncode} {done.stderr}")
+    vectors = [line.split() for line in (ROOT / "tests/vectors/shard-keys.txt").read_text().splitlines()[2:]]
+    found = ctl(node, "shard-of", "1024", *(vector[0].lstrip("-") for vector in vectors)).stdout.split()
+    check(found == [vector[3] for vector in vectors], f"shard-of prints {found}")
+
+
+def shards_old_members(world: World) -> None:
+    """Members of release 0.3.0 keep their leader and their indexes while the others begin to use shards."""
+    world.start_broker()
+    old = [world.node(name, program=ROOT / os.environ["PREVIOUS_BUILD"] / "actord") for name in "ab"]
+    world.await_event("steady", 20)
+    c, d = (start_agent(world, name) for name in "cd")
+    world.wait("four indexes", 30, lambda: all(
+        world.events(("settled", "settling"), node=node)[-1]["total"] == 4 for node in (*old, c, d)))
+    start = now()
+    first = run(world, c, "64")
+    await_loads(world, c=64)
+    run(world, d, "64")
+    await_loads(world, c=32, d=32)
+    first.process.terminate()
+    await_loads(world, d=64)
+    check_terms(world, 128)
+    changes = world.events(("unsteady", "steady-ping", "settling", "leave"), after=start)
+    check(not changes, f"the shards have disturbed the group: {[event.data for event in changes]}")
+    check(all(node.said("dropped a message") for node in old), "the old members have seen no message about shards")
+
+
+def shards_crowd(world: World) -> None:
+    """Fifty agents at the default timing are balanced within 15 s of the last one's start."""
+    world.start_broker()
+    nodes = [world.node(f"n{number}", "--shards", "256") for number in range(50)]
+    start = now()
+
+    def is_balanced() -> bool:
+        loads = [next((event["owned"] for event in reversed(list(node.events)) if event.kind == "shards"), 0)
+                 for node in nodes]
+        return sum(loads) == 256 and set(loads) == {5, 6}
+    world.wait("balance", 15, is_balanced)
+    world.note(f"balanced {now() - start:.1f} s after the last start, "
+               f"{now() - nodes[0].started_at:.1f} s after the first")
+    check_duration(now() - start, 15, "the balance came late")
+
+
+if "PREVIOUS_BUILD" in os.environ:  # ./check long_shards
+    case(seconds=30, timing=STEADY)(shards_old_members)
+    case(seconds=15, timing=Timing(10, 1.5))(shards_crowd)
