@@ -64,6 +64,10 @@ struct field {
 #define WAIT(path)                                                                   \
     NODE(path.who), NUMBER(path.nonce, NONCE_MAX), TIME(path.seq), TIME(path.epoch), \
         TIME(path.end_ns), DUE(path.gone_ns), FLAG(path.is_leader)
+#define PER_VOTER(path, encoding) \
+    NUMBER(config.voter_count, VOTERS_MAX), MANY(struct engine, path, encoding)
+#define PER_BALLOT(path, encoding) \
+    NUMBER(ballots.count, BALLOTS_MAX), MANY(struct engine, path, encoding)
 // NOLINTEND(bugprone-macro-parentheses)
 
 _Static_assert(LEASE_WAITS_MAX == 8, "update the field table when this limit changes");
@@ -274,6 +278,40 @@ static const struct field engine_fields[] = {
     TIME(epoch.claimed),
     TIME(epoch.clock_offset_us),
     FLAG(has_met_older),
+
+    TIME(lease.unheard_ns),
+    DUE(lease.linger_ns),
+    PER_VOTER(config.voters, AS_NUMBER),
+    TIME(promise.first_ns),
+    NUMBER(promise.nonce, NONCE_MAX),
+    TIME(promise.seq),
+    TIME(promise.end_ns),
+    PER_BALLOT(ballots.seqs, AS_SIGNED),
+    PER_BALLOT(ballots.sent_ns, AS_SIGNED),
+    PER_BALLOT(ballots.voted_ns, AS_SIGNED),
+    PER_BALLOT(ballots.votes, AS_NUMBER),
+    FLAG(ballots.needs_witness),
+    FLAG(ballots.is_solo),
+    NUMBER(witness.state, WITNESS_OPEN),
+    TIME(witness.opened_ns),
+    TIME(witness.accepted_ns),
+    TIME(witness.requested_ns),
+    TIME(witness.answered_ns),
+    DUE(witness.unanswered_ns),
+    TIME(witness.evicted_ns),
+    DUE(witness.suspected_ns),
+    FLAG(witness.is_shared),
+    FLAG(voter.has_started),
+    NUMBER(voter.request.nonce, NONCE_MAX),
+    TIME(voter.request.seq),
+    TIME(voter.request.epoch),
+    TIME(voter.request.read_ns),
+    NUMBER(voter.request.for_ms, LEASE_MAX_MS),
+    FLAG(voter.request.is_claim),
+    TIME(voter.answered_ns),
+    PER_VOTER(voter.voted_ns, AS_SIGNED),
+    TIME(voter.standby_ns),
+    NUMBER(voter.leader_unsafe, 0),
 };
 
 #undef NUMBER
@@ -325,6 +363,7 @@ static const struct field node_fields[] = {
     NUMBER(promised_ms, LEASE_MAX_MS),
     NUMBER(silent_rounds, 0),
     FLAG(lacks_lease),
+    FLAG(has_other_voters),
     TIME(drained_view),
     TIME(owned_view),
 };

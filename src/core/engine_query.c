@@ -6,6 +6,7 @@
 #include "core/election/turn_lease.h"
 #include "core/lease/lease_waits.h"
 #include "core/lease/steady.h"
+#include "core/lease/voter.h"
 #include "core/membership/node_cache.h"
 
 // --- Roles, times and members --------------------------------------------------------------------
@@ -29,6 +30,11 @@ int64_t engine_steady_until_ns(const struct engine *e)
 int64_t engine_followed_until_ns(const struct engine *e)
 {
     return lease_waits_leader_until_ns(e);
+}
+
+struct voting_status engine_voting_status(const struct engine *e, int64_t now_ns)
+{
+    return voter_status(e, now_ns);
 }
 #endif
 

@@ -244,6 +244,11 @@ bool holds_lease(const struct engine *e UNUSED)
     return false;
 }
 
+bool lease_needs_acks(const struct engine *e UNUSED)
+{
+    return false;
+}
+
 bool lease_refers_to(const struct engine *e UNUSED, node_id id UNUSED)
 {
     return false;

@@ -185,7 +185,8 @@ static void depart(struct placer *placer, const struct group_view *group, struct
     }
     if (!placer->placement.is_departing) {
         placement_depart(&placer->placement);
-        placer->depart_ns = group->now_ns + 9 * group->gap_ns / 2;
+        placer->depart_ns =
+            group->now_ns + 3 * group->gap_ns / 2 + MAX(3 * group->gap_ns, group->start_wait_ns);
     }
     if (group->now_ns < placer->depart_ns) {
         // Without a runner, hooks control the service, so any candidate can take it over.

@@ -16,10 +16,11 @@ struct group_view {
     const char *name;
     const char *node; // this node's name
     int64_t now_ns, gap_ns, cycle_ns;
-    int64_t election_ns; // the election timeout of a strict group; otherwise 0
-    bool is_steady;      // this node is the steady leader
-    bool is_enabled;     // this node is neither disabled nor unhealthy
-    bool retains_lease;  // a runner or hook depends on the role
+    int64_t election_ns;   // the election timeout of a strict group; otherwise 0
+    int64_t start_wait_ns; // under voting, how long a new agent cannot lead (rule U2); otherwise 0
+    bool is_steady;        // this node is the steady leader
+    bool is_enabled;       // this node is neither disabled nor unhealthy
+    bool retains_lease;    // a runner or hook depends on the role
     int prefer;
     const char *leader; // the steady leader's name, or ""
     uint64_t cause;     // a hash of the problems that this node announces; 0: none

@@ -36,6 +36,10 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
     [INPUT_VOLUNTEER] = {.input = "volunteer"},
+    [INPUT_WITNESS_UP] = {.input = "witness-up"},
+    [INPUT_WITNESS_DOWN] = {.input = "witness-down"},
+    [INPUT_WITNESS_ANSWER] = {.input = "witness-answer", .numbers = {"sent_ns"}},
+    [INPUT_SOLO] = {.input = "solo"},
     [INPUT_STOP] = {.input = "stop"},
 };
 
@@ -77,6 +81,7 @@ struct record_input record_input_from(const struct input *input,
         recorded.numbers[3] = input->limits.crowd;
         break;
     case INPUT_ACK:
+    case INPUT_WITNESS_ANSWER:
         recorded.numbers[0] = input->sent_ns;
         break;
     case INPUT_VALUE:
@@ -106,6 +111,9 @@ struct record_input record_input_from(const struct input *input,
         break;
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:
+    case INPUT_WITNESS_UP:
+    case INPUT_WITNESS_DOWN:
+    case INPUT_SOLO:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:
@@ -194,6 +202,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_LINK_UP:
         return read_limits(recorded, input);
     case INPUT_ACK:
+    case INPUT_WITNESS_ANSWER:
         input->sent_ns = recorded->numbers[0];
         break;
     case INPUT_VALUE:
@@ -222,6 +231,9 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, 0, 1, input);
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:
+    case INPUT_WITNESS_UP:
+    case INPUT_WITNESS_DOWN:
+    case INPUT_SOLO:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:

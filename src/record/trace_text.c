@@ -90,6 +90,12 @@ static void put_preference(struct out *out, const struct preference *preference)
 // out because they would only clutter a trace.
 static void put_lease(struct out *out, const struct message *m)
 {
+    if (message_is_vote(m)) {
+        put(out, m->lease.witness ? " vote witness" : " vote");
+        return;
+    }
+    put(out, m->lease.witness ? " witness" : "");
+    put(out, m->lease.unsafe != 0 ? " unsafe" : "");
     put_name(out, m->type == MESSAGE_WAIT ? " for " : "",
              m->type == MESSAGE_WAIT ? m->node : NAME_NONE);
     put_name(out, m->lease.deputy.len > 0 ? " deputy " : "", m->lease.deputy);
@@ -263,6 +269,11 @@ size_t trace_text_effect(char text[TRACE_TEXT_MAX], const struct effect *effect)
         break;
     case EFFECT_REQUEST_ACK:
         put(&out, "prove");
+        break;
+    case EFFECT_WITNESS:
+        put(&out, effect->witness == WITNESS_CONNECT   ? "witness connect"
+                  : effect->witness == WITNESS_REQUEST ? "witness request"
+                                                       : "witness disconnect");
         break;
     }
     text[out.used] = '\0';

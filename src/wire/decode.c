@@ -410,13 +410,21 @@ static enum drop read_used(struct reader *r, enum params_usage *use)
 
 #if CORE_HAS_LEASE
 // Reads the value of a lease-related key, and skips the value of any other key. On the main
-// channel, only `epoch` is read.
+// channel, only `epoch` and `voters` are read.
 static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_channel,
                                 struct message *m)
 {
     struct lease_fields *lease = &m->lease;
+    if (key == KEY_VOTERS) {
+        return read_uint32(r, 1, UINT32_MAX, &lease->voters);
+    }
     if (key < KEY_EPOCH || key == KEY_COUNT || (!is_view_channel && key != KEY_EPOCH)) {
         return skip_item(r, 1);
+    }
+    if (key == KEY_TO || key == KEY_WITNESS || key == KEY_UNSAFE) {
+        return key == KEY_TO        ? read_nonce(r, &lease->to)
+               : key == KEY_WITNESS ? read_bool(r, &lease->witness)
+                                    : read_uint32(r, 0, UINT8_MAX, &lease->unsafe);
     }
     if (key == KEY_EPOCH || key == KEY_SEQ || key == KEY_HEARD) {
         int64_t *to = key == KEY_EPOCH ? &m->epoch : key == KEY_SEQ ? &lease->seq : &lease->heard;

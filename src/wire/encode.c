@@ -155,6 +155,10 @@ static void write_lease_value(struct writer *w, enum key key, const struct messa
 {
     if (key == KEY_DEPUTY || key == KEY_ASK) {
         write_text(w, key == KEY_DEPUTY ? m->lease.deputy : m->lease.asked);
+    } else if (key == KEY_VOTERS || key == KEY_UNSAFE) {
+        write_int(w, key == KEY_VOTERS ? m->lease.voters : m->lease.unsafe);
+    } else if (key == KEY_TO) {
+        write_int(w, (int64_t)m->lease.to);
     } else if (key == KEY_NEXT) {
         write_int(w, m->lease.next_ms);
     } else if (key == KEY_EPOCH || key == KEY_SEQ) {
@@ -244,7 +248,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 28 : 17 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 32 : 17 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -284,6 +288,10 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_BACKED, is_lease && m->lease.backed},
         {KEY_NEXT, is_lease && m->lease.next_ms > 0},
         {KEY_ASK, is_lease && !name_is_none(m->lease.asked)},
+        {KEY_VOTERS, (is_vers || is_lease) && m->lease.voters > 0},
+        {KEY_TO, is_lease && m->lease.to > 0},
+        {KEY_WITNESS, is_lease && m->lease.witness},
+        {KEY_UNSAFE, is_lease && m->lease.unsafe > 0},
 #endif
     };
     for (int i = 0; i < OPTIONAL_KEYS_MAX; i++) {

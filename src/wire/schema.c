@@ -47,6 +47,10 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_BACKED] = {"backed", 6},
     [KEY_NEXT] = {"next", 4},
     [KEY_ASK] = {"ask", 3},
+    [KEY_VOTERS] = {"voters", 6},
+    [KEY_TO] = {"to", 2},
+    [KEY_WITNESS] = {"witness", 7},
+    [KEY_UNSAFE] = {"unsafe", 6},
 #endif
 };
 

@@ -50,6 +50,10 @@ enum key {
     KEY_BACKED,
     KEY_NEXT,
     KEY_ASK,
+    KEY_VOTERS,
+    KEY_TO,
+    KEY_WITNESS,
+    KEY_UNSAFE,
     KEY_COUNT
 };
 

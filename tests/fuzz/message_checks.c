@@ -74,7 +74,8 @@ static bool same_lease(const struct message *a, const struct message *b)
            name_equal(a->successor, b->successor) && x->seq == y->seq && x->heard == y->heard &&
            x->for_ms == y->for_ms && x->forced == y->forced && x->confirm == y->confirm &&
            x->offer == y->offer && name_equal(x->deputy, y->deputy) && x->next_ms == y->next_ms &&
-           name_equal(x->asked, y->asked);
+           name_equal(x->asked, y->asked) && x->to == y->to && x->voters == y->voters &&
+           x->unsafe == y->unsafe && x->witness == y->witness;
 }
 
 bool same_message(const struct message *a, const struct message *b)

@@ -91,6 +91,11 @@ void emit_ack_request(struct effects *fx)
     emit(fx, EFFECT_REQUEST_ACK);
 }
 
+void emit_witness(struct effects *fx, enum witness_action action)
+{
+    emit(fx, EFFECT_WITNESS)->witness = action;
+}
+
 // --- Texts for logs, events and traces -----------------------------------------------------------
 
 // NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts are split into adjacent literals
@@ -151,6 +156,12 @@ static const char *const note_texts[] = {
         "L11: the deputy does not confirm heartbeats; assuming that it has failed",
     [NOTE_LACKS_LEASE] = ("O1: a member runs release 0.2.0 or older and may lead beside this node, "
                           "which therefore claims no steady role; upgrade that member"),
+    [NOTE_OTHER_VOTERS] = ("U1: a member that can lead has other voters or none, so two nodes may "
+                           "lead at once; configure the same voters on all nodes"),
+    [NOTE_WITNESS_SHARED] =
+        ("U7: the witness serves two voters at once, so both may lead in a partition; use one "
+         "broker that closes the older of two connections with one client identifier"),
+    [NOTE_SOLO] = "U8: the operator has overridden the quorum; this node may lead on its own vote",
 };
 // NOLINTEND(bugprone-suspicious-missing-comma)
 

@@ -335,6 +335,11 @@ struct lease {
         alone_ns; // the last time at which this node led without having known a member (rule L4)
     // A higher epoch that was only reported is exceeded at this time; otherwise NEVER (rule L8).
     int64_t overtake_ns;
+    // The release has been sent, and is reported at this time at the latest; otherwise NEVER
+    // (rule U9).
+    int64_t linger_ns;
+    // When this node last gave up a claim or role for lack of input, or LONG_AGO_NS (rule U6).
+    int64_t unheard_ns;
     bool is_extended; // `confirm_by_ns` was extended for a successor that cannot lead yet
     bool has_met;     // this process has known another member
     bool retains; // keep renewing the lease after stepping down, until the service stops (rule L7)
@@ -417,6 +422,59 @@ struct epoch {
     int64_t clock_offset_us;
 };
 
+// --- Voting --------------------------------------------------------------------------------------
+
+// The process that has this node's vote (rule U2).
+struct promise {
+    int64_t first_ns; // until then, a promise of this node's previous process may still run
+    uint64_t nonce;
+    int64_t seq; // the highest that this node has voted for
+    int64_t end_ns;
+};
+
+enum { BALLOTS_MAX = 16 };
+
+// The votes for this node's latest claims and heartbeats, oldest first (rule U3).
+struct ballots {
+    uint32_t count;
+    int64_t seqs[BALLOTS_MAX], sent_ns[BALLOTS_MAX];
+    int64_t voted_ns[BALLOTS_MAX]; // when the last vote arrived
+    uint8_t votes[BALLOTS_MAX];    // a bit for each voter
+    bool needs_witness;            // rule U5
+    bool is_solo;                  // rule U8
+};
+
+enum witness_state { WITNESS_CLOSED, WITNESS_OPENING, WITNESS_OPEN };
+
+// This node's connection to the witness (rule U4).
+struct witness {
+    enum witness_state state;
+    int64_t opened_ns, accepted_ns;
+    int64_t requested_ns;  // send time of the newest request
+    int64_t answered_ns;   // send time of the newest answered request
+    int64_t unanswered_ns; // since when an answer is outstanding, or NEVER
+    int64_t evicted_ns;    // when this node last lost a connection while it competed (rule U5)
+    int64_t suspected_ns;  // since when another voter is known to hold the witness, or NEVER
+    bool is_shared;        // the witness has served two connections at once (rule U7)
+};
+
+// A claim or heartbeat of another process that awaits this node's vote.
+struct vote_request {
+    uint64_t nonce; // 0: none
+    int64_t seq, epoch, read_ns;
+    uint32_t for_ms;
+    bool is_claim;
+};
+
+struct voter {
+    bool has_started;
+    struct vote_request request;
+    int64_t answered_ns;          // when the witness last responded (rule U6)
+    int64_t voted_ns[VOTERS_MAX]; // when each voter was last seen to vote
+    int64_t standby_ns;           // when a vote last had `witness`
+    uint32_t leader_unsafe;       // the UNSAFE_* flags of the last heartbeat
+};
+
 // --- The engine ----------------------------------------------------------------------------------
 
 struct engine {
@@ -454,6 +512,10 @@ struct engine {
     PART(standby) struct standby standby;
     PART(liveness) struct liveness liveness;
     PART(epoch) struct epoch epoch;
+    PART(promise) struct promise promise;
+    PART(ballots) struct ballots ballots;
+    PART(witness) struct witness witness;
+    PART(voter) struct voter voter;
     PART(candidates) bool has_met_older; // some member has had no lease (rule O1)
 #endif
 };

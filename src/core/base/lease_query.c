@@ -13,6 +13,11 @@ bool has_promised_heartbeat(const struct engine *e)
     return e->liveness.promised_ms > 0;
 }
 
+bool lease_needs_acks(const struct engine *e)
+{
+    return holds_lease(e) && !is_voting(e);
+}
+
 int64_t highest_epoch(const struct engine *e)
 {
     return e->epoch.highest;
@@ -35,8 +40,8 @@ bool lease_refers_to(const struct engine *e, node_id id)
 
 int64_t lease_until_ns(const struct engine *e)
 {
-    int64_t keepalive_end_ns =
-        e->config.lease_ns > 0 ? e->turn_lease.acked_ns + e->config.lease_ns : NEVER;
+    bool needs_acks = e->config.lease_ns > 0 && !is_voting(e);
+    int64_t keepalive_end_ns = needs_acks ? e->turn_lease.acked_ns + e->config.lease_ns : NEVER;
     return earlier(e->lease.counted.end_ns, keepalive_end_ns);
 }
 
@@ -47,5 +52,47 @@ int64_t steady_until_ns(const struct engine *e)
 
 int64_t lease_length_ns(const struct engine *e)
 {
-    return params_lease_ns(&e->params, e->config.steady_lease_ns);
+    int64_t length_ns = params_lease_ns(&e->params, e->config.steady_lease_ns);
+    return is_voting(e) ? earlier(length_ns, VOTING_HOLD_NS) : length_ns;
+}
+
+// --- Voting --------------------------------------------------------------------------------------
+
+bool is_voting(const struct engine *e)
+{
+    return e->config.voter_count > 0;
+}
+
+bool uses_witness(const struct engine *e)
+{
+    return e->config.voter_count % 2 == 0 && voter_index(e, e->config.name) >= 0;
+}
+
+int voter_index(const struct engine *e, struct name name)
+{
+    uint64_t hash = name_hash(name);
+    int index = (int)e->config.voter_count - 1;
+    while (index >= 0 && e->config.voters[index] != hash) {
+        index--;
+    }
+    return index;
+}
+
+uint32_t voters_hash(const struct engine *e)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < e->config.voter_count; i++) {
+        sum += e->config.voters[i];
+    }
+    return is_voting(e) ? (uint32_t)sum | 1 : 0;
+}
+
+uint32_t unsafe_flags(const struct engine *e)
+{
+    return (e->ballots.is_solo ? UNSAFE_SOLO : 0U) | (e->witness.is_shared ? UNSAFE_WITNESS : 0U);
+}
+
+bool lease_is_linked(const struct engine *e)
+{
+    return is_linked(e) || (is_voting(e) && e->join.phase != PHASE_SILENT);
 }

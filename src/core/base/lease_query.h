@@ -12,6 +12,10 @@ bool holds_lease(const struct engine *e);
 // Whether this node's last `release` has promised another message (rule H5).
 bool has_promised_heartbeat(const struct engine *e);
 
+// Whether this node holds a lease that ends with the keepalive (rule J3). Voting removes that
+// limit.
+bool lease_needs_acks(const struct engine *e);
+
 // The highest epoch (fencing token) that any leader is known to have used; 0 if none.
 int64_t highest_epoch(const struct engine *e);
 
@@ -27,5 +31,23 @@ int64_t steady_until_ns(const struct engine *e);
 
 // The length of this node's lease under the parameters in force.
 int64_t lease_length_ns(const struct engine *e);
+
+// Whether the steady leader needs a majority of votes (rule U1).
+bool is_voting(const struct engine *e);
+
+// Whether this node is one of an even number of voters.
+bool uses_witness(const struct engine *e);
+
+// Returns the position of the name among the voters, or -1.
+int voter_index(const struct engine *e, struct name name);
+
+// Identifies the list of voters, whatever its order. 0 if and only if voting is off.
+uint32_t voters_hash(const struct engine *e);
+
+// Returns the UNSAFE_* flags that this node itself has set.
+uint32_t unsafe_flags(const struct engine *e);
+
+// Whether the lease rules run. Under voting, having no link is only packet loss (rule U1).
+bool lease_is_linked(const struct engine *e);
 
 #endif

@@ -76,7 +76,18 @@ struct lease_fields {
     uint32_t next_ms;
     struct name asked;  // an overdue member that is asked to respond; may be empty (rule H5)
     struct name deputy; // in a heartbeat: the backup leader, which takes over first; may be empty
+    // The remaining fields are used only under voting. A `vers` has `voters` too.
+    uint64_t to;     // in a vote: the process whose message `heard` gets the vote (rule U2)
+    uint32_t voters; // the hash of the sender's list of voters (rule U1)
+    uint32_t unsafe; // in a heartbeat: the UNSAFE_* flags
+    // In a heartbeat: the leader needs the witness. In a vote: the sender's connection to the
+    // witness could support a claim (rule U5).
+    bool witness;
 };
+
+// Why voting does not exclude a second leader: the override (rule U8), or a witness that has failed
+// its check (rule U7).
+enum { UNSAFE_SOLO = 1, UNSAFE_WITNESS = 2 };
 
 struct history {
     size_t count;
@@ -177,6 +188,17 @@ struct message {
     struct lease_fields lease; // set only in lease messages
 #endif
 };
+
+// Whether the message is a `release` that carries a vote (rule U2).
+static inline bool message_is_vote(const struct message *m)
+{
+#if CORE_HAS_LEASE
+    return m->type == MESSAGE_RELEASE && m->lease.to != 0;
+#else
+    (void)m;
+    return false;
+#endif
+}
 
 // Resets the optional fields. Cheaper than zeroing the message, which contains the history array.
 void message_clear(struct message *m);

@@ -106,6 +106,7 @@ struct node {
         uint8_t silent_rounds; // for how many checks the node has been overdue
     };
     PART(candidates) bool lacks_lease; // runs release 0.2.0 or older (rule O1)
+    PART(voter) bool has_other_voters; // does not use this node's list of voters (rule U1)
     PART(deputy) struct {
         int64_t unconfirmed_ns; // when the node last failed to confirm as deputy, or 0 (rule L11)
     };

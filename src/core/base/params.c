@@ -116,6 +116,14 @@ int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns)
     return share_ns < turn_ns ? share_ns : turn_ns;
 }
 
+int64_t params_voting_heartbeat_ns(const struct params *params, int64_t lease_ns)
+{
+    int64_t usual_ns = params_heartbeat_ns(params, lease_ns);
+    int64_t most_ns = lease_ns - params->gap_ns / 10 * 17;
+    most_ns = most_ns > lease_ns / 10 ? most_ns : lease_ns / 10;
+    return usual_ns < most_ns ? usual_ns : most_ns;
+}
+
 // --- Failover bounds -----------------------------------------------------------------------------
 
 int64_t failover_bound_turn_ns(const struct params *params, int64_t latency_ns)

@@ -49,6 +49,9 @@ int64_t params_lease_ns(const struct params *params, int64_t wanted_ns);
 // The heartbeat interval of a leader with this lease (rule L3).
 int64_t params_heartbeat_ns(const struct params *params, int64_t lease_ns);
 
+// The same under voting, where the leader needs time to connect to the witness (rule U3).
+int64_t params_voting_heartbeat_ns(const struct params *params, int64_t lease_ns);
+
 // The following functions give upper bounds on the failover time, assuming that no packet is lost
 // or exceeds the maximum latency. The simulator checks its runs against these bounds.
 

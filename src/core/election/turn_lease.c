@@ -117,7 +117,7 @@ void turn_lease_request_ack_due(struct engine *e, struct effects *fx)
 
 int64_t turn_lease_keepalive_end_ns(const struct engine *e)
 {
-    bool leads = holds_tag(e) || holds_lease(e);
+    bool leads = holds_tag(e) || lease_needs_acks(e);
     return e->config.lease_ns > 0 && leads ? e->turn_lease.acked_ns + e->config.lease_ns : NEVER;
 }
 

@@ -2,6 +2,7 @@
 #include "candidates.h"
 
 #include "core/base/effects.h"
+#include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 #include "deputy.h"
 
@@ -119,6 +120,16 @@ node_id older_candidate(const struct engine *e)
     return e->has_met_older ? best_of(e, is_older_candidate) : NODE_ABSENT;
 }
 
+static bool has_other_voters(const struct engine *e, node_id id)
+{
+    return is_lease_candidate(e, id) && nodes_get(&e->nodes, id)->has_other_voters;
+}
+
+node_id candidate_with_other_voters(const struct engine *e)
+{
+    return best_of(e, has_other_voters);
+}
+
 // --- A blocked channel (rule L2) -----------------------------------------------------------------
 
 // A member's missed member lists count towards the group's total until it has been silent for at
@@ -166,7 +177,7 @@ static bool has_missed_views(const struct engine *e, int turns)
 // one missing list is enough, for one turn.
 bool partition_is_likely(const struct engine *e)
 {
-    return has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
+    return !is_voting(e) && has_missed_views(e, e->epoch.of_heartbeats == 0 ? 1 : 2);
 }
 
 // Whether the channel for member lists is certainly blocked, so that the leader must step down.
@@ -174,5 +185,5 @@ bool partition_is_likely(const struct engine *e)
 // once an hour.
 bool partition_is_certain(const struct engine *e)
 {
-    return has_missed_views(e, VIEWLESS_MAX);
+    return !is_voting(e) && has_missed_views(e, VIEWLESS_MAX);
 }

@@ -31,6 +31,9 @@ void candidates_note_rules(struct engine *e, node_id id, uint32_t rules, struct 
 // Returns the best candidate that has no lease, and so may lead unnoticed, or NODE_ABSENT.
 node_id older_candidate(const struct engine *e);
 
+// Returns a candidate that does not use this node's voters (rule U1), or NODE_ABSENT.
+node_id candidate_with_other_voters(const struct engine *e);
+
 // These functions detect a network failure that blocks only the channel for member lists and
 // heartbeats, while other messages still arrive (rule S2). If such a failure is likely, this node
 // must not claim leadership. If it is certain, the leader must step down.

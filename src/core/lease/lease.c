@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "lease.h"
 
+#include "ballots.h"
 #include "candidates.h"
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
@@ -9,6 +10,7 @@
 #include "epoch.h"
 #include "lease_waits.h"
 #include "liveness.h"
+#include "promise.h"
 
 static const struct renewal no_renewal = {.sent_ns = NEVER, .deputy = NODE_ABSENT};
 
@@ -16,6 +18,8 @@ static void reset(struct engine *e)
 {
     struct lease *lease = &e->lease;
     deputy_reset(e);
+    ballots_clear(e);
+    promise_released(e, e->config.nonce, NEVER);
     lease->state = LEASE_IDLE;
     lease->counted = lease->oldest = lease->newest = no_renewal;
     lease->successor = lease->confirmed_by = NODE_ABSENT;
@@ -27,7 +31,8 @@ static void reset(struct engine *e)
 void lease_init(struct engine *e)
 {
     reset(e);
-    e->lease.sent_ns = e->lease.alone_ns = LONG_AGO_NS;
+    e->lease.sent_ns = e->lease.alone_ns = e->lease.unheard_ns = LONG_AGO_NS;
+    e->lease.linger_ns = NEVER;
 }
 
 static int64_t repeat_ns(const struct engine *e)
@@ -47,6 +52,7 @@ static struct message *send_message(struct engine *e, enum message_type type, st
     m->nonce = e->config.nonce;
     m->epoch = e->lease.epoch;
     m->lease.seq = e->lease.seq;
+    m->lease.voters = voters_hash(e);
     epoch_seen(e, m);
     liveness_complete(e, m);
     return m;
@@ -59,11 +65,13 @@ struct message *lease_send_release(struct engine *e, struct effects *fx)
 
 // The message has no epoch, so that no claimant yields to it, and it does not delay this node's own
 // claim.
-void lease_send_member_heartbeat(struct engine *e, struct effects *fx)
+struct message *lease_send_member_heartbeat(struct engine *e, struct effects *fx)
 {
     int64_t sent_ns = e->lease.sent_ns;
-    lease_send_release(e, fx)->epoch = 0;
+    struct message *m = lease_send_release(e, fx);
+    m->epoch = 0;
     e->lease.sent_ns = sent_ns;
+    return m;
 }
 
 static uint32_t length_ms(const struct engine *e)
@@ -71,11 +79,11 @@ static uint32_t length_ms(const struct engine *e)
     return (uint32_t)((lease_length_ns(e) + NS_PER_MS - 1) / NS_PER_MS);
 }
 
-// The end of a lease that is renewed now, less 2 % for clock drift (rule L3).
-static int64_t end_ns(const struct engine *e)
+// The end of a lease that is renewed at `sent_ns`, less 2 % for clock drift (rule L3).
+static int64_t end_ns(const struct engine *e, int64_t sent_ns)
 {
     int64_t length_ns = lease_length_ns(e);
-    return e->now_ns + length_ns - length_ns / 50;
+    return sent_ns + length_ns - length_ns / 50;
 }
 
 // Records a lease renewal that has just been sent. Of the renewals that await acknowledgement, only
@@ -84,8 +92,8 @@ static int64_t end_ns(const struct engine *e)
 static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 {
     struct lease *lease = &e->lease;
-    lease->newest =
-        (struct renewal){e->now_ns, end_ns(e), lease->seq, lease->epoch, deputy, is_late};
+    lease->newest = (struct renewal){
+        e->now_ns, end_ns(e, e->now_ns), lease->seq, lease->epoch, deputy, is_late};
     if (lease->oldest.sent_ns == NEVER) {
         lease->oldest = lease->newest;
     }
@@ -98,6 +106,11 @@ static void send_claim(struct engine *e, struct effects *fx)
     m->lease.forced = e->lease.is_forced;
     note_renewal(e, NODE_ABSENT, false);
     e->lease.send_ns = e->now_ns + repeat_ns(e);
+    if (is_voting(e)) {
+        int64_t free_ns = promise_free_ns(e, e->config.nonce);
+        e->lease.send_ns = earlier(e->lease.send_ns, free_ns > e->now_ns ? free_ns : NEVER);
+        ballots_open(e, m);
+    }
 }
 
 static node_id choose_deputy(const struct engine *e)
@@ -120,6 +133,9 @@ static int64_t interval_ns(const struct engine *e)
 {
     int64_t length_ns = lease_length_ns(e), usual_ns = params_heartbeat_ns(&e->params, length_ns);
     int64_t reserve_ns = e->params.gap_ns / 10 * 17;
+    if (is_voting(e)) {
+        return params_voting_heartbeat_ns(&e->params, length_ns);
+    }
     return e->lease.retains ? earlier(usual_ns, length_ns - reserve_ns) : usual_ns;
 }
 
@@ -149,6 +165,11 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     note_renewal(e, deputy, late);
     m->lease.alone = was_alone(e);
     m->lease.backed = is_backed(e);
+    if (is_voting(e)) {
+        ballots_open(e, m);
+        m->lease.witness = uses_witness(e) && e->ballots.needs_witness;
+        m->lease.unsafe = unsafe_flags(e);
+    }
     deputy_named(e, deputy, m->lease.confirm);
     int64_t most_ns = is_urgent ? repeat_ns(e) : m->lease.confirm ? e->params.gap_ns / 2 : NEVER;
     lease->send_ns = e->now_ns + earlier(interval_ns(e), most_ns);
@@ -174,10 +195,15 @@ static bool has_left_host(const struct engine *e, const struct renewal *renewal)
            renewal->is_late;
 }
 
-// A heartbeat that the kernel has refused costs no traffic, and is soon tried again.
+// A heartbeat that the kernel has refused costs no traffic, and is soon tried again. Under
+// voting, a heartbeat that is due is repeated until one counts (rule U3).
 static int64_t heartbeat_due_ns(const struct engine *e)
 {
     const struct lease *lease = &e->lease;
+    if (is_voting(e)) {
+        return earlier(lease->send_ns, later(lease->counted.sent_ns + interval_ns(e),
+                                             lease->newest.sent_ns + repeat_ns(e)));
+    }
     bool was_refused = e->config.reports_sends && lease->newest.sent_ns != NEVER &&
                        e->turn_lease.acked_ns < lease->newest.sent_ns;
     return earlier(lease->send_ns, was_refused ? lease->sent_ns + e->params.gap_ns / 32 : NEVER);
@@ -207,9 +233,29 @@ static void apply_renewal(struct engine *e, struct renewal renewal)
     }
 }
 
+// The renewal names no deputy, so that no later heartbeat is late (rule U3).
+static void count_votes(struct engine *e)
+{
+    struct lease *lease = &e->lease;
+    int at = ballots_newest_counted(e);
+    if (at >= 0 && e->ballots.seqs[at] > lease->counted.seq) {
+        int64_t sent_ns = e->ballots.sent_ns[at];
+        int64_t before_ns = lease->counted.sent_ns != NEVER ? lease->counted.end_ns : LONG_AGO_NS;
+        lease->counted = (struct renewal){.sent_ns = sent_ns,
+                                          .end_ns = later(before_ns, end_ns(e, sent_ns)),
+                                          .seq = e->ballots.seqs[at],
+                                          .epoch = lease->epoch,
+                                          .deputy = NODE_ABSENT};
+    }
+}
+
 static void count_renewals(struct engine *e)
 {
     const struct lease *lease = &e->lease;
+    if (is_voting(e)) {
+        count_votes(e);
+        return;
+    }
     if (lease->oldest.sent_ns == NEVER) {
         return;
     }
@@ -233,11 +279,24 @@ static void report(struct engine *e, struct effects *fx)
     event->epoch = lease->reported_epoch = lease->counted.epoch;
 }
 
+// Reports a release that was sent earlier (rule U9).
+static void stop_lingering(struct engine *e, struct effects *fx)
+{
+    if (e->lease.linger_ns != NEVER) {
+        struct event *event = emit_event(fx, EVENT_STOPPING);
+        event->reason = UNTAG_HANDOVER;
+        event->until_ns = 0;
+        event->epoch = e->lease.reported_epoch;
+        e->lease.linger_ns = NEVER;
+    }
+}
+
 // --- Becoming the leader -------------------------------------------------------------------------
 
 void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    stop_lingering(e, fx);
     reset(e);
     lease->state = LEASE_CLAIMING;
     lease->epoch = lease->first_epoch = epoch_next(e);
@@ -247,7 +306,7 @@ void lease_claim(struct engine *e, bool is_successor, struct effects *fx)
     lease->claimed_ns = e->now_ns;
     // Give up the attempt to become leader unless the transport acknowledges the claim within one
     // lease duration.
-    lease->counted.end_ns = end_ns(e);
+    lease->counted.end_ns = end_ns(e, e->now_ns);
     emit_note(fx, is_successor ? NOTE_INHERIT : NOTE_CLAIM, NAME_NONE);
     send_claim(e, fx);
 }
@@ -257,6 +316,9 @@ static int64_t begin_ns(const struct engine *e)
     const struct lease *lease = &e->lease;
     if (lease->state != LEASE_CLAIMING || lease->counted.sent_ns == NEVER) {
         return NEVER;
+    }
+    if (is_voting(e) && candidate_with_other_voters(e) == NODE_ABSENT) {
+        return later(lease->counted.sent_ns, e->suspend.quiet_until_ns); // rule U3
     }
     int64_t aged_ns = lease->claimed_ns + (lease->is_successor ? 0 : e->params.gap_ns);
     return later(later(aged_ns, e->suspend.quiet_until_ns),
@@ -286,7 +348,7 @@ static void report_end(struct engine *e, enum untag_reason reason, struct effect
 static void release(struct engine *e, node_id successor, struct effects *fx)
 {
     reset(e);
-    if (!is_linked(e)) {
+    if (!lease_is_linked(e)) {
         return;
     }
     struct message *m = lease_send_release(e, fx);
@@ -299,6 +361,7 @@ static void release(struct engine *e, node_id successor, struct effects *fx)
 
 void lease_abandon(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
+    stop_lingering(e, fx);
     if (e->lease.state != LEASE_IDLE) {
         report_end(e, reason, fx);
         release(e, NODE_ABSENT, fx);
@@ -344,6 +407,9 @@ static bool may_be_forced_out(const struct engine *e)
 void lease_link_down(struct engine *e, enum untag_reason reason, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    if (lease_is_linked(e)) {
+        return; // rule U1
+    }
     if (reason != UNTAG_LINK || may_be_forced_out(e) || !holds_lease(e) ||
         lease->release_ns != NEVER) {
         lease_abandon(e, reason, fx);
@@ -380,7 +446,7 @@ void lease_retain(struct engine *e, bool retains, struct effects *fx)
     if (retains && holds_lease(e)) {
         lease->send_ns = earlier(lease->send_ns, lease->sent_ns + interval_ns(e));
     } else if (!retains && (lease->state == LEASE_LAPSING ||
-                            (lease->state == LEASE_STOPPING && !is_linked(e)))) {
+                            (lease->state == LEASE_STOPPING && !lease_is_linked(e)))) {
         lease_abandon(e, UNTAG_HANDOVER, fx);
     } else if (!retains && lease->state == LEASE_STOPPING && lease->release_ns == NEVER) {
         lease->release_ns = e->now_ns + e->params.gap_ns / 4;
@@ -398,14 +464,32 @@ static void release_if_due(struct engine *e, struct effects *fx)
     node_id deputy = choose_deputy(e);
     bool has_confirmed = deputy_has_confirmed(e, deputy, e->params.gap_ns / 4);
     if (has_confirmed || deputy == NODE_ABSENT || e->now_ns >= e->lease.release_ns) {
-        report_end(e, UNTAG_HANDOVER, fx);
+        if (is_voting(e) && has_confirmed && e->deputy.is_ready) {
+            // The application must not leave the group before this node has voted (rule U9).
+            e->lease.linger_ns = e->now_ns + 2 * e->params.gap_ns;
+        } else {
+            report_end(e, UNTAG_HANDOVER, fx);
+        }
         release(e, has_confirmed && e->deputy.is_ready ? deputy : NODE_ABSENT, fx);
     }
+}
+
+static int64_t last_input_ns(const struct engine *e)
+{
+    return later(e->index.heard_ns, e->voter.answered_ns);
+}
+
+bool lease_awaits_input(const struct engine *e)
+{
+    return is_voting(e) && !e->ballots.is_solo && last_input_ns(e) < e->lease.unheard_ns;
 }
 
 void lease_expire(struct engine *e, struct effects *fx)
 {
     struct lease *lease = &e->lease;
+    if (e->now_ns >= lease->linger_ns) {
+        stop_lingering(e, fx);
+    }
     if (lease->state == LEASE_IDLE) {
         return;
     }
@@ -414,6 +498,9 @@ void lease_expire(struct engine *e, struct effects *fx)
         bool has_slept = e->now_ns - until_ns > params_slack_ns(&e->params);
         if (lease->state == LEASE_LEADING && !has_slept) {
             lease_waits_lapse(e);
+        }
+        if (is_voting(e) && !has_slept && e->now_ns - last_input_ns(e) > e->params.gap_ns / 2) {
+            lease->unheard_ns = e->now_ns;
         }
         enum untag_reason reason = is_linked(e) ? UNTAG_LEASE : UNTAG_LINK;
         lease_abandon(e, has_slept ? UNTAG_SUSPEND : reason, fx);
@@ -476,7 +563,8 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
         lease_step_down(e, UNTAG_HANDOVER, fx);
     } else if (!lease->is_extended) {
         lease->is_extended = true;
-        lease->confirm_by_ns += 3 * e->params.gap_ns; // the wait of a node that has just started
+        // The wait of a node that has just started.
+        lease->confirm_by_ns += later(3 * e->params.gap_ns, is_voting(e) ? VOTING_HOLD_NS : 0);
     }
 }
 
@@ -534,6 +622,11 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
 {
     struct lease *lease = &e->lease;
     bool is_heartbeat = m->type == MESSAGE_BEAT, is_claim = m->type == MESSAGE_CLAIM;
+    // The votes show that a rival with the same voters has no lease, unless this node has no votes.
+    bool is_stale = is_voting(e) && m->lease.voters == voters_hash(e);
+    if (is_heartbeat) {
+        stop_lingering(e, fx);
+    }
     if (lease->state == LEASE_CLAIMING) {
         lease->is_successor &= !is_claim;
         if (is_heartbeat || m->epoch >= lease->epoch) {
@@ -543,7 +636,10 @@ void lease_received(struct engine *e, node_id sender, const struct message *m, s
         bool is_forced_out = is_claim && m->lease.forced && m->epoch >= lease->first_epoch;
         if (is_forced_out) {
             handle_forced_claim(e, m, fx);
-        } else if (is_heartbeat && m->epoch >= lease->epoch) {
+        } else if (is_heartbeat && e->ballots.is_solo) {
+            emit_note(fx, NOTE_OTHER_LEADER, m->node);
+            yield(e, UNTAG_HANDOVER, fx);
+        } else if (is_heartbeat && m->epoch >= lease->epoch && !is_stale) {
             handle_rival(e, sender, m, fx);
         } else if (m->type == MESSAGE_RELEASE) {
             handle_release(e, sender, m, fx);
@@ -559,6 +655,7 @@ void lease_params_changed(struct engine *e)
 {
     struct lease *lease = &e->lease;
     int64_t most_ns = e->now_ns + params_lease_ns(&e->params, 0) * 49 / 50;
+    ballots_clear(e); // the voters have promised the previous length
     lease->counted.end_ns = earlier(lease->counted.end_ns, most_ns);
     lease->oldest.end_ns = earlier(lease->oldest.end_ns, most_ns);
     lease->newest.end_ns = earlier(lease->newest.end_ns, most_ns);
@@ -591,6 +688,7 @@ static void renew(struct engine *e, struct effects *fx)
     if (highest_epoch(e) > lease->epoch && lease->overtake_ns == NEVER) {
         // Another leader has used a higher epoch, so switch to one that is higher still (rule L8).
         lease->epoch = epoch_next(e);
+        ballots_clear(e);
         lease->send_ns = e->now_ns;
     }
     if (choose_deputy(e) != lease->newest.deputy && lease->newest.sent_ns != NEVER) {
@@ -601,6 +699,12 @@ static void renew(struct engine *e, struct effects *fx)
         count_renewals(e);
     }
     report(e, fx);
+}
+
+// Under voting, no rule of the lease depends on acknowledgements (rule U1).
+static int64_t begin_if_acked_ns(const struct engine *e)
+{
+    return ack_is_stale(e) && !is_voting(e) ? NEVER : begin_ns(e);
 }
 
 void lease_due(struct engine *e, bool is_timer, struct effects *fx)
@@ -615,8 +719,11 @@ void lease_due(struct engine *e, bool is_timer, struct effects *fx)
         return;
     }
     count_renewals(e);
-    if (is_timer && e->now_ns >= begin_ns(e) && !ack_is_stale(e)) {
+    if (is_timer && e->now_ns >= begin_if_acked_ns(e)) {
         begin(e);
+    }
+    if (is_timer && is_voting(e) && holds_lease(e)) {
+        ballots_review(e, lease->counted.sent_ns + interval_ns(e));
     }
     if (holds_lease(e)) {
         renew(e, fx);
@@ -630,9 +737,9 @@ int64_t lease_due_ns(const struct engine *e)
 {
     const struct lease *lease = &e->lease;
     if (lease->state == LEASE_IDLE) {
-        return NEVER;
+        return lease->linger_ns;
     }
-    if (lease->state == LEASE_LAPSING || !is_linked(e)) {
+    if (lease->state == LEASE_LAPSING || !lease_is_linked(e)) {
         return lease->counted.end_ns;
     }
     int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
@@ -640,5 +747,5 @@ int64_t lease_due_ns(const struct engine *e)
         at_ns = earlier(at_ns, earlier(heartbeat_due_ns(e), lease->overtake_ns));
         return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));
     }
-    return earlier(earlier(at_ns, lease->counted.end_ns), ack_is_stale(e) ? NEVER : begin_ns(e));
+    return earlier(earlier(at_ns, lease->counted.end_ns), begin_if_acked_ns(e));
 }

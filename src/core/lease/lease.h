@@ -35,8 +35,12 @@ void lease_cancel_hand_over(struct engine *e);
 // The caller may fill in more fields.
 struct message *lease_send_release(struct engine *e, struct effects *fx);
 
-// Sends a `release` that only shows that this node is alive (rule H5). The node must be idle.
-void lease_send_member_heartbeat(struct engine *e, struct effects *fx);
+// Sends a `release` that only shows that this node is alive (rule H5). The node must be idle. The
+// caller may add a vote.
+struct message *lease_send_member_heartbeat(struct engine *e, struct effects *fx);
+
+// Whether this node must not claim, because it may be unable to receive (rule U6).
+bool lease_awaits_input(const struct engine *e);
 
 // Handles another process's lease message while this node leads or claims leadership (rule L4).
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "lease_waits.h"
 
+#include "core/base/lease_query.h"
 #include "core/base/predicates.h"
 
 #include <stddef.h>
@@ -180,6 +181,9 @@ void lease_waits_resume(struct engine *e)
 {
     struct lease_waits *waits = &e->lease_waits;
     int64_t keepalive_ns = e->config.lease_ns > 0 ? e->config.lease_ns : NEVER;
+    if (is_voting(e) && waits->resumed_ns != LONG_AGO_NS) {
+        return; // the votes exclude a leader that this node has missed (rule U1)
+    }
     waits->resumed_ns = e->now_ns;
     waits->missed_length_ns = earlier(waits->length_ns, keepalive_ns);
 }
@@ -219,6 +223,7 @@ static int64_t end_without_ns(const struct engine *e, bool is_forced,
     const struct lease_waits *waits = &e->lease_waits;
     int64_t gap_ns = e->params.gap_ns;
     int64_t end_ns = waits->resumed_ns + later(waits->missed_length_ns, 2 * gap_ns) + gap_ns;
+    end_ns = is_voting(e) ? later(end_ns, e->promise.first_ns) : end_ns;
     for (int i = 0; i < LEASE_WAITS_MAX; i++) {
         const struct lease_wait *wait = &e->lease_waits.items[i];
         bool is_left_out = except != NULL && except - waits->items == i;

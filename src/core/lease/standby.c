@@ -33,8 +33,8 @@ void standby_init(struct engine *e)
 
 static bool is_eligible(const struct engine *e)
 {
-    return is_linked(e) && is_lease_candidate(e, SELF) && older_candidate(e) == NODE_ABSENT &&
-           !partition_is_likely(e);
+    return lease_is_linked(e) && is_lease_candidate(e, SELF) && older_candidate(e) == NODE_ABSENT &&
+           !partition_is_likely(e) && !lease_awaits_input(e);
 }
 
 // Returns when every candidate with a higher `prefer` has waited long enough to claim. In a group
@@ -89,7 +89,7 @@ static int64_t claim_ns(const struct engine *e, uint32_t rank)
     at_ns += gap_ns / 4 * (rank <= RANKS_IN_ORDER ? rank : RANKS_IN_ORDER + 1);
     at_ns += rank > RANKS_IN_ORDER && e->standby.spread_ns != NEVER ? e->standby.spread_ns : 0;
     at_ns = later(at_ns, later(e->suspend.quiet_until_ns, e->lease.sent_ns + gap_ns / 8));
-    return link_ack_is_outstanding(e) || link_is_slow(e) ? NEVER : at_ns;
+    return !is_voting(e) && (link_ack_is_outstanding(e) || link_is_slow(e)) ? NEVER : at_ns;
 }
 
 // Claims leadership if the time has come. A low-ranked candidate first waits until all

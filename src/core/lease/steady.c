@@ -14,6 +14,7 @@
 #include "lease_waits.h"
 #include "liveness.h"
 #include "standby.h"
+#include "voter.h"
 
 void steady_init(struct engine *e)
 {
@@ -61,6 +62,7 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
         (incarnation == 0 || incarnation == m->nonce)) {
         failure_detector_note_sender(e, m, fx);
         liveness_received(e, sender, m);
+        voter_note_settings(e, sender, m, fx);
     }
 }
 
@@ -76,11 +78,12 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
 
 // Whether to ignore a heartbeat because its sender can send but not receive. Such a leader must not
 // keep the other nodes from electing a new one (rule F6). A heartbeat that names a backup leader is
-// accepted, because it shows that the sender receives from other nodes.
+// accepted, because it shows that the sender receives from other nodes. Under voting, such a leader
+// loses its lease, unless the witness supports it.
 static bool is_ignored(const struct engine *e, node_id sender, const struct message *m)
 {
     return nodes_get(&e->nodes, sender)->send_only_ns != 0 && m->type == MESSAGE_BEAT &&
-           name_is_none(m->lease.deputy);
+           name_is_none(m->lease.deputy) && !is_voting(e);
 }
 
 static void handle_lease_message(struct engine *e, const struct message *m, struct effects *fx)
@@ -105,6 +108,7 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
         }
         standby_received(e, sender, m);
     }
+    voter_received(e, m, is_current, fx);
 }
 
 void steady_received(struct engine *e, const struct message *m, struct effects *fx)
@@ -127,6 +131,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     }
     if (m->type == MESSAGE_VERS && !is_python_params(m) && !m->left) {
         candidates_note_rules(e, node_cache_intern(e, m->node), m->rules, fx);
+        voter_note_settings(e, node_cache_intern(e, m->node), m, fx);
     }
     if (m->type == MESSAGE_VIEW) {
         failure_detector_view_received(e, m);
@@ -141,7 +146,8 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
 static void note_gone(struct engine *e, const struct peer *peer, struct effects *fx)
 {
     node_id id = nodes_find(&e->nodes, peer->name);
-    if (id == NODE_UNKNOWN || id == SELF || e->config.takeover != TAKEOVER_AT_ONCE) {
+    if (id == NODE_UNKNOWN || id == SELF || e->config.takeover != TAKEOVER_AT_ONCE ||
+        is_voting(e)) {
         return;
     }
     lease_waits_gone(e, id, peer->incarnation);
@@ -205,6 +211,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         lease_retain(e, input->number != 0, fx);
     } else if (input->type == INPUT_VOLUNTEER) {
         liveness_volunteer(e);
+    } else if (input->type >= INPUT_WITNESS_UP && input->type <= INPUT_SOLO) {
+        voter_input(e, input, fx);
     }
 }
 
@@ -215,6 +223,7 @@ void steady_expire(struct engine *e, struct effects *fx)
     if (!e->config.has_roster) {
         return;
     }
+    voter_begin_step(e);
     standby_note_blocked(e);
     lease_expire(e, fx);
 }
@@ -260,7 +269,7 @@ static void send_sign_of_life(struct engine *e, struct effects *fx)
 
 void steady_due(struct engine *e, bool is_timer, struct effects *fx)
 {
-    if (!e->config.has_roster || !is_linked(e)) {
+    if (!e->config.has_roster || !lease_is_linked(e)) {
         return;
     }
     if (is_timer) {
@@ -270,14 +279,16 @@ void steady_due(struct engine *e, bool is_timer, struct effects *fx)
         send_sign_of_life(e, fx);
     }
     lease_due(e, is_timer, fx);
+    voter_due(e, is_timer, fx);
 }
 
 int64_t steady_due_ns(const struct engine *e)
 {
-    if (!e->config.has_roster || !is_linked(e)) {
+    if (!e->config.has_roster || !lease_is_linked(e)) {
         return lease_due_ns(e);
     }
     int64_t at_ns = earlier(lease_due_ns(e), standby_due_ns(e));
     at_ns = earlier(at_ns, earlier(liveness_due_ns(e), sign_of_life_ns(e)));
+    at_ns = earlier(at_ns, voter_due_ns(e));
     return later(earlier(at_ns, timeout_ns(e)), e->now_ns);
 }

@@ -245,6 +245,8 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
     case EFFECT_NOTE:
         log_note(actor, effect->noted.note, effect->noted.who);
         break;
+    case EFFECT_WITNESS:
+        break;
     case EFFECT_DROP:
         driver_count_drop(actor, effect->drop, 1);
         break;

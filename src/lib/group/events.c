@@ -242,6 +242,7 @@ enum actor_log_level events_level(enum note note)
 {
     switch (note) {
     case NOTE_LACKS_LEASE:
+    case NOTE_WITNESS_SHARED:
         return ACTOR_LOG_ERROR;
     case NOTE_SUSPENDED:
     case NOTE_NO_ACK:
@@ -252,6 +253,8 @@ enum actor_log_level events_level(enum note note)
     case NOTE_LEGACY_RULES:
     case NOTE_PARAMS_LOCKED:
     case NOTE_NO_SUCCESSOR:
+    case NOTE_OTHER_VOTERS:
+    case NOTE_SOLO:
         return ACTOR_LOG_WARNING;
     case NOTE_LEASE_EXPIRED:
     case NOTE_OTHER_LEADER:

@@ -264,6 +264,8 @@ static const struct {
                             "does not confirm heartbeats -> it is no longer the deputy"},
     [NOTE_LACKS_LEASE] = {EXPLAIN_STEADY, true,
                           "runs release 0.2.0 or older -> this node claims no steady role"},
+    [NOTE_SOLO] = {EXPLAIN_STEADY, false,
+                   "the operator has overridden the quorum -> this node may lead on its own vote"},
 };
 
 // Whether this diagnostic means that the node it names is about to become the leader. The event

@@ -56,7 +56,8 @@ struct job_event {
 struct fleet_config {
     int hosts; // 1 to JOB_HOSTS_MAX
     int64_t gap_ns, cycle_ns;
-    int64_t election_ns; // of a strict group; otherwise 0
+    int64_t election_ns;   // of a strict group; otherwise 0
+    int64_t start_wait_ns; // as in struct group_view
     int prefer[JOB_HOSTS_MAX];
     bool is_declared;   // the job is part of a service under `actorctl serve`
     int64_t grace_ns;   // `actorctl run --grace`, or the service's; negative: the gap

@@ -20,6 +20,7 @@ static struct group_view view_of(const struct host *host)
                                .gap_ns = fleet->config.gap_ns,
                                .cycle_ns = fleet->config.cycle_ns,
                                .election_ns = fleet->config.election_ns,
+                               .start_wait_ns = fleet->config.start_wait_ns,
                                .is_steady = agent->is_steady,
                                .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
                                .retains_lease = agent->retains_lease,

@@ -3,6 +3,7 @@
 
 #include "sim_bond.h"
 #include "sim_network.h"
+#include "sim_witness.h"
 #include "xalloc.h"
 
 #include <assert.h>
@@ -146,6 +147,9 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
         break;
     case EFFECT_EVENT:
         track_index(w, index, &effect->event);
+        break;
+    case EFFECT_WITNESS:
+        sim_witness_act(w, index, effect->witness);
         break;
     case EFFECT_NOTE:
     case EFFECT_DROP:
@@ -336,7 +340,7 @@ void world_start(struct world *w, int index)
         sim_bond_start(w, index);
     }
     bool needs_acks = w->config.links == 0 || bond_rules_needs_acks(&member->bond);
-    const struct engine_config config = {
+    struct engine_config config = {
         .name = name_of(member->name),
         .nonce = member->nonce,
         .params = member->params,
@@ -355,6 +359,7 @@ void world_start(struct world *w, int index)
         .get_random = get_random,
         .random_context = w,
     };
+    sim_witness_start_node(w, index, &config);
     if (member->memory == NULL) {
         member->memory = xcalloc(1, engine_bytes(w->config.capacity));
     }
@@ -639,6 +644,14 @@ static void dispatch(struct world *w, struct heap_entry entry)
         w->now_ns = entry.at_ns;
         run_broker(w, (int)entry.node, entry.packet);
         sim_packet_unref(entry.packet);
+        return;
+    }
+    if (entry.incarnation == INCARNATION_WITNESS) {
+        struct input input;
+        w->now_ns = entry.at_ns;
+        if (sim_witness_handle(w, entry, &input)) {
+            step(w, (int)entry.node, input);
+        }
         return;
     }
     if (entry.packet == NULL && entry.incarnation == INCARNATION_CHECK) {

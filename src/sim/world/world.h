@@ -32,6 +32,12 @@ struct drain_model {
     double silent; // probability that the application never reports that its work has stopped
 };
 
+// Models the broker that serves as witness (rule U4).
+struct witness_model {
+    struct latency latency; // of each direction
+    int64_t eviction_ns;    // the longest time for which it still answers a replaced connection
+};
+
 enum world_event_type {
     WORLD_EFFECT, // a running engine has emitted `effect`
     WORLD_STARTED,
@@ -101,6 +107,7 @@ struct world_config {
     // how long a node may take to stop working after it loses its shard index (rule S4)
     int64_t drain_ns;
     struct drain_model work;
+    struct witness_model witness;
     uint32_t capacity;                // size of each node table; 0 means ENGINE_NODES_MIN
     world_latency_fn *choose_latency; // if NULL, latency is random
     // Chooses the latency of presence notifications; `from` is the node that they are about.
@@ -149,6 +156,12 @@ void world_set_value(struct world *world, int node, int value);
 void world_set_preference(struct world *world, int node, struct preference preference);
 // Sets the node's initial parameters, which apply at its next start (rule V1).
 void world_set_initial_params(struct world *world, int node, const struct params *params);
+// Makes the first `count` nodes the voters of this node, from its next start on (rule U1).
+void world_set_voters(struct world *world, int node, int count);
+// Stops or starts the witness. A stop closes all of its connections.
+void world_run_witness(struct world *world, bool runs);
+// Blocks or unblocks the path between the node and the witness. The node is not notified.
+void world_cut_witness(struct world *world, int node, bool cut);
 void world_enable(struct world *world, int node, bool enabled);
 // Makes the node announce an absence of `span_ns` (rule S5).
 void world_away(struct world *world, int node, int64_t span_ns);
@@ -184,6 +197,7 @@ bool world_is_frozen(const struct world *world, int node);
 bool world_is_cut(const struct world *world, int node);
 bool world_is_send_only(const struct world *world, int node);
 bool world_is_up(const struct world *world, int node); // running, with its link up
+struct voting_status world_voting_status(const struct world *world, int node); // of a running node
 bool world_is_ready(const struct world *world, int node);
 struct preference world_preference(const struct world *world, int node);
 // Returns when the node's turn as turn holder ends, on the simulation's clock, or 0 if the node is

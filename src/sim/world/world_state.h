@@ -12,6 +12,7 @@
 // node, or a packet in the broker's queue. Events of a node carry its restart count, starting at 1.
 #define INCARNATION_CHECK 0u
 #define INCARNATION_BROKER UINT32_MAX
+#define INCARNATION_WITNESS (UINT32_MAX - 1) // an event of sim_witness.c
 
 // The state of one of a node's redundant network links.
 struct member_link {
@@ -19,6 +20,15 @@ struct member_link {
     int segment;
     // counts connects and disconnects; packets from an earlier connection are dropped
     uint32_t connection;
+};
+
+// A node's connection to the witness. Connections are numbered from 1; 0 means none.
+struct member_witness {
+    uint32_t connection; // as the node sees it
+    bool is_accepted;
+    uint32_t served; // as the witness sees it
+    int64_t served_until_ns;
+    bool is_cut;
 };
 
 struct member {
@@ -46,6 +56,8 @@ struct member {
     size_t waiting_count, waiting_capacity;
     struct member_link links[BOND_MAX];
     struct bond_rules bond;
+    int voters; // used at the next start
+    struct member_witness witness;
 };
 
 struct world {
@@ -59,6 +71,8 @@ struct world {
     int count, capacity;
     uint64_t deliveries;
     int64_t broker_free_ns; // when the broker's queue will be empty
+    bool is_witness_stopped;
+    uint32_t witness_connections;
     // Outputs of the last step; kept here because they are too large for the stack.
     struct effects effects;
 };

@@ -1,0 +1,622 @@
+// SPDX-License-Identifier: MIT
+// Runs a job under voting in random worlds. No fault may make two jobs or two leases overlap, or
+// the epoch fall, and the job must return when all faults are repaired.
+//
+//   voting_swarm [--runs WORLDS] [--first SEED] [--only KIND]
+//       runs WORLDS (200) worlds of each kind, from SEED (1) on, and lists those with a violation
+//   voting_swarm -t KIND SEED
+//       prints the trace of one world
+//   voting_swarm -i VIOLATION KIND WORLDS
+//       prints the first world with that violation; fails if there is none
+//
+// The kinds: `single` has one fault and checks its documented outcome. `chaos` combines any faults
+// of hosts, network and witness. `duel` repeats those that make a pair compete for the witness.
+// `change` turns voting on, or adds or removes a voter under chaos.
+#include "campaign.h"
+#include "sim/job/episode.h"
+#include "sim/job/lease_election.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { WORLDS = 200, HOSTS = 5 };
+#define SECONDS(s) ((int64_t)((s)*1e9))
+
+enum breach { OVERLAP, EPOCH, LATE, UNPROVOKED, STATUS, VIOLATIONS };
+static const char *const violations[] = {"overlap", "epoch", "late", "unprovoked", "status"};
+
+struct verdict {
+    double at[VIOLATIONS]; // the time of the first violation of each kind, or 0
+    int starts;
+};
+
+struct run {
+    struct prng prng;
+    struct fleet *fleet;
+    struct world *world;
+    FILE *trace;
+    int hosts;
+    struct params params;
+    int64_t lease_ns, grace_ns;
+    // The network.
+    bool is_blocked[HOSTS][HOSTS];
+    double loss;
+    int64_t latency_ns, repaired_ns;
+    // The referee.
+    struct verdict verdict;
+    int64_t until_ns[HOSTS], epoch, started_ns, ended_ns;
+    bool is_active[HOSTS], has_restarted[HOSTS];
+    int64_t doubled_ns; // since when two jobs run, or 0
+};
+
+// --- The referee ---------------------------------------------------------------------------------
+
+static void require(struct run *r, bool holds, enum breach violation)
+{
+    if (!holds && r->verdict.at[violation] == 0) {
+        r->verdict.at[violation] = (double)world_now_ns(r->world) / 1e9;
+    }
+}
+
+// A lease lasts until its end or its `release`, also if its process is dead or frozen.
+static void watch_leases(void *context, const struct world_event *news)
+{
+    struct run *r = context;
+    const struct effect *effect = news->effect;
+    if (news->type != WORLD_EFFECT) {
+        return;
+    }
+    if (effect->type == EFFECT_SEND && effect->send.type == MESSAGE_RELEASE &&
+        effect->send.epoch > 0) {
+        r->until_ns[news->node] = 0;
+    }
+    const struct event *event = &effect->event;
+    if (effect->type != EFFECT_EVENT ||
+        !(event->type == EVENT_STEADY || (event->type == EVENT_STOPPING && event->until_ns > 0))) {
+        return;
+    }
+    for (int i = 0; i < r->hosts; i++) {
+        require(r, i == news->node || r->until_ns[i] <= news->now_ns, OVERLAP);
+    }
+    require(r, event->epoch >= r->epoch, EPOCH);
+    r->epoch = event->epoch;
+    r->until_ns[news->node] = world_time_of(r->world, news->node, event->until_ns);
+}
+
+static int count_jobs(const struct run *r)
+{
+    int count = 0;
+    for (int i = 0; i < r->hosts; i++) {
+        count += r->is_active[i];
+    }
+    return count;
+}
+
+static void watch_job(void *context, const struct job_event *event)
+{
+    struct run *r = context;
+    require(r, count_jobs(r) < 2 || event->now_ns == r->doubled_ns, OVERLAP);
+    r->doubled_ns = event->now_ns;
+    if (event->type == JOB_STARTED || event->type == JOB_RESUMED) {
+        r->is_active[event->host] = true;
+    } else if (event->type == JOB_ENDED || event->type == JOB_PAUSED) {
+        r->is_active[event->host] = false;
+    }
+    r->verdict.starts += event->type == JOB_STARTED;
+    r->started_ns = event->type == JOB_STARTED ? event->now_ns : r->started_ns;
+    r->ended_ns = event->type == JOB_ENDED ? event->now_ns : r->ended_ns;
+    r->has_restarted[event->host] |= event->type == JOB_AGENT_STARTED;
+}
+
+static bool is_fully_redundant(const struct run *r, int host)
+{
+    const struct voting_status status = world_voting_status(r->world, host);
+    return status.silent == 0 && !status.lacks_witness && status.unsafe == 0 &&
+           name_is_none(status.dissenter);
+}
+
+// --- Faults --------------------------------------------------------------------------------------
+
+static int below(struct run *r, int count)
+{
+    return (int)prng_below(&r->prng, (uint64_t)count);
+}
+
+static int64_t up_to(struct run *r, double seconds)
+{
+    return prng_between(&r->prng, 0, SECONDS(seconds));
+}
+
+static void pass(struct run *r, int64_t span_ns)
+{
+    fleet_run(r->fleet, fleet_now_ns(r->fleet) + span_ns);
+}
+
+static void say(const struct run *r, const char *what, int host)
+{
+    if (r->trace != NULL) {
+        fprintf(r->trace, "%.6f %s # network: %s\n", (double)fleet_now_ns(r->fleet) / 1e9,
+                job_host_name(host), what);
+    }
+}
+
+static int64_t choose_latency(void *context, int from, int to)
+{
+    struct run *r = context;
+    if (r->is_blocked[from][to] || (r->loss > 0 && prng_bernoulli(&r->prng, r->loss))) {
+        return -1;
+    }
+    return NS_PER_MS / 10 + prng_between(&r->prng, 0, r->latency_ns >> 2 * below(r, 3));
+}
+
+static void block(struct run *r, int host, bool sending, bool receiving)
+{
+    say(r,
+        sending && receiving ? "no peers"
+        : sending            ? "peers do not hear it"
+                             : "hears no peer",
+        host);
+    for (int i = 0; i < r->hosts; i++) {
+        r->is_blocked[host][i] |= sending;
+        r->is_blocked[i][host] |= receiving;
+    }
+}
+
+static void cut_witness(struct run *r, int host, bool cut)
+{
+    say(r, cut ? "no witness" : "reaches the witness", host);
+    world_cut_witness(r->world, host, cut);
+}
+
+static void run_witness(struct run *r, bool runs)
+{
+    say(r, runs ? "the witness starts" : "the witness stops", NO_HOST);
+    world_run_witness(r->world, runs);
+}
+
+static void repair_peers(struct run *r)
+{
+    say(r, "all paths between peers work", NO_HOST);
+    memset(r->is_blocked, 0, sizeof r->is_blocked);
+    r->loss = 0;
+    r->latency_ns = r->params.gap_ns / 100;
+}
+
+static void repair(struct run *r)
+{
+    repair_peers(r);
+    run_witness(r, true);
+    for (int i = 0; i < r->hosts; i++) {
+        world_cut_witness(r->world, i, false);
+        world_set_send_only(r->world, i, false);
+    }
+}
+
+static void inject(struct run *r, enum fault fault, int host, int64_t span_ns)
+{
+    if (fault == FAULT_HAND_OVER) {
+        fleet_hand_over(r->fleet, host, below(r, 2) == 0 ? NO_HOST : below(r, r->hosts));
+    } else {
+        fleet_inject(r->fleet, fault, host, span_ns);
+        r->repaired_ns = MAX(r->repaired_ns, fleet_now_ns(r->fleet) + span_ns);
+    }
+}
+
+static void block_at_random(struct run *r, bool is_partition)
+{
+    int sides = below(r, 1 << HOSTS);
+    say(r, is_partition ? "a partition" : "random paths are blocked", NO_HOST);
+    for (int from = 0; from < r->hosts; from++) {
+        for (int to = 0; to < r->hosts; to++) {
+            r->is_blocked[from][to] =
+                is_partition ? ((sides >> from ^ sides >> to) & 1) != 0 : below(r, 3) == 0;
+        }
+    }
+}
+
+static void disturb_network(struct run *r, int host)
+{
+    int lot = below(r, 16);
+    if (lot < 3) {
+        block(r, host, lot != 0, lot != 1);
+    } else if (lot < 6) {
+        block_at_random(r, lot > 3);
+    } else if (lot < 8) {
+        say(r, "loss and delay", NO_HOST);
+        r->loss = 0.2 * below(r, 4);
+        r->latency_ns = up_to(r, 8) >> 2 * below(r, 3);
+    } else if (lot < 10) {
+        cut_witness(r, host, lot == 8);
+    } else if (lot < 12) {
+        run_witness(r, false);
+        pass(r, up_to(r, 1));
+        run_witness(r, below(r, 3) > 0);
+    } else if (lot == 12) {
+        world_set_send_only(r->world, host, !world_is_send_only(r->world, host));
+    } else {
+        (lot == 13 ? repair : repair_peers)(r);
+    }
+}
+
+static void disturb(struct run *r, int count)
+{
+    for (; count > 0; count--) {
+        int leader = fleet_job_host(r->fleet);
+        int host = leader != NO_HOST && below(r, 2) == 0 ? leader : below(r, r->hosts);
+        if (below(r, 5) < 2) {
+            enum fault fault = (enum fault)below(r, FAULTS);
+            inject(r, fault, host, up_to(r, 10) >> below(r, 4));
+        } else {
+            disturb_network(r, host);
+        }
+        pass(r, up_to(r, 8) >> below(r, 4));
+    }
+}
+
+// --- The kinds of world --------------------------------------------------------------------------
+
+// Returns whether a job has run for a second within the time.
+static bool await_job(struct run *r, int64_t span_ns)
+{
+    for (int64_t end_ns = fleet_now_ns(r->fleet) + span_ns; fleet_now_ns(r->fleet) < end_ns;) {
+        pass(r, SECONDS(0.5));
+        if (count_jobs(r) == 1 && fleet_now_ns(r->fleet) > r->started_ns + NS_PER_S) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// The bound has room for a backoff after a crash, and for a hand-over that follows.
+static void recover(struct run *r)
+{
+    repair(r);
+    fleet_run(r->fleet, MAX(r->repaired_ns, fleet_now_ns(r->fleet)) + r->lease_ns);
+    require(r, await_job(r, SECONDS(12) + r->grace_ns + 2 * r->lease_ns), LATE);
+}
+
+static void play_chaos(struct run *r)
+{
+    pass(r, up_to(r, 14));
+    disturb(r, 3 + below(r, 10));
+    recover(r);
+}
+
+// Separates the halves, and takes the witness from them and returns it at awkward times.
+static void play_duel(struct run *r)
+{
+    pass(r, SECONDS(6) + up_to(r, 7));
+    for (int round = below(r, 3); round >= 0; round--) {
+        int leader = MAX(fleet_job_host(r->fleet), 0);
+        block(r, leader, true, below(r, 4) > 0);
+        for (int steps = 1 + below(r, 6); steps > 0; steps--) {
+            int lot = below(r, 8), host = below(r, r->hosts);
+            pass(r, up_to(r, 7) >> below(r, 3));
+            if (lot < 5) {
+                cut_witness(r, host, lot < 3);
+            } else {
+                inject(r, lot == 5 ? FAULT_KILL_AGENT : FAULT_STALL, host, up_to(r, 3));
+            }
+        }
+        pass(r, up_to(r, 6));
+        repair(r);
+        pass(r, up_to(r, 3));
+    }
+    recover(r);
+}
+
+// Restarts each of the first `count` hosts with new voters. The last host stays off meanwhile,
+// unless it is among them.
+static void change_voters(struct run *r, int count, int voters, bool disturbs)
+{
+    int first = below(r, count);
+    for (int i = 0; i < count; i++) {
+        int host = (first + i) % count;
+        world_set_voters(r->world, host, voters);
+        r->has_restarted[host] = false;
+        for (int64_t next_ns = NEVER; fleet_now_ns(r->fleet) < next_ns;) {
+            if (count < r->hosts) {
+                inject(r, FAULT_POWER, r->hosts - 1, SECONDS(2.1));
+            }
+            if (!r->has_restarted[host]) {
+                inject(r, FAULT_STOP_AGENT, host, 0);
+            } else if (next_ns == NEVER) {
+                next_ns = fleet_now_ns(r->fleet) + up_to(r, 8);
+            }
+            if (disturbs && below(r, 3) == 0) {
+                disturb_network(r, below(r, count));
+            }
+            pass(r, NS_PER_S);
+        }
+    }
+}
+
+static void play_change(struct run *r)
+{
+    int lot = below(r, 3), fewer = r->hosts - 1;
+    for (int i = 0; i < r->hosts; i++) {
+        world_set_voters(r->world, i, lot == 0 ? 0 : lot == 1 && i < fewer ? fewer : r->hosts);
+    }
+    int64_t calm_ns = SECONDS(6) + up_to(r, 8);
+    inject(r, FAULT_POWER, fewer, lot == 1 ? calm_ns + 1 : 0);
+    pass(r, calm_ns);
+    change_voters(r, lot == 0 ? r->hosts : fewer, lot == 2 ? fewer : r->hosts, lot != 0);
+    if (lot == 2) {
+        inject(r, FAULT_POWER, fewer, SECONDS(1000));
+        r->repaired_ns = 0;
+    }
+    disturb(r, below(r, 4));
+    recover(r);
+}
+
+// Injects a fault that must not disturb the job.
+static void spare_job(struct run *r, int leader, int other)
+{
+    static const enum fault faults[] = {FAULT_POWER,      FAULT_PAUSE, FAULT_KILL_AGENT,
+                                        FAULT_STOP_AGENT, FAULT_CUT,   FAULT_LINK_DOWN};
+    int lot = below(r, 12);
+    if (lot < 6) {
+        inject(r, faults[lot], other, up_to(r, 20));
+    } else if (lot < 9) {
+        block(r, other, lot != 6, lot != 7);
+    } else if (lot == 9) {
+        run_witness(r, false);
+    } else if (lot == 10) {
+        cut_witness(r, below(r, r->hosts), true);
+    } else if (r->hosts == 2) { // the peer's death removes the carrier
+        inject(r, FAULT_POWER, other, SECONDS(15));
+        inject(r, FAULT_LINK_DOWN, leader, SECONDS(15));
+    }
+    pass(r, up_to(r, 22));
+    repair(r);
+}
+
+// Injects a fault of the leader, and returns the bound for the job's return.
+static int64_t hit_leader(struct run *r, int leader)
+{
+    static const enum fault faults[] = {FAULT_POWER, FAULT_PAUSE, FAULT_KILL_AGENT, FAULT_STALL,
+                                        FAULT_CUT};
+    int64_t bound_ns = failover_bound_silent_ns(&r->params, r->lease_ns, r->params.gap_ns / 4);
+    int lot = below(r, 7);
+    if (lot < 5) {
+        inject(r, faults[lot], leader, lot == 0 || lot == 2 ? up_to(r, 15) : SECONDS(15));
+    } else if (lot == 5) {
+        world_set_send_only(r->world, leader, true);
+        bound_ns += r->lease_ns;
+    } else {
+        inject(r, FAULT_STOP_AGENT, leader, up_to(r, 5));
+        bound_ns = r->grace_ns + r->params.gap_ns / 2;
+    }
+    return bound_ns;
+}
+
+static void override(struct run *r, int survivor)
+{
+    run_witness(r, false);
+    for (int i = 0; i < r->hosts; i++) {
+        inject(r, FAULT_POWER, i, i != survivor ? SECONDS(20) : 0);
+    }
+    pass(r, SECONDS(8));
+    require(r, count_jobs(r) == 0, OVERLAP);
+    world_input(r->world, survivor, (struct input){.type = INPUT_SOLO});
+    require(r, await_job(r, SECONDS(3) + r->params.gap_ns), LATE);
+    require(r, world_voting_status(r->world, survivor).unsafe == UNSAFE_SOLO, STATUS);
+    repair(r);
+}
+
+// Each agent restarts as soon as the previous one is back. More voters must wait for full
+// redundancy instead.
+static void restart_in_turn(struct run *r)
+{
+    for (int i = 0, first = below(r, r->hosts); i < r->hosts; i++) {
+        int host = (first + i) % r->hosts;
+        r->has_restarted[host] = false;
+        inject(r, FAULT_STOP_AGENT, host, 0);
+        for (int64_t end_ns = NEVER; fleet_now_ns(r->fleet) < end_ns;) {
+            pass(r, SECONDS(0.1));
+            require(r,
+                    count_jobs(r) == 1 || fleet_now_ns(r->fleet) < r->ended_ns + r->params.gap_ns,
+                    LATE);
+            if (end_ns == NEVER && r->has_restarted[host]) {
+                end_ns = fleet_now_ns(r->fleet) + up_to(r, 3) + (r->hosts > 2 ? SECONDS(12) : 0);
+            }
+        }
+    }
+}
+
+static void play_single(struct run *r)
+{
+    pass(r, SECONDS(14) + up_to(r, 3));
+    int leader = fleet_job_host(r->fleet), lot = below(r, 10), starts = r->verdict.starts;
+    require(r, leader != NO_HOST, LATE);
+    leader = MAX(leader, 0);
+    for (int i = 0; i < r->hosts; i++) {
+        require(r, is_fully_redundant(r, i), STATUS);
+    }
+    int64_t hit_ns = fleet_now_ns(r->fleet);
+    if (lot < 4) {
+        spare_job(r, leader, (leader + 1 + below(r, r->hosts - 1)) % r->hosts);
+    } else if (lot < 8) {
+        pass(r, hit_leader(r, leader));
+        require(r, r->started_ns > hit_ns && count_jobs(r) == 1, LATE);
+        repair(r);
+        starts++;
+    } else if (lot == 8) {
+        override(r, below(r, r->hosts));
+        starts++;
+    } else {
+        restart_in_turn(r);
+        starts = r->verdict.starts;
+    }
+    fleet_run(r->fleet, MAX(r->repaired_ns, fleet_now_ns(r->fleet)) + SECONDS(16));
+    require(r, r->verdict.starts <= starts + (lot == 9) && count_jobs(r) == 1, UNPROVOKED);
+    require(r, is_fully_redundant(r, below(r, r->hosts)), STATUS);
+}
+
+static const struct kind {
+    const char *name;
+    void (*play)(struct run *r);
+    int sizes[4];
+    bool is_harsh; // slow or late timers, connections and clocks, and preemption
+} kinds[] = {
+    {"single", play_single, {2, 2, 3, 4}, false},
+    {"chaos", play_chaos, {2, 3, 4, 5}, true},
+    {"duel", play_duel, {2, 2, 2, 2}, true},
+    {"change", play_change, {2, 3, 4, 5}, true},
+};
+
+enum { KINDS = sizeof kinds / sizeof *kinds };
+
+static struct world_config draw_world(struct run *r, const struct kind *kind)
+{
+    bool has_broker = below(r, 3) == 0;
+    const struct episode_plan plan = {.params = r->params,
+                                      .latency = {NS_PER_MS / 10, r->latency_ns},
+                                      .has_acks = has_broker,
+                                      .has_presence = has_broker,
+                                      .takeover = below(r, 2) ? TAKEOVER_AT_ONCE : TAKEOVER_SLOT};
+    struct world_config config = episode_world(&plan, &r->prng);
+    config.choose_latency = choose_latency;
+    config.choose_context = config.watch_context = r;
+    config.watch = watch_leases;
+    config.witness = (struct witness_model){.latency = {NS_PER_MS / 10, r->params.gap_ns / 25},
+                                            .eviction_ns = r->params.gap_ns / 5};
+    if (kind->is_harsh) {
+        config.skew_ppm = below(r, 2) == 0 ? 100 : 5000;
+        config.late_ns = below(r, 4) == 0 ? r->params.gap_ns / 25 : 0;
+        config.duplicates = below(r, 4) == 0 ? 0.05 : 0;
+        config.steady_lease_ns = below(r, 4) == 0 ? SECONDS(20) : 0;
+        if (below(r, 2) == 0) {
+            config.witness.latency = (struct latency){NS_PER_MS / 10, r->params.gap_ns, true};
+        }
+    }
+    r->lease_ns = config.steady_lease_ns > 0 ? VOTING_HOLD_NS : 2 * r->params.gap_ns;
+    return config;
+}
+
+static struct verdict play(const struct kind *kind, uint64_t seed, FILE *trace)
+{
+    struct run r = {.prng = {seed * 16 + (uint64_t)(kind - kinds)}, .trace = trace};
+    r.hosts = kind->sizes[below(&r, 4)];
+    r.params = params_default;
+    r.params.gap_ns = below(&r, 8) == 0 ? SECONDS(0.5) : r.params.gap_ns;
+    r.latency_ns = r.params.gap_ns / 100;
+    r.grace_ns = below(&r, 2) == 0 ? r.params.gap_ns : 4 * r.params.gap_ns;
+    bool preempts = kind->is_harsh && below(&r, 5) == 0;
+    const struct preference preferences[JOB_HOSTS_MAX] = {
+        {.prefer = preempts ? 50 : 0, .preempt = preempts}};
+    const struct world_config world = draw_world(&r, kind);
+    const struct fleet_config fleet = {.hosts = r.hosts,
+                                       .gap_ns = r.params.gap_ns,
+                                       .cycle_ns = r.params.cycle_ns,
+                                       .start_wait_ns = VOTING_HOLD_NS,
+                                       .prefer = {preferences[0].prefer},
+                                       .grace_ns = r.grace_ns,
+                                       .stop_ns = below(&r, 2) == 0 ? 0 : SECONDS(1000),
+                                       .restart_ns = NS_PER_S,
+                                       .watch = watch_job,
+                                       .watch_context = &r,
+                                       .trace = trace};
+    struct job_election *election = lease_election_new(&world, preferences, r.hosts, trace);
+    r.world = lease_election_world(election);
+    for (int i = 0; i < r.hosts; i++) {
+        world_set_voters(r.world, i, r.hosts);
+    }
+    r.fleet = fleet_new(&fleet, election);
+    for (int i = 0; i < r.hosts; i++) {
+        inject(&r, FAULT_POWER, i, 1 + up_to(&r, 1));
+    }
+    if (trace != NULL) {
+        fprintf(trace, "%d hosts, gap %g s, lease %g s\n", r.hosts, (double)r.params.gap_ns / 1e9,
+                (double)r.lease_ns / 1e9);
+    }
+    kind->play(&r);
+    require(&r, count_jobs(&r) < 2, OVERLAP);
+    fleet_free(r.fleet);
+    return r.verdict;
+}
+
+// --- The command line ----------------------------------------------------------------------------
+
+static bool print_violations(const struct kind *kind, uint64_t seed, const struct verdict *verdict)
+{
+    bool has_any = false;
+    for (int i = 0; i < VIOLATIONS; i++) {
+        if (verdict->at[i] > 0) {
+            printf("    voting_swarm -t %s %" PRIu64 ": %s at %.3f s\n", kind->name, seed,
+                   violations[i], verdict->at[i]);
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
+static bool run_kind(const struct kind *kind, uint64_t first, uint64_t runs)
+{
+    uint64_t broken = 0, starts = 0;
+    for (uint64_t seed = first; seed < first + runs; seed++) {
+        const struct verdict verdict = play(kind, seed, NULL);
+        broken += print_violations(kind, seed, &verdict);
+        starts += (uint64_t)verdict.starts;
+    }
+    printf("%s %" PRIu64 " %s worlds with voting from %" PRIu64 " on: %" PRIu64
+           " starts of the job, %" PRIu64 " worlds with a violation\n",
+           broken == 0 ? "ok" : "not ok", runs, kind->name, first, starts, broken);
+    return broken == 0;
+}
+
+static bool seek(const char *violation, const struct kind *kind, uint64_t runs)
+{
+    for (uint64_t seed = 1; seed <= runs; seed++) {
+        const struct verdict verdict = play(kind, seed, NULL);
+        for (int i = 0; i < VIOLATIONS; i++) {
+            if (verdict.at[i] > 0 && strcmp(violations[i], violation) == 0) {
+                printf("%s %" PRIu64 ": %s at %.3f s\n", kind->name, seed, violation,
+                       verdict.at[i]);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static const struct kind *find_kind(const char *name)
+{
+    for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
+        if (strcmp(kind->name, name) == 0) {
+            return kind;
+        }
+    }
+    fprintf(stderr, "voting_swarm: no such kind: %s\n", name);
+    exit(2);
+}
+
+int main(int argc, char **argv)
+{
+    struct campaign campaign;
+    if (argc == 4 && strcmp(argv[1], "-t") == 0) {
+        uint64_t seed = strtoull(argv[3], NULL, 10);
+        const struct verdict verdict = play(find_kind(argv[2]), seed, stdout);
+        return print_violations(find_kind(argv[2]), seed, &verdict);
+    }
+    if (argc == 5 && strcmp(argv[1], "-i") == 0) {
+        return !seek(argv[2], find_kind(argv[3]), strtoull(argv[4], NULL, 10));
+    }
+    if (campaign_read(&campaign, argc, argv) != argc || campaign.table) {
+        fputs("usage: voting_swarm [--runs WORLDS] [--first SEED] [--only KIND]\n"
+              "       voting_swarm -t KIND SEED | -i VIOLATION KIND WORLDS\n",
+              stderr);
+        return 2;
+    }
+    const struct kind *only = campaign.only != NULL ? find_kind(campaign.only) : NULL;
+    bool ok = true;
+    for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
+        if (only == NULL || only == kind) {
+            ok &= run_kind(kind, campaign.first > 0 ? campaign.first : 1,
+                           campaign.runs > 0 ? campaign.runs : WORLDS);
+        }
+    }
+    return ok ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,557 @@
+// SPDX-License-Identifier: MIT
+// Voting (U1 to U9). Node m starts at 1, so it may vote from 6 on. It has the default gap of 1.5 s
+// and the shortest lease: 3 s, less a margin of 0.06 s.
+#include <check.h>
+
+#include "script.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum { LEASE_MS = 3000, EPOCH = 100, NONCE_A = 5, NONCE_B = 6, NONCE_M = 1000 };
+
+static struct script *s;
+static int64_t seq;
+static uint32_t voters;
+
+static void set_up(void)
+{
+    s = script_new();
+    script_config(s)->has_roster = true;
+    script_config(s)->steady_lease_ns = 1;
+    script_show_steady(s);
+    seq = 10;
+}
+
+static void tear_down(void)
+{
+    script_free(s);
+}
+
+static bool happened(const char *line)
+{
+    return has_line(transcript(s), line);
+}
+
+// Starts m with voters of one letter each.
+static void start(const char *names)
+{
+    struct engine_config *config = script_config(s);
+    for (voters = 0; *names != '\0'; names++) {
+        config->voters[config->voter_count] = name_hash((struct name){names, 1});
+        voters += (uint32_t)config->voters[config->voter_count++];
+    }
+    voters |= 1;
+    at(s, 1);
+    link_up(s);
+}
+
+static struct message from(const char *sender, enum message_type type)
+{
+    return (struct message){.type = type,
+                            .node = name_of(sender),
+                            .nonce = sender[0] == 'a' ? NONCE_A : NONCE_B,
+                            .epoch = EPOCH,
+                            .lease = {.seq = ++seq, .for_ms = LEASE_MS, .voters = voters}};
+}
+
+static void hear(struct message m)
+{
+    hear_built(s, &m);
+}
+
+static struct message vote_of(const char *sender, int64_t heard)
+{
+    struct message m = from(sender, MESSAGE_RELEASE);
+    m.epoch = 0;
+    m.lease.for_ms = 0;
+    m.lease.to = NONCE_M;
+    m.lease.heard = heard;
+    return m;
+}
+
+// Returns whether m votes for the message at once.
+static bool votes_for(struct message m)
+{
+    forget(s);
+    hear(m);
+    return strstr(transcript(s), "> release vote") != NULL;
+}
+
+static void witness(enum input_type type)
+{
+    take_input(s, (struct input){.type = type});
+}
+
+static void answer(double sent)
+{
+    take_input(s, (struct input){INPUT_WITNESS_ANSWER, .sent_ns = llround(sent * 1e9)});
+}
+
+// The witness answers at once, every tenth of a second between those times.
+static void answer_between(double first, double last)
+{
+    for (long tenths = lround(first * 10); tenths <= lround(last * 10); tenths++) {
+        at(s, (double)tenths / 10);
+        answer((double)tenths / 10);
+    }
+    at(s, last);
+}
+
+// m leads from 6 on a's votes, until 8.94. It is 6, and m's first attempt to connect has failed.
+static void leads(const char *names)
+{
+    start(names);
+    at(s, 6);
+    hear(vote_of("a", sent_seq(s)));
+    at(s, 6);
+    hear(vote_of("a", sent_seq(s)));
+    witness(INPUT_WITNESS_DOWN);
+    ck_assert_double_eq_tol(steady_until(s), 8.94, 1e-6);
+    forget(s);
+}
+
+// m only votes.
+static void observes(const char *names)
+{
+    script_config(s)->preference.never = true;
+    start(names);
+    at(s, 6);
+}
+
+// --- U1 ----------------------------------------------------------------------------------------
+
+START_TEST(non_voter_neither_claims_nor_votes)
+{
+    start("ab");
+    at(s, 20);
+    ck_assert(!happened("> claim"));
+    ck_assert(!votes_for(from("a", MESSAGE_BEAT)));
+}
+END_TEST
+
+START_TEST(lease_is_at_most_five_seconds)
+{
+    script_config(s)->steady_lease_ns = 0;
+    start("m");
+    at(s, 6);
+    ck_assert_double_eq_tol(steady_until(s), 10.9, 1e-6);
+}
+END_TEST
+
+START_TEST(role_outlasts_the_link)
+{
+    leads("ma");
+    link_down(s);
+    at(s, 7);
+    witness(INPUT_WITNESS_UP);
+    answer_between(7, 20);
+    ck_assert(steady_until(s) > 22);
+}
+END_TEST
+
+START_TEST(leader_ignores_heartbeat_of_same_voters_and_yields_to_others)
+{
+    leads("mab");
+    struct message rival = from("b", MESSAGE_BEAT);
+    rival.epoch = sent_epoch(s) + 1;
+    hear(rival);
+    ck_assert(steady_until(s) > 0);
+    ck_assert_int_gt(sent_epoch(s), rival.epoch);
+    rival = from("b", MESSAGE_BEAT);
+    rival.epoch = sent_epoch(s) + 1;
+    rival.lease.voters = 0;
+    hear(rival);
+    ck_assert(steady_until(s) == 0);
+}
+END_TEST
+
+// --- U2 ----------------------------------------------------------------------------------------
+
+START_TEST(new_voter_waits_five_seconds)
+{
+    start("mab");
+    at(s, 5.99);
+    ck_assert(!votes_for(from("a", MESSAGE_BEAT)));
+    at(s, 6);
+    expect_line(s, "> release vote");
+}
+END_TEST
+
+START_TEST(promise_excludes_others_for_the_lease)
+{
+    observes("mab");
+    ck_assert(votes_for(from("a", MESSAGE_BEAT)));
+    at(s, 8);
+    ck_assert(votes_for(from("a", MESSAGE_BEAT)));
+    at(s, 10.99);
+    ck_assert(!votes_for(from("b", MESSAGE_CLAIM)));
+    at(s, 11);
+    expect_line(s, "> release vote");
+}
+END_TEST
+
+START_TEST(promise_is_to_a_process_and_not_a_name)
+{
+    observes("mab");
+    hear(from("a", MESSAGE_BEAT));
+    struct message restarted = from("a", MESSAGE_RELEASE);
+    restarted.nonce = 77;
+    hear(restarted);
+    restarted.type = MESSAGE_CLAIM;
+    restarted.lease.seq++;
+    ck_assert(!votes_for(restarted));
+}
+END_TEST
+
+START_TEST(only_a_newer_release_ends_a_promise)
+{
+    observes("mab");
+    const struct message older = from("a", MESSAGE_RELEASE);
+    hear(from("a", MESSAGE_BEAT));
+    hear(older);
+    ck_assert(!votes_for(from("b", MESSAGE_CLAIM)));
+    ck_assert(votes_for(from("a", MESSAGE_RELEASE))); // for b's claim, which has waited
+}
+END_TEST
+
+START_TEST(promised_voter_does_not_count_itself)
+{
+    start("mab");
+    at(s, 6);
+    hear(from("a", MESSAGE_BEAT));
+    at(s, 8.9);
+    expect_line(s, "> claim");
+    hear(vote_of("b", sent_seq(s)));
+    at(s, 8.9);
+    ck_assert(steady_until(s) == 0);
+}
+END_TEST
+
+START_TEST(lapsing_node_does_not_vote)
+{
+    leads("mab");
+    take_input(s, (struct input){.type = INPUT_RETAIN, .number = 1});
+    struct message rival = from("b", MESSAGE_BEAT);
+    rival.epoch = sent_epoch(s) + 1;
+    rival.lease.voters = 0;
+    hear(rival);
+    at(s, 8.9);
+    ck_assert_ptr_null(strstr(transcript(s), "> release"));
+}
+END_TEST
+
+START_TEST(claim_with_outdated_epoch_is_refused)
+{
+    observes("mab");
+    hear(from("a", MESSAGE_BEAT));
+    hear(from("a", MESSAGE_RELEASE));
+    struct message claim = from("b", MESSAGE_CLAIM);
+    claim.epoch = EPOCH - 1;
+    ck_assert(!votes_for(claim));
+    ck_assert_int_eq(sent_epoch(s), EPOCH);
+}
+END_TEST
+
+// --- U3 ----------------------------------------------------------------------------------------
+
+START_TEST(each_voter_has_one_vote)
+{
+    start("mabcd");
+    at(s, 6);
+    hear(vote_of("a", sent_seq(s)));
+    hear(vote_of("a", sent_seq(s)));
+    hear(vote_of("x", sent_seq(s)));
+    at(s, 6);
+    ck_assert(steady_until(s) == 0);
+    hear(vote_of("b", sent_seq(s)));
+    at(s, 6);
+    ck_assert(steady_until(s) > 0);
+}
+END_TEST
+
+START_TEST(vote_counts_for_one_message_of_one_process)
+{
+    leads("mab");
+    at(s, 6.45);
+    struct message late = vote_of("a", sent_seq(s));
+    at(s, 8);
+    late.lease.to = NONCE_B;
+    hear(late);
+    ck_assert_double_eq_tol(steady_until(s), 8.94, 1e-6);
+    late.lease.to = NONCE_M;
+    hear(late);
+    ck_assert_double_eq_tol(steady_until(s), 6.45 + 2.94, 1e-6);
+}
+END_TEST
+
+START_TEST(vote_from_before_a_release_never_counts)
+{
+    start("mab");
+    at(s, 6);
+    const struct message stale = vote_of("a", sent_seq(s));
+    enable(s, false);
+    enable(s, true);
+    at(s, 6.5);
+    expect_line(s, "> claim");
+    hear(stale);
+    at(s, 6.5);
+    ck_assert(steady_until(s) == 0);
+}
+END_TEST
+
+START_TEST(half_needs_a_request_sent_after_the_votes)
+{
+    start("mabc");
+    at(s, 4.6);
+    witness(INPUT_WITNESS_UP);
+    answer_between(4.6, 11);
+    ck_assert(steady_until(s) == 0); // one vote and the witness
+    at(s, 11.01);
+    forget(s);
+    hear(vote_of("a", sent_seq(s)));
+    expect_line(s, "witness request");
+    answer(11.005);
+    at(s, 11.01);
+    ck_assert(steady_until(s) == 0);
+    answer(11.01);
+    at(s, 11.01);
+    ck_assert(steady_until(s) > 0);
+}
+END_TEST
+
+START_TEST(new_parameters_discard_open_ballots)
+{
+    struct params slower = params_default;
+    leads("mab");
+    at(s, 6.45);
+    const struct message vote = vote_of("a", sent_seq(s));
+    slower.version = 1;
+    slower.gap_ns = 2 * NS_PER_S;
+    set_params(s, &slower);
+    hear(vote);
+    ck_assert(steady_until(s) < 6.45 + 3);
+}
+END_TEST
+
+// --- U4 ----------------------------------------------------------------------------------------
+
+START_TEST(claim_needs_a_connection_older_than_any_lease)
+{
+    start("ma");
+    at(s, 4.6);
+    expect_line(s, "witness connect");
+    witness(INPUT_WITNESS_UP);
+    answer_between(4.6, 9.9);
+    at(s, 10);
+    answer(9.97);
+    at(s, 10);
+    ck_assert(steady_until(s) == 0);
+    answer_between(10, 10.2);
+    ck_assert(steady_until(s) > 0);
+}
+END_TEST
+
+START_TEST(heartbeat_needs_a_connection_from_before_the_last_quarter_gap)
+{
+    leads("ma");
+    at(s, _i == 0 ? 8.55 : 8.58);
+    witness(INPUT_WITNESS_UP);
+    answer_between(8.6, 9);
+    ck_assert((steady_until(s) > 0) == (_i == 0));
+}
+END_TEST
+
+START_TEST(answer_of_an_earlier_connection_does_not_count)
+{
+    leads("ma");
+    at(s, 7);
+    witness(INPUT_WITNESS_UP);
+    answer(6.9);
+    ck_assert_double_eq_tol(steady_until(s), 8.94, 1e-6);
+}
+END_TEST
+
+START_TEST(silent_connection_is_closed_after_a_lease)
+{
+    start("ma");
+    at(s, 4.6);
+    witness(INPUT_WITNESS_UP);
+    at(s, 7.59);
+    ck_assert(!happened("witness disconnect"));
+    at(s, 7.6);
+    expect_line(s, "witness disconnect");
+}
+END_TEST
+
+// --- U5 ----------------------------------------------------------------------------------------
+
+START_TEST(leader_connects_when_votes_are_a_quarter_gap_overdue)
+{
+    leads("ma");
+    at(s, 6.82);
+    ck_assert(!happened("witness connect"));
+    at(s, 6.83);
+    expect_line(s, "witness connect");
+}
+END_TEST
+
+START_TEST(deputy_connects_unless_the_leader_needs_the_witness)
+{
+    start("ma");
+    struct message beat = from("a", MESSAGE_BEAT);
+    beat.lease.deputy = name_of("m");
+    beat.lease.witness = true;
+    hear(beat);
+    ck_assert(!happened("witness connect"));
+    beat.lease.witness = false;
+    beat.lease.seq++;
+    hear(beat);
+    expect_line(s, "witness connect");
+}
+END_TEST
+
+START_TEST(evicted_claimant_stays_away_for_ten_seconds)
+{
+    start("ma");
+    at(s, 5);
+    witness(INPUT_WITNESS_UP);
+    witness(INPUT_WITNESS_DOWN);
+    forget(s);
+    at(s, 14.99);
+    ck_assert(!happened("witness connect"));
+    at(s, 15);
+    expect_line(s, "witness connect");
+}
+END_TEST
+
+// --- U6 to U9 ----------------------------------------------------------------------------------
+
+START_TEST(leader_without_input_claims_again_only_after_input)
+{
+    leads("mab");
+    at(s, 9);
+    expect_line(s, "unsteady lease");
+    at(s, 30);
+    ck_assert(!happened("> claim"));
+    hear(vote_of("a", 1));
+    at(s, 31);
+    expect_line(s, "> claim");
+}
+END_TEST
+
+START_TEST(witness_that_serves_both_voters_is_reported)
+{
+    leads("ma");
+    at(s, 7);
+    witness(INPUT_WITNESS_UP);
+    answer_between(7, _i == 0 ? 21 : 23);
+    struct message vote = vote_of("a", sent_seq(s));
+    vote.lease.witness = true;
+    hear(vote);
+    forget(s);
+    answer_between(23.1, 23.1);
+    ck_assert(happened("  U7") == (_i == 1));
+}
+END_TEST
+
+START_TEST(override_leads_alone_and_yields_to_any_heartbeat)
+{
+    start("mab");
+    at(s, 20);
+    take_input(s, (struct input){.type = INPUT_SOLO});
+    at(s, 30);
+    expect_line(s, "> beat unsafe");
+    ck_assert(steady_until(s) > 30);
+    hear(from("a", MESSAGE_BEAT));
+    ck_assert(steady_until(s) == 0);
+    at(s, 40);
+    ck_assert(steady_until(s) == 0);
+    ck_assert(!happened("steady"));
+}
+END_TEST
+
+START_TEST(majority_ends_the_override)
+{
+    start("mab");
+    take_input(s, (struct input){.type = INPUT_SOLO});
+    at(s, 7);
+    hear(vote_of("a", sent_seq(s)));
+    at(s, 10);
+    expect_line(s, "unsteady lease");
+}
+END_TEST
+
+START_TEST(release_is_reported_after_the_vote_for_the_successor)
+{
+    leads("ma");
+    take_input(s, (struct input){.type = INPUT_RETAIN, .number = 1});
+    enable(s, false);
+    take_input(s, (struct input){.type = INPUT_RETAIN, .number = 0});
+    struct message confirmation = vote_of("a", sent_seq(s));
+    confirmation.lease.to = 0;
+    confirmation.epoch = sent_epoch(s);
+    hear(confirmation);
+    ck_assert_ptr_null(strstr(transcript(s), "stopped"));
+    struct message claim = from("a", MESSAGE_CLAIM);
+    claim.epoch = confirmation.epoch + 1;
+    ck_assert(votes_for(claim));
+    hear(from("a", MESSAGE_BEAT));
+    expect_line(s, "stopped");
+}
+END_TEST
+
+static TCase *add_case(Suite *suite, const char *name)
+{
+    TCase *tcase = tcase_create(name);
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    suite_add_tcase(suite, tcase);
+    return tcase;
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("voting");
+    TCase *c = add_case(suite, "U1: scope");
+    tcase_add_test(c, non_voter_neither_claims_nor_votes);
+    tcase_add_test(c, lease_is_at_most_five_seconds);
+    tcase_add_test(c, role_outlasts_the_link);
+    tcase_add_test(c, leader_ignores_heartbeat_of_same_voters_and_yields_to_others);
+    c = add_case(suite, "U2: promises");
+    tcase_add_test(c, new_voter_waits_five_seconds);
+    tcase_add_test(c, promise_excludes_others_for_the_lease);
+    tcase_add_test(c, promise_is_to_a_process_and_not_a_name);
+    tcase_add_test(c, only_a_newer_release_ends_a_promise);
+    tcase_add_test(c, promised_voter_does_not_count_itself);
+    tcase_add_test(c, lapsing_node_does_not_vote);
+    tcase_add_test(c, claim_with_outdated_epoch_is_refused);
+    c = add_case(suite, "U3: counting");
+    tcase_add_test(c, each_voter_has_one_vote);
+    tcase_add_test(c, vote_counts_for_one_message_of_one_process);
+    tcase_add_test(c, vote_from_before_a_release_never_counts);
+    tcase_add_test(c, half_needs_a_request_sent_after_the_votes);
+    tcase_add_test(c, new_parameters_discard_open_ballots);
+    c = add_case(suite, "U4: the connection");
+    tcase_add_test(c, claim_needs_a_connection_older_than_any_lease);
+    tcase_add_loop_test(c, heartbeat_needs_a_connection_from_before_the_last_quarter_gap, 0, 2);
+    tcase_add_test(c, answer_of_an_earlier_connection_does_not_count);
+    tcase_add_test(c, silent_connection_is_closed_after_a_lease);
+    c = add_case(suite, "U5: who connects");
+    tcase_add_test(c, leader_connects_when_votes_are_a_quarter_gap_overdue);
+    tcase_add_test(c, deputy_connects_unless_the_leader_needs_the_witness);
+    tcase_add_test(c, evicted_claimant_stays_away_for_ten_seconds);
+    c = add_case(suite, "U6: one-way loss");
+    tcase_add_test(c, leader_without_input_claims_again_only_after_input);
+    c = add_case(suite, "U7: self-check");
+    tcase_add_loop_test(c, witness_that_serves_both_voters_is_reported, 0, 2);
+    c = add_case(suite, "U8: override");
+    tcase_add_test(c, override_leads_alone_and_yields_to_any_heartbeat);
+    tcase_add_test(c, majority_ends_the_override);
+    c = add_case(suite, "U9: planned stops");
+    tcase_add_test(c, release_is_reported_after_the_vote_for_the_successor);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
