@@ -6,6 +6,7 @@ binding = FFI()
 # setup.py adds the flags that find the C library.
 binding.set_source("libasyncactor._binding", """
 #include <asyncactor/strict.h>
+#include <asyncactor/voting.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -96,6 +97,12 @@ int actor_config_set_drain(struct actor_config *, int64_t);
 int actor_config_set_prefer(struct actor_config *, int);
 int actor_config_set_never(struct actor_config *, bool);
 int actor_config_set_preempt(struct actor_config *, bool);
+int actor_config_add_voter(struct actor_config *, const char *);
+int actor_config_set_witness(struct actor_config *, const char *);
+enum actor_redundancy { ACTOR_REDUNDANCY_OFF, ... };
+enum actor_redundancy actor_redundancy(const struct actor *, void *, void *);
+const char *actor_redundancy_name(enum actor_redundancy);
+int actor_override_quorum(struct actor *);
 int actor_config_set_locked(struct actor_config *, bool);
 int actor_config_set_enabled(struct actor_config *, bool);
 int actor_config_set_value(struct actor_config *, const char *);

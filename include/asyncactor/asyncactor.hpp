@@ -11,6 +11,7 @@
 
 #include <asyncactor/actor.h>
 #include <asyncactor/strict.h>
+#include <asyncactor/voting.h>
 
 #include <array>
 #include <chrono>
@@ -162,6 +163,17 @@ class group_config
     group_config &prefer(int amount)
     {
         actor_config_set_prefer(get(), amount);
+        return *this;
+    }
+    // Adds a voter; see voting.h.
+    group_config &voter(const std::string &name)
+    {
+        actor_config_add_voter(get(), name.c_str());
+        return *this;
+    }
+    group_config &witness(const std::string &url)
+    {
+        actor_config_set_witness(get(), url.c_str());
         return *this;
     }
     group_config &enabled(bool is_enabled)

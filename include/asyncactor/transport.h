@@ -198,6 +198,11 @@ struct actor_transport_info {
     const char *(*warning)(const char *scheme);
     // Implements actor_link_diagnose() for an open transport that is up. May be NULL.
     void (*diagnose)(struct actor_transport *transport, actor_finding_fn *tell, void *context);
+    // The server as witness for voting (PROTOCOL.md U4), or NULL if it cannot be one. open() does
+    // not connect. join() makes one attempt under `client_id`, which ends in up() or down(); a
+    // connection ends in down(), or silently by leave(). prove() sends a request, and proof()
+    // reports its answer. Only close() and other_end() exist besides, and groups are ignored.
+    const struct actor_transport_ops *witness;
 };
 
 // Returns the facts about the built-in transport for `url`, of which only the scheme is read, or

@@ -195,9 +195,10 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
 {
     LINK_LOCK_SCOPE(actor->link);
     struct actor_strict *s = calloc(1, sizeof *s);
-    if (s == NULL || actor->election_ops != NULL) {
+    bool has_election = actor->election_ops != NULL || actor->voting != NULL;
+    if (s == NULL || has_election) {
         free(s);
-        return actor->election_ops != NULL ? ACTOR_ESTATE : ACTOR_ENOMEM;
+        return has_election ? ACTOR_ESTATE : ACTOR_ENOMEM;
     }
     s->actor = actor;
     s->config = *config;

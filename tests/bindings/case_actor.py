@@ -124,6 +124,25 @@ def several_urls(world: World) -> None:
     one.expect_error(f"Actor({urls})", "Error.*key")
 
 
+@case(seconds=10)
+def voters_need_a_majority(world: World) -> None:
+    """A pair leads with the witness when one has gone, and without it only after the override."""
+    broker = world.start_broker()
+    start = "actor = Actor(f'local:{{DIR}}/bus', name={!r}, voters=['one', 'two'], witness={!r}, gap=1, lease=2)"
+    one, two = (program(world, name, start.format(name, broker.url) + ".start()") for name in ("one", "two"))
+    one.expect_error("Actor(URL, voters='one')", "TypeError: voters must be a list")
+    one.expect_error("Actor(URL, voters=['one', 'one'])", "Error.*named twice")
+    one.do("actor.disable()")
+    two.until("actor.may_act(Role.STEADY)")
+    one.do("actor.close()")
+    two.do("until(lambda start=time.monotonic(): time.monotonic() > start + 2.5)")  # more than a lease
+    two.expect("[actor.may_act(Role.STEADY), actor.redundancy]", [True, "reduced"])
+    broker.kill()
+    two.until("not actor.may_act(Role.STEADY)")
+    two.do("actor.override_quorum()")
+    two.until("actor.may_act(Role.STEADY) and actor.redundancy == 'unsafe'")
+
+
 @case(seconds=6)
 def leadership_in_threads(world: World) -> None:
     """The block has the epoch, sees the end of its term, and delays the successor until it has ended."""

@@ -155,7 +155,7 @@ def reference_events(world: World) -> None:
 def reference_topics(world: World) -> None:
     """doc/events.md lists each MQTT topic, and the fields of the retained messages."""
     del world
-    source = code("src/daemon/output/*.c", "transports/mqtt/*.c", "src/lib/group/group.h")
+    source = code("src/daemon/output/*.c", "transports/mqtt/*.[ch]", "src/lib/group/group.h")
     formats = [call[2] for call in calls(source, "snprintf") if re.search("topic|question", call[0])]
     macros = dict(re.findall(rf"#define (\w+) ({STRING})", source))
     texts = ["".join(macros.get(token, token).strip('" \n') for token in TOKEN.findall(expression))

@@ -46,6 +46,7 @@ enum {
 #define WAKE_LAST_NS (500 * NS_PER_MS)
 // Time limit for clearing this node's presence message on the broker when the event loop hangs.
 #define WITHDRAW_NS NS_PER_S
+#define NUDGE_NS (10 * NS_PER_MS) // how often an urgent connect wakes Paho's receiver thread
 
 enum phase {
     IDLE,
@@ -56,6 +57,7 @@ enum phase {
 };
 
 struct mqtt_worker {
+    LIST_ENTRY(mqtt_worker) entry; // in `workers`
     pthread_t thread;
     struct mqtt_broker broker;
     struct mqtt_paho paho; // used by the worker thread
@@ -91,6 +93,9 @@ struct mqtt_worker {
     bool ended;
     bool abandoned;
 };
+
+static LIST_HEAD(, mqtt_worker) workers;                         // of the whole process
+static pthread_mutex_t workers_lock = PTHREAD_MUTEX_INITIALIZER; // taken before a worker's lock
 
 // --- Items and queues; the caller holds the lock -------------------------------------------------
 
@@ -155,6 +160,10 @@ static void wake_loop(const struct mqtt_worker *worker)
 static void post(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     bool is_first = worker->results_since_ns == 0;
+    if (item->is_internal) {
+        free(item);
+        return;
+    }
     TAILQ_INSERT_TAIL(&worker->results, item, entry);
     if (is_first) {
         worker->results_since_ns = clock_monotonic_ns();
@@ -289,6 +298,7 @@ static void expire_request(struct mqtt_worker *worker, struct mqtt_item *item)
     worker->unanswered++;
     if (event != NULL) {
         event->generation = worker->generation;
+        event->is_internal = item->is_internal;
         post(worker, event);
     }
 }
@@ -427,10 +437,35 @@ static void wait_until(struct mqtt_worker *worker, int64_t until_ns)
     pthread_cond_timedwait(&worker->changed, &worker->lock, &until);
 }
 
+// Paho's receiver notices a new socket only when another has input, or after a second, and a
+// connect needs it twice. So one idle connection of the process sends a request that has no effect.
+static void wake_receiver(void)
+{
+    struct mqtt_item *item = NULL;
+    pthread_mutex_lock(&workers_lock);
+    for (struct mqtt_worker *at = LIST_FIRST(&workers); at != NULL && item == NULL;
+         at = LIST_NEXT(at, entry)) {
+        pthread_mutex_lock(&at->lock);
+        if (at->phase == CONNECTED && at->unconfirmed == 0 && TAILQ_EMPTY(&at->requests) &&
+            (item = item_new(MQTT_UNSUBSCRIBE, at->broker.will, NULL, 0)) != NULL) {
+            item->is_internal = true;
+            TAILQ_INSERT_TAIL(&at->requests, item, entry);
+            pthread_cond_signal(&at->changed);
+        }
+        pthread_mutex_unlock(&at->lock);
+    }
+    pthread_mutex_unlock(&workers_lock);
+}
+
 static void wait_for_change(struct mqtt_worker *worker)
 {
-    if (may_sender_sleep(worker) &&
-        (worker->end_by_ns == 0 || worker->wake_ns < worker->end_by_ns)) {
+    if (worker->phase == CONNECTING && worker->broker.is_urgent) {
+        wait_until(worker, clock_monotonic_ns() + NUDGE_NS);
+        pthread_mutex_unlock(&worker->lock);
+        wake_receiver();
+        pthread_mutex_lock(&worker->lock);
+    } else if (may_sender_sleep(worker) &&
+               (worker->end_by_ns == 0 || worker->wake_ns < worker->end_by_ns)) {
         wait_until(worker, worker->wake_ns);
     } else if (worker->end_by_ns != 0) {
         wait_until(worker, worker->end_by_ns);
@@ -483,6 +518,9 @@ static void free_secret(char *secret)
 
 static void dispose(struct mqtt_worker *worker)
 {
+    pthread_mutex_lock(&workers_lock);
+    LIST_REMOVE(worker, entry);
+    pthread_mutex_unlock(&workers_lock);
     mqtt_paho_count_user(-1);
     free_all(&worker->requests);
     free_all(&worker->in_flight);
@@ -550,6 +588,7 @@ static bool copy_broker(struct mqtt_broker *copy, const struct mqtt_broker *brok
 {
     copy->port = broker->port;
     copy->tls = broker->tls;
+    copy->is_urgent = broker->is_urgent;
     return copy_string(&copy->host, broker->host) && copy_string(&copy->path, broker->path) &&
            copy_string(&copy->alpn, broker->alpn) &&
            copy_string(&copy->client_id, broker->client_id) &&
@@ -597,6 +636,9 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     worker->paho.ops = &paho_ops;
     worker->paho.context = worker;
     worker->paho.broker = &worker->broker;
+    pthread_mutex_lock(&workers_lock);
+    LIST_INSERT_HEAD(&workers, worker, entry);
+    pthread_mutex_unlock(&workers_lock);
     if (!copy_broker(&worker->broker, broker) || !start_thread(worker)) {
         dispose(worker);
         return NULL;

@@ -23,6 +23,10 @@ enum {
     MQTT_MESSAGE_MAX = 64 * 1024,
 };
 
+// Suffix of the topic for dummy requests, appended to the prefix. No node has this name, and no
+// other client subscribes to the topic.
+#define MQTT_NOOP_TOPIC "/@/@/prove"
+
 struct mqtt_broker {
     const char *host;
     int port;
@@ -35,6 +39,8 @@ struct mqtt_broker {
     const char *password_file;                  // may be NULL
     const char *ca_file, *cert_file, *key_file; // for TLS; may be NULL
     const char *will;                           // topic that the broker clears on connection loss
+    // A connect must be fast: it reuses an address that has worked, and wakes Paho's receiver.
+    bool is_urgent;
 };
 
 enum mqtt_item_type {
@@ -60,6 +66,7 @@ struct mqtt_item {
     struct mqtt_limits limits;                 // MQTT_CONNECT: the broker's limits
     bool unanswered;   // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
     bool retain;       // MQTT_PUBLISH and MQTT_MESSAGE: the retain flag
+    bool is_internal;  // the loop has not made the request, and gets no result
     bool is_qos0;      // MQTT_PUBLISH: send with QoS 0
     bool no_local;     // MQTT_SUBSCRIBE: the MQTT 5 No Local option
     unsigned expiry_s; // MQTT_PUBLISH: the message expiry; 0 means never

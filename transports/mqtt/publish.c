@@ -13,10 +13,6 @@ enum {
     TOPIC_MAX = 512,
 };
 
-// Suffix of the topic for dummy requests, appended to the prefix. No node has this name, and no
-// other client subscribes to the topic.
-#define NOOP_TOPIC "/@/@/prove"
-
 static void on_requests(uv_idle_t *idle);
 
 void mqtt_publish_schedule_flush(struct actor_transport *transport)
@@ -65,7 +61,7 @@ bool mqtt_has_many_groups(const struct actor_transport *transport)
 void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_type)
 {
     char topic[TOPIC_MAX];
-    snprintf(topic, sizeof topic, "%s" NOOP_TOPIC, transport->config.prefix);
+    snprintf(topic, sizeof topic, "%s" MQTT_NOOP_TOPIC, transport->config.prefix);
     switch (noop_type) {
     case NOOP_UNSUBSCRIBE: // has no effect when the topic is not subscribed
         mqtt_worker_unsubscribe(transport->worker, topic);
@@ -112,6 +108,6 @@ static void on_requests(uv_idle_t *idle)
 
 bool mqtt_is_noop_topic(const char *topic)
 {
-    size_t len = strlen(topic), end = strlen(NOOP_TOPIC);
-    return len >= end && strcmp(topic + len - end, NOOP_TOPIC) == 0;
+    size_t len = strlen(topic), end = strlen(MQTT_NOOP_TOPIC);
+    return len >= end && strcmp(topic + len - end, MQTT_NOOP_TOPIC) == 0;
 }

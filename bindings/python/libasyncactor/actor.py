@@ -59,6 +59,7 @@ class Actor:
     link: a URL or a list of URLs for a connection of its own, or a Link that several groups share.
     name to profile: the settings of that connection; see Link.
     value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
+    voters, witness: the node names and the broker whose majority the steady leader needs; see voting.h.
 
     Nothing is opened before start(), `with` or the first use. The node takes part in the group from start(), `with`
     or the first wait for an event. Any thread may use a started actor.
@@ -74,7 +75,8 @@ class Actor:
                  cycle: float | None = None, gap: float | None = None, nodes: int | None = None,
                  splits: int | None = None, n_hosts: int | None = None, settle: float | None = None,
                  drain: float | None = None, prefer: int | None = None, never: bool | None = None,
-                 preempt: bool | None = None, locked: bool | None = None, enabled: bool | None = None) -> None:
+                 preempt: bool | None = None, locked: bool | None = None, enabled: bool | None = None,
+                 voters: Sequence[Text] = (), witness: Text | None = None) -> None:
         self.group = os.fsdecode(group)
         connection: dict[str, Any] = {
             "prefix": prefix, "user": user, "password": password, "password_file": password_file, "ca": ca,
@@ -86,11 +88,17 @@ class Actor:
         self._owns_link = not isinstance(link, Link)
         self.link = link if isinstance(link, Link) else Link(link, name=name, **connection)
         self._config = config = ffi.gc(lib.actor_config_new(), lib.actor_config_free)
-        self.link._apply_profile(config)
+        self._has_witness = witness is not None
+        self.link._apply_profile(config, self._has_witness)
         configure("actor_config", config, {
             "group": group, "value": json.dumps(value), "lease": lease, "version": version, "cycle": cycle,
             "gap": gap, "nodes": nodes, "splits": splits, "n_hosts": n_hosts, "settle": settle, "drain": drain,
-            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled})
+            "prefer": prefer, "never": never, "preempt": preempt, "locked": locked, "enabled": enabled,
+            "witness": witness})
+        if isinstance(voters, (str, bytes)):
+            raise TypeError("voters must be a list of node names")
+        for voter in voters:
+            lib.actor_config_add_voter(config, encode(voter))
         check(lib.actor_config_check(config), lib.actor_config_why(config))
         self._handle = Handle(NOT_STARTED)
         self._steady_epoch = ffi.new("uint64_t *")  # written by the link's thread; 0 without the role
@@ -248,6 +256,12 @@ class Actor:
     def value(self, value: Value) -> None:
         self._call(lib.actor_set_value, json.dumps(value).encode())
 
+    @property
+    def redundancy(self) -> str:
+        """With voters, "full", "reduced" or "unsafe"; otherwise "off"."""
+        with self._opened() as actor:
+            return text(lib.actor_redundancy_name(lib.actor_redundancy(actor, ffi.NULL, ffi.NULL)))
+
     # --- Requests ---
 
     def _call(self, function: Any, *arguments: Any) -> None:
@@ -267,6 +281,10 @@ class Actor:
     def hand_over_steady(self, node: Text | None = None) -> None:
         """Hands the steady role to `node`, or to the next candidate."""
         self._call(lib.actor_hand_over_steady, ffi.NULL if node is None else encode(node))
+
+    def override_quorum(self) -> None:
+        """Lets this voter lead without a majority. The caller guarantees that no other voter can lead."""
+        self._call(lib.actor_override_quorum)
 
     def drained(self) -> None:
         self._call(lib.actor_drained)

@@ -109,12 +109,13 @@ class Link:
 
     @property
     def _uses_mqtt(self) -> bool:
-        return any(url.lower().startswith((b"mqtt:", b"mqtts:", b"ws:", b"wss:")) for url in self._urls)
+        return (any(url.lower().startswith((b"mqtt:", b"mqtts:", b"ws:", b"wss:")) for url in self._urls)
+                or any(actor._has_witness for actor in self._actors))
 
-    def _apply_profile(self, config: Any) -> None:
+    def _apply_profile(self, config: Any, has_witness: bool) -> None:
         """Sets the profile's defaults in a group's configuration. "metered" keeps those of the library."""
         if self._profile == "lan":
-            has_tcp = not all(url.startswith((b"udp:", b"local:")) for url in self._urls)
+            has_tcp = has_witness or not all(url.startswith((b"udp:", b"local:")) for url in self._urls)
             configure("actor_config", config, {"cycle": 5, "gap": 0.3 if has_tcp else 0.12})
             lib.actor_config_set_lease(config, lib.ACTOR_LEASE_SHORTEST)
 

@@ -30,6 +30,9 @@ struct actor_config *actor_config_new(void)
 
 void actor_config_free(struct actor_config *config)
 {
+    if (config != NULL) {
+        link_config_free_settings(config->witness);
+    }
     free(config);
 }
 
@@ -292,14 +295,19 @@ void actor_config_set_told(struct actor_config *config, actor_told_fn *on_told, 
     config->told_context = context;
 }
 
+static int64_t lease_of(const struct actor_config *config)
+{
+    int64_t lease_ns = params_lease_ns(&config->params, config->lease_ns);
+    return config->voters.count > 0 && lease_ns > VOTING_HOLD_NS ? VOTING_HOLD_NS : lease_ns;
+}
+
 void actor_config_times(const struct actor_config *config, struct actor_times *times)
 {
     if (config == NULL || times == NULL) {
         return;
     }
     const struct params *params = &config->params;
-    int64_t slack_ns = params_slack_ns(params),
-            lease_ns = params_lease_ns(params, config->lease_ns);
+    int64_t slack_ns = params_slack_ns(params), lease_ns = lease_of(config);
     *times = (struct actor_times){
         .cycle_ns = params->cycle_ns,
         .gap_ns = params->gap_ns,
@@ -321,12 +329,13 @@ int64_t actor_config_steady_time(const struct actor_config *config, enum actor_s
         return 0;
     }
     const struct params *params = &config->params;
-    int64_t lease_ns = params_lease_ns(params, config->lease_ns);
+    int64_t lease_ns = lease_of(config);
     switch (which) {
     case ACTOR_TIME_LEASE:
         return lease_ns;
     case ACTOR_TIME_HEARTBEAT:
-        return params_heartbeat_ns(params, lease_ns);
+        return config->voters.count > 0 ? params_voting_heartbeat_ns(params, lease_ns)
+                                        : params_heartbeat_ns(params, lease_ns);
     case ACTOR_TIME_FAILOVER_PROMPT:
         return failover_bound_killed_ns(params, params->gap_ns / 4);
     case ACTOR_TIME_FAILOVER_SILENT:
@@ -355,6 +364,9 @@ static const char *check_constraints(const struct actor_config *config)
 {
     const char *problem = params_validate(&config->params);
     problem = problem != NULL ? problem : check_lease(config);
+    if (problem == NULL && config->voters.count > 0 && 2 * config->params.gap_ns > VOTING_HOLD_NS) {
+        problem = "with voters, gap must be at most 2.5 s";
+    }
     return problem != NULL ? problem : check_settle(config);
 }
 

@@ -6,6 +6,7 @@
 #include "asyncactor/actor.h"
 #include "core/engine.h"
 #include "link_config.h"
+#include "voting_config.h"
 
 // The settings for joining a group. Only the public setters change them. A call that rejects the
 // configuration stores its message in `errors`.
@@ -18,6 +19,8 @@ struct actor_config {
     struct preference preference;
     int64_t drain_ns;
     enum takeover takeover;
+    struct voters voters;
+    struct transport_settings *witness; // owned; NULL: not set
     actor_told_fn *on_told;
     void *told_context;
     size_t value_len;

@@ -145,8 +145,8 @@ static bool take_settings(struct transport_settings *to, char *url)
     return true;
 }
 
-static int parse_added_url(struct transport_settings *to, const char *text, char *error_text,
-                           size_t error_size)
+int link_config_parse_url(struct transport_settings *to, const char *text, char *error_text,
+                          size_t error_size)
 {
     char *url = strdup(text);
     int error = -1;
@@ -168,6 +168,14 @@ static int parse_added_url(struct transport_settings *to, const char *text, char
     return error;
 }
 
+void link_config_free_settings(struct transport_settings *settings)
+{
+    if (settings != NULL) {
+        explicit_bzero(settings, sizeof *settings);
+    }
+    free(settings);
+}
+
 int actor_link_config_add_url(struct actor_link_config *config, const char *text)
 {
     char error_text[ERROR_MESSAGE_MAX];
@@ -178,8 +186,8 @@ int actor_link_config_add_url(struct actor_link_config *config, const char *text
         return config_error(&config->errors, __func__,
                             "at most %d links can be added to the main transport", BOND_MAX - 1);
     }
-    if (parse_added_url(&config->transports[config->transport_count], text, error_text,
-                        sizeof error_text) != 0) {
+    if (link_config_parse_url(&config->transports[config->transport_count], text, error_text,
+                              sizeof error_text) != 0) {
         return config_error(&config->errors, __func__, "%s", error_text);
     }
     config->transport_count++;

@@ -69,6 +69,14 @@ struct actor_link_config {
 const struct actor_transport_ops *link_config_transport(const struct actor_link_config *config,
                                                         unsigned index);
 
+// Parses a URL with its own login and files, as for actor_link_config_add_url(). Returns 0, or -1
+// with a message in `error_text`.
+int link_config_parse_url(struct transport_settings *to, const char *text, char *error_text,
+                          size_t error_size);
+
+// Erases and frees settings from malloc(), which may be NULL.
+void link_config_free_settings(struct transport_settings *settings);
+
 // Erases the passwords. Call before freeing the configuration.
 void link_config_wipe(struct actor_link_config *config);
 

@@ -245,10 +245,11 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
     case EFFECT_NOTE:
         log_note(actor, effect->noted.note, effect->noted.who);
         break;
-    case EFFECT_WITNESS:
-        break;
     case EFFECT_DROP:
         driver_count_drop(actor, effect->drop, 1);
+        break;
+    case EFFECT_WITNESS:
+        voting_act(actor->voting, effect->witness);
         break;
     case EFFECT_REQUEST_ACK:
         if (link->ops->prove != NULL) {
@@ -506,5 +507,8 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .get_random = next_random,
         .random_context = actor,
     };
+    for (unsigned i = 0; i < config->voters.count; i++) {
+        to.voters[to.voter_count++] = name_hash(name_of(config->voters.names[i]));
+    }
     return engine_init(memory, &to);
 }

@@ -126,6 +126,9 @@ static void run_request(struct actor *actor, enum request_type request)
         }
         input.number = actor->retains_lease;
         break;
+    case REQUEST_SOLO:
+        input.type = INPUT_SOLO;
+        break;
     case REQUEST_LEAVE:
     case REQUEST_COUNT:
         return;
@@ -199,6 +202,7 @@ static void leave_channels(struct actor *actor)
 static void free_memory(struct actor *actor)
 {
     free(actor->engine);
+    voting_close(actor->voting);
     guard_free(actor->guard);
     recorder_free(actor->recorder);
     explain_free(&actor->explain);
@@ -214,8 +218,13 @@ int group_open(struct actor *actor, struct actor_link *link, struct actor_config
     actor->wanted = config->params;
     actor->explain.takeover = config->takeover;
     actor->handle = (struct link_group){.ops = &group_ops, .group = actor->group};
+    int error = voting_open(&actor->voting, link, &actor->handle, config);
+    if (error != ACTOR_OK) {
+        return error;
+    }
     int joined = link->ops->join(link->transport, actor->group);
     if (joined != 0) {
+        voting_close(actor->voting);
         return config_error(&config->errors, NULL, "the transport cannot join group %s: %s",
                             actor->group, strerror(-joined));
     }

@@ -5,6 +5,7 @@
 
 #include "events.h"
 #include "explain.h"
+#include "group_voting.h"
 #include "lib/config/actor_config.h"
 #include "lib/link/link.h"
 #include "lib/link/send_window.h"
@@ -36,6 +37,7 @@ enum request_type {
     REQUEST_RELEASE,
     REQUEST_HEALTHY,
     REQUEST_UNHEALTHY,
+    REQUEST_SOLO,
     REQUEST_LEAVE, // leaves the group; requests queued after it are discarded
     REQUEST_COUNT
 };
@@ -81,6 +83,7 @@ struct actor {
     struct engine *engine;
     struct recorder *recorder;  // the flight recorder; NULL if recording is off
     struct replay_guard *guard; // replay protection; NULL if the link is not encrypted
+    struct voting *voting;      // NULL if the group has no voters
     // When this node last sent a handshake, and when it last sent its metadata to a new node.
     int64_t handshake_ns, welcome_ns;
     // Four times the delay with which the server acknowledged the last handshake. Used as the

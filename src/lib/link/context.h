@@ -104,7 +104,7 @@ struct actor_link {
     bool is_up;            // the state last reported by the transport
     int64_t acked_ns;      // the send time of the last acknowledged packet
     int64_t ack_received_ns;
-    unsigned closing_members; // freed Raft members whose database is still being closed
+    unsigned closing_members; // databases of Raft members, and witnesses, that are still closing
     bool shutdown;            // the application has called actor_link_shutdown()
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: MIT
+#include "group_voting.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void step(struct voting *voting, struct input input)
+{
+    input.now_ns = clock_boottime_ns();
+    if (link_is_open(voting->link)) {
+        voting->group->ops->step(voting->group, &input);
+        link_schedule_requests(voting->link, voting->group);
+    }
+}
+
+static void on_up(void *host)
+{
+    struct voting *voting = host;
+    link_log(voting->link, voting->failure[0] != '\0' ? ACTOR_LOG_NOTICE : ACTOR_LOG_INFO,
+             "%s: connected to the witness %s", voting->group->group, voting->settings.url.text);
+    voting->failure[0] = '\0';
+    voting->witness.is_up = true;
+    step(voting, (struct input){.type = INPUT_WITNESS_UP});
+}
+
+// Losing a connection is normal, because the voters take it from each other.
+static void on_down(void *host, const char *reason)
+{
+    struct voting *voting = host;
+    if (voting->witness.is_up) {
+        link_log(voting->link, ACTOR_LOG_INFO, "%s: the witness has closed the connection",
+                 voting->group->group);
+    } else if (strcmp(voting->failure, reason) != 0) {
+        link_log(voting->link, ACTOR_LOG_WARNING, "%s: cannot connect to the witness %s: %s",
+                 voting->group->group, voting->settings.url.text, reason);
+        snprintf(voting->failure, sizeof voting->failure, "%s", reason);
+    }
+    voting->witness.is_up = false;
+    step(voting, (struct input){.type = INPUT_WITNESS_DOWN});
+}
+
+static void on_answer(void *host, int64_t sent_ns)
+{
+    step(host, (struct input){.type = INPUT_WITNESS_ANSWER, .sent_ns = sent_ns});
+}
+
+static void free_voting(struct voting *voting)
+{
+    explicit_bzero(&voting->settings, sizeof voting->settings);
+    free(voting);
+}
+
+static void on_closed(void *host)
+{
+    struct voting *voting = host;
+    voting->link->closing_members--;
+    free_voting(voting);
+}
+
+static const struct actor_transport_host_ops host_ops = {
+    .up = on_up, .down = on_down, .proof = on_answer, .closed = on_closed};
+
+// The client identifier has 23 letters and digits, which every broker must accept.
+static int open_witness(struct voting *voting, struct actor_config *config)
+{
+    struct actor_link *link = voting->link;
+    char topic[PREFIX_MAX + NAME_MAX_BYTES + 2], cause[ERROR_MESSAGE_MAX / 2];
+    snprintf(topic, sizeof topic, "%s/%s", link->config.prefix, config->group);
+    snprintf(voting->client_id, sizeof voting->client_id, "actordW%016" PRIx64,
+             name_hash(name_of(topic)));
+    voting->settings.client_id[0] = '\0';
+    voting->witness.settings = &voting->settings;
+    voting->witness.ops = actor_transport_describe(voting->settings.url.scheme)->witness;
+    const struct actor_transport_config common = {.loop = &link->loop,
+                                                  .host_ops = &host_ops,
+                                                  .host = voting,
+                                                  .client_id = voting->client_id,
+                                                  .name = link->config.name,
+                                                  .prefix = link->config.prefix,
+                                                  .keepalive_ns = link->config.keepalive_ns};
+    int error = transport_slot_open(&voting->witness, &common, cause, sizeof cause);
+    return error == ACTOR_OK || error == ACTOR_ENOMEM
+               ? error
+               : config_error(&config->errors, NULL, "witness: %s", cause);
+}
+
+int voting_open(struct voting **result, struct actor_link *link, struct link_group *group,
+                struct actor_config *config)
+{
+    const struct transport_settings *witness = voting_config_witness(config, &link->config);
+    struct voting *voting = *result = config->voters.count > 0 ? calloc(1, sizeof *voting) : NULL;
+    if (voting == NULL) {
+        return config->voters.count > 0 ? ACTOR_ENOMEM : ACTOR_OK;
+    }
+    voting->link = link;
+    voting->group = group;
+    voting->voters = config->voters;
+    if (witness == NULL) {
+        return ACTOR_OK;
+    }
+    voting->settings = *witness;
+    int error = open_witness(voting, config);
+    if (error != ACTOR_OK) {
+        free_voting(voting);
+        *result = NULL;
+    }
+    return error;
+}
+
+void voting_close(struct voting *voting)
+{
+    if (voting != NULL && voting->witness.transport != NULL) {
+        voting->group = NULL;
+        voting->link->closing_members++;
+        voting->witness.ops->close(voting->witness.transport, false);
+    } else if (voting != NULL) {
+        free_voting(voting);
+    }
+}
+
+// Without a witness, the engine's first attempt never ends, and so is its only one.
+void voting_act(struct voting *voting, enum witness_action action)
+{
+    struct transport_slot *witness = &voting->witness;
+    if (witness->transport == NULL) {
+        return;
+    }
+    switch (action) {
+    case WITNESS_CONNECT:
+        witness->ops->join(witness->transport, "");
+        break;
+    case WITNESS_REQUEST:
+        witness->ops->prove(witness->transport);
+        break;
+    case WITNESS_DISCONNECT:
+        witness->is_up = false;
+        witness->ops->leave(witness->transport, "");
+        break;
+    }
+}
