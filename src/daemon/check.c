@@ -3,12 +3,15 @@
 #include "check.h"
 
 #include "check_strict.h"
+#include "check_voting.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "mistakes.h"
 #include "preflight.h"
 #include "services.h"
 #include "util/time_units.h"
+
+#include "asyncactor/voting.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -73,8 +76,11 @@ static void print_group(const struct settings *settings, const struct group_sett
     printf("group %s: cycle %g s, gap %g s, settle %.4g s, lease %g s\n", group->name,
            seconds(times.cycle_ns), seconds(times.gap_ns), seconds(times.settle_ns),
            seconds(actor_config_steady_time(config, ACTOR_TIME_LEASE)));
-    print_failover(is_prompt ? prompt_ns : silent_ns, silent_ns, prompt_ns);
-    printf("  idle packets: %.1f per second%s\n", 1 / heartbeat + 2 * times.turns_a_day / 86400,
+    unsigned voters = actor_config_voters(config);
+    print_failover(is_prompt && voters == 0 ? prompt_ns : silent_ns, silent_ns, prompt_ns);
+    check_voting_print(settings, group);
+    printf("  idle packets: %.1f per second%s\n",
+           (voters > 0 ? voters : 1) / heartbeat + 2 * times.turns_a_day / 86400,
            settings->added_link_count > 0 ? " on each link" : "");
     if (settings->added_link_count > 0) {
         printf("  %d links: the loss of one changes no role, and the bounds hold while any link "
@@ -226,6 +232,7 @@ bool check_run(const struct settings *settings)
     }
     check_warn_if_unconfigured(settings);
     check_strict_warn(settings);
+    check_voting_warn(settings);
     for (int i = 0; i < settings->group_count; i++) {
         if (settings->groups[i].is_strict) {
             print_strict(settings, &settings->groups[i]);

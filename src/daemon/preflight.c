@@ -164,8 +164,8 @@ static void check_readable(const struct settings *settings, const char *name, en
     check_path(name, raw_values_text(settings->raw_values, name), content, warnings);
 }
 
-// Checks the files named by the query options of a --link URL, such as ?ca=FILE.
-static void check_link_files(const char *url, struct diagnostics *warnings)
+// Checks the files named by the query options of a --link or --witness URL, such as ?ca=FILE.
+static void check_link_files(const char *name, const char *url, struct diagnostics *warnings)
 {
     static const char *const keys[] = {"password-file=", "ca=", "cert=", "key="};
     char path[PATH_MAX];
@@ -177,7 +177,7 @@ static void check_link_files(const char *url, struct diagnostics *warnings)
             const char *text = at + 1 + strlen(keys[i]);
             if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")},
                            URL_STRICT)) {
-                check_path("link", path, i == 0 ? PASSWORD : PEM, warnings);
+                check_path(name, path, i == 0 ? PASSWORD : PEM, warnings);
             }
         }
     }
@@ -209,6 +209,7 @@ static void check_group_files(const struct group_settings *group, struct diagnos
     snprintf(where, sizeof where, "group %s", group->name);
     check_writable(where, group->peers_file, warnings);
     check_writable(where, group->hosts_file, warnings);
+    check_link_files("witness", group->witness != NULL ? group->witness : "", warnings);
     for (int i = 0; i < group->hook_count; i++) {
         check_program(where, &group->hooks[i].task, warnings);
     }
@@ -223,7 +224,7 @@ void preflight_files(const struct settings *settings, struct diagnostics *warnin
         check_group_files(&settings->groups[i], warnings);
     }
     for (int i = 0; i < settings->added_link_count; i++) {
-        check_link_files(settings->added_links[i], warnings);
+        check_link_files("link", settings->added_links[i], warnings);
     }
     check_readable(settings, "password-file", PASSWORD, warnings);
     check_readable(settings, "redis-password-file", PASSWORD, warnings);

@@ -248,6 +248,8 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "key-file": lambda world: Row(secret_row(world).changed, file_with(world, "broken", "no key")),
     "client-id": login_row("chosen", "as chosen"),
     "takeover": plain("slot", "sometimes"),
+    "voters": plain("a", quoted("a", "a"), effect=shows("voting", "redundancy", value="reduced")),
+    "witness": plain(quoted("mqtt://127.0.0.1:1"), quoted("udp://127.0.0.1")),
     "tag": plain(quoted("site=north"), "north", effect=announces("tags", {"site": "north"})),
     "address": plain("127.0.0.9", "127.0.0.999", effect=announces("ip", "127.0.0.9")),
     "uuid": plain("other", "x" * 65, effect=announces("uuid", "other")),

@@ -112,6 +112,15 @@ int cmd_epoch(const struct agent *agent, const struct args *args)
     return send_to(agent, args, "PUT", "/epoch", read_json(args->arguments[0]));
 }
 
+int cmd_solo(const struct agent *agent, const struct args *args)
+{
+    if (!args->abandons_others) {
+        return fail(STATUS_USAGE, "the service runs twice if another voter can still lead; make "
+                                  "sure that none can, and confirm with --lose-quorum");
+    }
+    return send_to(agent, args, "PUT", "/solo", json_true());
+}
+
 int cmd_away(const struct agent *agent, const struct args *args)
 {
     return send_to(agent, args, "PUT", "/away", read_seconds(args->arguments[0]));

@@ -114,6 +114,26 @@ static void print_links(const json_t *links)
     }
 }
 
+static void print_redundancy(const json_t *voting)
+{
+    const json_t *cause;
+    size_t i;
+    if (string_of(voting, "redundancy") != NULL) {
+        fputs("  redundancy: ", stdout);
+        escape_print(stdout, string_of(voting, "redundancy"));
+        putchar('\n');
+    }
+    json_array_foreach(json_object_get(voting, "causes"), i, cause)
+    {
+        const char *text = string_of(cause, "text"), *remedy = string_of(cause, "remedy");
+        fputs("    ", stdout);
+        escape_print(stdout, text != NULL ? text : "?");
+        fputs(" -> ", stdout);
+        escape_print(stdout, remedy != NULL ? remedy : "?");
+        putchar('\n');
+    }
+}
+
 // Prints the verdicts and the status table for a terminal. Scripts get the columns of add_status()
 // instead, whose order must not change.
 static void print_state(const json_t *state, const char *only_group)
@@ -128,6 +148,7 @@ static void print_state(const json_t *state, const char *only_group)
         const char *name = string_of(group, "group");
         if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
             check_print_verdict(name, json_object_get(group, "verdict"));
+            print_redundancy(json_object_get(group, "voting"));
             columns_add(&table, name);
             columns_add(&table, string_of(group, "steady"));
             columns_add(&table, is_up ? "up" : "down");

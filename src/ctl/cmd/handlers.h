@@ -15,7 +15,7 @@ command_fn cmd_status, cmd_members, cmd_watch;
 command_fn cmd_check;
 // Defined in cmd_control.c.
 command_fn cmd_value, cmd_enable, cmd_disable, cmd_drain, cmd_handover, cmd_epoch, cmd_away,
-    cmd_set, cmd_tell;
+    cmd_set, cmd_tell, cmd_solo;
 // Defined in cmd_debug.c.
 command_fn cmd_why, cmd_record, cmd_decode;
 // Defined in cmd_run.c.

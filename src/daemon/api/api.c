@@ -404,6 +404,7 @@ CONTROL(away)
 CONTROL(handover)
 CONTROL(steady)
 CONTROL(epoch)
+CONTROL(solo)
 CONTROL(drained)
 CONTROL(parameters)
 CONTROL(tell)
@@ -479,6 +480,7 @@ static const struct route routes[] = {
     {"PUT", "/v1/groups/*/handover", put_handover},
     {"PUT", "/v1/groups/*/steady", put_steady},
     {"PUT", "/v1/groups/*/epoch", put_epoch},
+    {"PUT", "/v1/groups/*/solo", put_solo},
     {"PUT", "/v1/groups/*/drained", put_drained},
     {"PUT", "/v1/groups/*/parameters", put_parameters},
     {"PUT", "/v1/groups/*/runner", put_runner},

@@ -6,6 +6,8 @@
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
+#include "asyncactor/voting.h"
+
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -182,6 +184,25 @@ static const char *role_of(const struct api_state *state, const struct agent_gro
                                             : "follower";
 }
 
+static void add_weakness(void *list, const struct actor_weakness *weakness)
+{
+    json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "code", weakness->code, "text",
+                                          weakness->text, "remedy", weakness->remedy));
+}
+
+// Returns NULL if the group has no voters.
+static json_t *describe_voting(const struct actor *actor)
+{
+    json_t *causes = json_array();
+    enum actor_redundancy redundancy = actor_redundancy(actor, add_weakness, causes);
+    json_t *voting = redundancy != ACTOR_REDUNDANCY_OFF
+                         ? json_pack("{s:s, s:O}", "redundancy", actor_redundancy_name(redundancy),
+                                     "causes", causes)
+                         : NULL;
+    json_decref(causes);
+    return voting;
+}
+
 json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
 {
     static const char *const slot_keys[] = {"slot", "ring", NULL};
@@ -211,6 +232,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
+    json_object_set_new(object, "voting", describe_voting(actor));
     copy_keys(parameters, state->setup, setup_keys);
     monitor_describe(group, object);
     return object;

@@ -5,6 +5,8 @@
 #include "daemon/agent/maintenance.h"
 #include "daemon/failover/runners.h"
 
+#include "asyncactor/voting.h"
+
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -143,6 +145,21 @@ void control_epoch(struct agent_group *group, const json_t *body, struct respons
                        "the epoch must be a whole number from 0 to 2^53 - 1");
     } else {
         check(error, response);
+    }
+}
+
+void control_solo(struct agent_group *group, const json_t *body, struct response *response)
+{
+    char leader[65];
+    if (!json_is_true(body)) {
+        response_error(response, BAD_REQUEST, "the body must be true");
+    } else if (actor_steady_leader(group->actor, leader, sizeof leader) > 0 &&
+               !agent_group_is_steady(group)) {
+        response_error(response, CONFLICT, "the quorum is not lost: %s leads", leader);
+    } else if (actor_override_quorum(group->actor) != ACTOR_OK) {
+        response_error(response, CONFLICT,
+                       "this node is not among the group's voters (for a strict group, use "
+                       "actorctl strict solo)");
     }
 }
 

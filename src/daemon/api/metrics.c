@@ -6,6 +6,8 @@
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
+#include "asyncactor/voting.h"
+
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -100,6 +102,8 @@ static struct sample sample_of(size_t i, const struct agent_group *group,
         {"collisions_total", "counter",
          "Turns lost because another node claimed the turn at the same time.",
          (double)metrics->events[ACTOR_EVENT_DETAG]},
+        {"redundancy", "gauge", "Redundancy of voting: 0 off, 1 full, 2 reduced, 3 unsafe.",
+         actor_redundancy(actor, NULL, NULL)},
         {0},
     };
     return samples[i];

@@ -3,6 +3,8 @@
 
 #include "spelling.h"
 
+#include "asyncactor/voting.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -308,6 +310,11 @@ static void check_groups(const struct settings *settings, struct diagnostics *di
         snprintf(where, sizeof where, "group %s", group->name);
         if (actor_config_check(group->config) != ACTOR_OK) {
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
+        }
+        if (group->is_strict && actor_config_voters(group->config) > 0) {
+            diagnostics_add(diagnostics, where,
+                            "--voters and --strict exclude each other; a strict group has "
+                            "--strict-voters");
         }
         if (shares_output_file(settings, group)) {
             diagnostics_add(diagnostics, where,

@@ -6,6 +6,7 @@
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
+#include "asyncactor/voting.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,6 +76,16 @@ const char *option_set_takeover(const struct option_value *value)
     struct group_settings *group = value->group;
     group->takeover = (enum actor_takeover)value->number;
     return group_error(group, actor_config_set_takeover(group->config, group->takeover));
+}
+
+const char *option_add_voter(const struct option_value *value)
+{
+    return group_error(value->group, actor_config_add_voter(value->group->config, value->text));
+}
+
+const char *option_set_witness(const struct option_value *value)
+{
+    return group_error(value->group, actor_config_set_witness(value->group->config, value->text));
 }
 
 const char *option_set_hook(const struct option_value *value)

@@ -11,6 +11,8 @@ const char *option_set_lease(const struct option_value *value);
 const char *option_set_params_version(const struct option_value *value);
 const char *option_set_value(const struct option_value *value);
 const char *option_set_takeover(const struct option_value *value);
+const char *option_add_voter(const struct option_value *value);
+const char *option_set_witness(const struct option_value *value);
 const char *option_set_hook(const struct option_value *value);
 const char *option_set_never(const struct option_value *value);
 const char *option_set_check(const struct option_value *value);

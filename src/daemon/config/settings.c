@@ -32,13 +32,14 @@ static bool is_tcp_url(const char *url)
 }
 
 // Whether the main transport or any redundant link uses TCP. One such link is enough to need the
-// longer TCP timing, because all other links may fail.
+// longer TCP timing, because all other links may fail. So is a witness.
 static bool uses_tcp(const struct raw_values *raw_values)
 {
     bool uses = is_tcp_url(raw_values_text(raw_values, "transport"));
     for (int i = 0; i < raw_values->count; i++) {
         const struct raw_value *raw = &raw_values->all[i];
         uses |= raw->setting == option_by_name("link") && is_tcp_url(raw->text);
+        uses |= raw->setting == option_by_name("witness");
     }
     return uses;
 }

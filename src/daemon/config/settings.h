@@ -54,6 +54,7 @@ struct group_settings {
     const char *value;                  // JSON
     int64_t election_ns;
     enum actor_takeover takeover;
+    const char *witness;              // NULL: not set
     bool is_disabled;                 // the node starts disabled (--disabled)
     enum participation participation; // the state set by actorctl, kept across reloads
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)

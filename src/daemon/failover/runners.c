@@ -12,6 +12,8 @@
 #include "service_state.h"
 #include "util/hash.h"
 
+#include "asyncactor/voting.h"
+
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -149,19 +151,21 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
     if (actor_steady_leader(group->actor, leader, 65) <= 0) {
         leader[0] = '\0';
     }
-    return (struct group_view){.name = group->settings->name,
-                               .node = actor_link_name(group->agent->link),
-                               .now_ns = clock_boottime_ns(),
-                               .gap_ns = params.gap_ns,
-                               .cycle_ns = params.cycle_ns,
-                               .election_ns =
-                                   group->settings->is_strict ? group->settings->election_ns : 0,
-                               .is_steady = group->is_steady,
-                               .is_enabled = agent_group_is_enabled(group),
-                               .retains_lease = group->retains_lease,
-                               .prefer = actor_config_prefer(group->settings->config),
-                               .leader = leader,
-                               .cause = news_of(group)};
+    return (struct group_view){
+        .name = group->settings->name,
+        .node = actor_link_name(group->agent->link),
+        .now_ns = clock_boottime_ns(),
+        .gap_ns = params.gap_ns,
+        .cycle_ns = params.cycle_ns,
+        .election_ns = group->settings->is_strict ? group->settings->election_ns : 0,
+        .start_wait_ns =
+            actor_config_voters(group->settings->config) > 0 ? ACTOR_VOTING_WAIT_NS : 0,
+        .is_steady = group->is_steady,
+        .is_enabled = agent_group_is_enabled(group),
+        .retains_lease = group->retains_lease,
+        .prefer = actor_config_prefer(group->settings->config),
+        .leader = leader,
+        .cause = news_of(group)};
 }
 
 // --- Steps and their effects ---------------------------------------------------------------------

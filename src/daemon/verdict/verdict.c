@@ -12,6 +12,8 @@
 // A cause ends when it has not held for this long, so that a service that keeps restarting stays
 // one cause.
 #define END_NS (2 * NS_PER_S)
+// A restarted voter takes about 12 s to restore the redundancy, which is this much above the delay.
+#define REDUNDANCY_NS (8 * NS_PER_S)
 // After a longer pause between updates the process has stalled, and its facts are out of date.
 #define STALL_NS (2 * NS_PER_MS * VERDICT_IDLE_MS)
 
@@ -23,6 +25,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_NO_LEADER] =
         {"no-leader", LEVEL_FAILED, false,
          "start, enable or repair enough members; `actorctl why` shows the election"},
+    [CAUSE_VOTING_UNSAFE] = {"voting-unsafe", LEVEL_FAILED, false,
+                             "act before the network splits; `actorctl status` has each remedy"},
     [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
                              "stop it by hand, because it may run on two hosts"},
     [CAUSE_SERVICE_DOWN] = {"service-down", LEVEL_FAILED, false,
@@ -63,6 +67,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                           "transport; after removing a host for good, run `actorctl reload`"},
     [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
                               "bring the missing voters back, or add voters until there are three"},
+    [CAUSE_VOTING_REDUCED] = {"voting-reduced", LEVEL_DEGRADED, false,
+                              "restart no voter meanwhile; `actorctl status` has each remedy"},
     [CAUSE_LINK_LOST] = {"link-lost", LEVEL_DEGRADED, false,
                          "check that link's network, server and login"},
     [CAUSE_LINK_SILENT] = {"link-silent", LEVEL_DEGRADED, false,
@@ -120,6 +126,9 @@ void sentence_add(char sentence[SENTENCE_BYTES], const char *separator, const ch
 static int64_t delay_of(const struct verdict *verdict, enum cause cause,
                         const struct verdict_timing *timing)
 {
+    if (cause == CAUSE_VOTING_REDUCED) {
+        return timing->delay_ns + REDUNDANCY_NS;
+    }
     return kinds[cause].is_proven                           ? 0
            : cause == CAUSE_NO_LEADER && !verdict->is_known ? timing->election_ns
                                                             : timing->delay_ns;

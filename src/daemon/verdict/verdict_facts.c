@@ -8,6 +8,8 @@
 #include "os/clock.h"
 #include "os/endpoint.h"
 
+#include "asyncactor/voting.h"
+
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -293,6 +295,20 @@ static void collect_runners(struct facts *facts, const json_t *abilities)
     }
 }
 
+static void add_weakness(void *causes, const struct actor_weakness *weakness)
+{
+    bool is_unsafe = weakness->redundancy == ACTOR_REDUNDANCY_UNSAFE;
+    causes_add((struct causes *)causes, is_unsafe ? CAUSE_VOTING_UNSAFE : CAUSE_VOTING_REDUCED,
+               "%s", weakness->text);
+}
+
+static void collect_voting(struct facts *facts, const struct agent_group *group)
+{
+    bool votes =
+        actor_redundancy(group->actor, add_weakness, &facts->reported) != ACTOR_REDUNDANCY_OFF;
+    facts->leads_by_votes = votes && actor_steady_until(group->actor) != 0;
+}
+
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
                    const struct recollection *past, const struct link_findings *findings)
 {
@@ -305,6 +321,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_links(collected, group, past);
     collect_drops(facts, past);
     collect_self(facts, group);
+    collect_voting(facts, group);
     collect_others(facts, group);
     collected->strict = strict_status(group);
     if (group->settings->is_strict) {

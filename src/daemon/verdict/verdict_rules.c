@@ -203,11 +203,11 @@ static void assess_voters(const struct facts *facts, struct causes *causes)
     }
 }
 
-// Returns whether any link is up.
+// Returns whether any link is up, or this node leads without one.
 static bool assess_links(const struct facts *facts, struct causes *causes)
 {
     const struct link_facts *end = facts->links + facts->link_count;
-    bool is_up = false;
+    bool is_up = facts->leads_by_votes;
     for (const struct link_facts *link = facts->links; link < end; link++) {
         is_up |= link->error == NULL;
     }

@@ -44,8 +44,9 @@ struct facts {
     const char *leader;    // the steady leader; NULL: none
     const char *waits_for; // why a strict group cannot elect one; NULL: unknown
     bool has_turn_holder;
-    bool is_disabled;  // by `actorctl disable`
-    int failing_check; // the number of one of this node's health checks; 0: all pass
+    bool leads_by_votes; // this node leads under voting, which needs no link
+    bool is_disabled;    // by `actorctl disable`
+    int failing_check;   // the number of one of this node's health checks; 0: all pass
     bool is_check_optional;
     bool has_local_broker, has_remote_members;
     int voters, reachable_voters; // 0 outside of strict groups
