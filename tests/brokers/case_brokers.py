@@ -12,16 +12,19 @@ import threading
 import time
 from typing import Callable, Sequence
 
+from case_voting import PAIR, WAIT, await_causes, await_renewal_beyond_lease, await_roles, causes
 from cases import CASES, Case
 from clock import ALLOWANCE, Failure, Skip, check, check_duration, deadline, now, wait_until
+from ctl import start_agent
 from processes import ROOT, Node, Process, free_port
-from world import NAMED, Timing, World
+from world import NAMED, STEADY, Timing, World
 
 HERE = pathlib.Path(__file__).resolve().parent
 FOLDER = ROOT / "build" / "brokers"
 INSTALLING = threading.Lock()  # two cases share a folder
 DEFAULT = Timing(10.0, 1.5)
 KILLS = 3
+NO_WITNESS = ("amqtt",)  # brokers that keep the older of two connections with one client identifier
 
 
 class Foreign(Process):
@@ -348,9 +351,34 @@ def add_case(name: str, program: str, command: Callable[[Foreign], Sequence[str]
         """Three agents on this broker."""
         world.timing = timing
         behave(world, Foreign(world, program, command))
-    CASES.append(Case(f"{name}_cycle{timing.cycle:.0f}", run, 45 * timing.cycle, long_lease=timing is NAMED))
+    CASES.append(Case(f"{name}_cycle{timing.cycle:.0f}", run, 45 * timing.cycle, timing, timing is NAMED, False))
+
+
+def serve_as_witness(world: World, broker: Foreign) -> None:
+    """A broker that does not evict must fail the self-check. Any other supports a pair through both deaths."""
+    broker.start()
+    nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name in "ab"]
+    leader, peer = await_roles(world, nodes)
+    world.await_event("steady", 5 * WAIT, after=now() + 4.5 * WAIT)
+    if broker.name in NO_WITNESS:
+        await_causes(world, nodes, "witness-shared")
+        world.note("fails the self-check")
+        return
+    check(not causes(leader), f"the redundancy is not full: {causes(leader)}")
+    await_renewal_beyond_lease(world, leader, peer.kill())
+    peer = start_agent(world, peer.name, *PAIR, "--witness", broker.url)
+    await_causes(world, [leader, peer])
+    world.await_event("steady", 4, after=leader.kill(), node=peer)
+
+
+def add_witness_case(name: str, program: str, command: Callable[[Foreign], Sequence[str]]) -> None:
+    def run(world: World) -> None:
+        """Two voters with this broker as witness."""
+        serve_as_witness(world, Foreign(world, program, command))
+    CASES.append(Case(f"{name}_witness", run, 60, STEADY, False, False))
 
 
 for row in BROKERS:
     add_case(*row, NAMED)
     add_case(*row, DEFAULT)
+    add_witness_case(*row)

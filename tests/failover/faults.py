@@ -100,7 +100,7 @@ def cut_off(fleet: Fleet, leader: Member) -> Outcome:
     start, bound = now(), fleet.promise.bounds["host silent"]
     fleet.lan.cut(leader.host.number)
     await_successor(fleet, leader, bound)
-    has_islands = len(fleet.row.brokers) < len(fleet.row.links)
+    has_islands = not fleet.row.votes and len(fleet.row.brokers) < len(fleet.row.links)
     if not has_islands:
         fleet.wait(FORMING, lambda: leader not in fleet.running())
     healed = now()

@@ -52,7 +52,7 @@ class Row:
     """A kind of deployment."""
 
     name: str
-    transport: str  # udp, unicast, mqtt, serf or vrrp
+    transport: str  # udp, unicast, cable (multicast on a direct link), mqtt, serf or vrrp
     sizes: tuple[int, ...] = (2, 3, 5)
     options: tuple[str, ...] = ()  # of actord; {dir} and {name} are filled in
     advert: float = 0.0  # keepalived's interval
@@ -60,6 +60,8 @@ class Row:
     is_declared: bool = False  # the job is the `exec` of a service under actorctl serve
     second: str = ""  # the transport of --link: udp, unicast, or mqtt2 for a second broker
     broker_on_leader: bool = False  # the first host runs the broker, and leads
+    votes: bool = False  # all hosts are voters
+    witness: bool = False  # a broker that is no link serves as witness
 
     @property
     def links(self) -> tuple[str, ...]:
@@ -67,7 +69,7 @@ class Row:
 
     @property
     def brokers(self) -> list[str]:
-        return [link for link in self.links if link.startswith("mqtt")]
+        return ["mqtt"] if self.witness else [link for link in self.links if link.startswith("mqtt")]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -219,7 +221,7 @@ class Fleet:
             return f"mqtt://{self.broker_hosts[link].address}"
         if link == "unicast":
             return "udp://0.0.0.0?" + "&".join(f"peer={other.host.address}" for other in self.members)
-        return "udp://239.255.77.77?iface=eth0"
+        return "udp://239.255.77.77?iface=" + ("eth1" if link == "cable" else "eth0")
 
     def agent_command(self, member: Member, build: pathlib.Path) -> list[str]:
         url = self.url(member, self.row.transport)
@@ -232,6 +234,8 @@ class Fleet:
             *(("--health", f"test -e {member.health_file}") if self.has_check else ()),
             *("-g", "g", "-t", url, "--listen", str(member.socket)),
             *(("--link", self.url(member, self.row.second)) if self.row.second else ()),
+            *(word for voter in self.members if self.row.votes for word in ("--voters", voter.name)),
+            *(("--witness", self.url(member, "mqtt")) if self.row.witness else ()),
             *("--events", "--raw", "--log", "info"),
             *(option.format(**fields) for option in self.row.options),
         ]
@@ -287,8 +291,13 @@ class Fleet:
         self.broker = self.spawn_broker("mqtt")
 
     def start_transport(self) -> None:
-        if self.row.transport == "mqtt":
+        if "mqtt" in self.broker_hosts:
             self.start_broker()
+        if self.row.transport == "cable":
+            first, second = (member.host for member in self.members)
+            first.ip(f"link add eth1 type veth peer name eth1 netns {second.process.pid}")
+            for host in (first, second):
+                host.ip(f"address add 10.78.0.{host.number}/24 dev eth1", "link set eth1 up")
         if self.row.second == "mqtt2":
             self.spawn_broker("mqtt2")
         if self.row.transport == "serf":
@@ -319,6 +328,8 @@ class Fleet:
             if not self.row.hooks:
                 self.start_runner(member, build)
         self.await_formed()
+        if self.row.votes:
+            self.await_redundancy()
         if self.row.broker_on_leader and self.leader() is not self.members[0]:
             self.ctl(self.leader(), "handover", "--steady", self.members[0].name)
             self.expect("the job on the broker's host", FORMING, lambda: self.running() == self.members[:1])
@@ -362,6 +373,14 @@ class Fleet:
             lambda: all(map(self.is_formed, self.members)) and len(self.running()) == 1,
             poll=0.5,
         )
+
+    def redundancy(self, member: Member) -> str:
+        command = [self.setup.build / "actorctl", "-s", member.socket, "--json", "-g", "g", "status"]
+        done = subprocess.run(command, capture_output=True, check=False, timeout=FORMING)
+        return json.loads(done.stdout)["voting"]["redundancy"] if done.returncode == 0 else ""
+
+    def await_redundancy(self) -> None:
+        self.expect("full redundancy", FORMING, lambda: all(self.redundancy(m) == "full" for m in self.members), 2.0)
 
     def packets(self) -> int:
         """The frames that all hosts have sent, the broker's host included."""

@@ -37,6 +37,8 @@ SAMPLE = (
     "mqtt/2/term",
     "udp/3/crash",
     "udp-serve/2/crash",
+    "vote-broker/2/cut",
+    "vote-cable/2/unplugged",
 )
 SAMPLE_PHASES = 4  # the sample stays in the first quarter of a turn, to end sooner
 STAGGER = 0.3  # seconds between the starts of two fleets; only the start needs the CPU
@@ -103,7 +105,9 @@ def report(cells: list[Cell], results: list[Result]) -> bool:
 def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     cells = trials.matrix() + trials.services()
     if options.mode == "sample":
-        cells = [cell for cell in cells if cell.name in SAMPLE]
+        cells = [cell for cell in cells + trials.votes() if cell.name in SAMPLE]
+    elif options.mode == "voting":
+        cells = trials.votes()
     elif options.mode == "soak":
         cells = trials.soaks()
     else:  # the slow cells start first
@@ -117,12 +121,12 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
             builds.release(builds.PREVIOUS_RELEASE)  # now, so that the compiler does not disturb the fleets
         except Skip:
             pass  # the cells report it
-    count = options.trials or (12 if options.mode == "long" else 1)
+    count = options.trials or (12 if options.mode in ("long", "voting") else 1)
     phases = max(count, SAMPLE_PHASES) if options.mode == "sample" else count
     results = run_side_by_side(setup, cells, count, phases, options.jobs)
     rerun_inconclusive(setup, results, phases)
     passed = report(cells, results)
-    if options.mode == "long":
+    if options.mode in ("long", "voting"):
         for target in (*targets.judge(results), *address.judge(results)):
             passed &= verdict(*target)
     return passed
@@ -153,7 +157,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
 
 def main(description: str) -> int:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    modes = ("sample", "all", "long", "soak", "ends", "mutants")
+    modes = ("sample", "all", "long", "voting", "soak", "ends", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
     parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")

@@ -6,7 +6,7 @@ import statistics
 from collections.abc import Callable, Iterator
 
 from faults import Outcome
-from trials import LINK_ROWS, Result
+from trials import LINK_ROWS, VOTING_ROWS, Result
 
 GAP = 1.5  # the default
 
@@ -52,6 +52,9 @@ def judge(results: list[Result]) -> Iterator[tuple[str, bool, str]]:
         targets.append((f"{row}-silent-worst", of(cells, max), 1, 3.2))
     for row in LINK_ROWS:
         targets.append((f"{row.name}-silent-median", of(rf"{row.name}/\d/silent", median), 1.1, multicast))
+    for row in VOTING_ROWS:
+        plain = of(f"unicast/{row.sizes[0]}/silent", median)
+        targets.append((f"{row.name}-silent-median", of(rf"{row.name}/\d/silent", median), 1.05, plain))
     if restarts := outages("broker-1s"):
         targets.append(("broker-restart-median", median(restarts), 1, 6.0))
     for name, value, factor, reference in targets:

@@ -13,6 +13,7 @@ from collections.abc import Callable
 import builds
 import soak
 import timeline
+import voting
 from clock import Failure, Inconclusive, Skip, longest_stall, now, verdict
 from faults import FAULTS, Fault, Outcome, measure
 from fleet import FORMING, Fleet, KeepalivedFleet, Row, Setup
@@ -38,6 +39,12 @@ LINK_ROWS = (
     Row("broker-lan", "mqtt", (3,), KEY, second="udp"),
     Row("broker-on-leader", "mqtt", (2,), KEY, second="unicast", broker_on_leader=True),
 )
+VOTING_ROWS = (
+    Row("vote-witness", "unicast", (2,), votes=True, witness=True),
+    Row("vote-broker", "mqtt", (2,), KEY, second="unicast", votes=True),
+    Row("vote-three", "unicast", (3,), votes=True),
+)
+VOTING_CABLE = Row("vote-cable", "cable", (2,), votes=True, witness=True)  # a host's death removes the carrier
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
 SERVE_ROWS = (Row("udp-serve", "udp", (2,), is_declared=True), Row("mqtt-serve", "mqtt", (2,), is_declared=True))
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
@@ -169,8 +176,27 @@ def services() -> list[Cell]:
     ]
 
 
+def votes() -> list[Cell]:
+    """With the silent leaders of unicast, for comparison. Hooks and declared services get the basic faults."""
+    common = (*FAULTS, *(fault for fault in SERVICE_FAULTS if fault.name in ("term", "disable", "handover", "crash")))
+    faults = {row: (*common, *voting.FAULTS) for row in VOTING_ROWS}
+    faults[VOTING_CABLE] = voting.FAULTS
+    faults[LINK_ROWS[0]] = tuple(fault for fault in FAULTS if fault.name == "silent")
+    basic = tuple(fault for fault in (*common, *voting.FAULTS) if fault.name in ("cut", "term", "peer-cut"))
+    faults[dataclasses.replace(VOTING_ROWS[0], name="vote-serve", is_declared=True)] = basic
+    faults[dataclasses.replace(VOTING_ROWS[0], name="vote-hooks", hooks=True)] = basic[1:]
+    return [
+        fault_cell(row, size, fault)
+        for row, own in faults.items()
+        for size in row.sizes
+        for fault in own
+        if fault.applies_to(row)
+    ]
+
+
 def soaks() -> list[Cell]:
-    return [Cell(row, 5, "soak", soak.play) for row in ROWS if row.name in ("udp", "mqtt", "strict")]
+    cells = [Cell(row, 5, "soak", soak.play) for row in ROWS if row.name in ("udp", "mqtt", "strict")]
+    return cells + [Cell(row, row.sizes[0], "soak", voting.play_soak) for row in VOTING_ROWS]
 
 
 def upgrades() -> list[Cell]:

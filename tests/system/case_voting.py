@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: MIT
+"""Voting with real agents and a real witness (PROTOCOL.md U1 to U9). tests/failover has the faults of a network."""
+import itertools
+import pathlib
+import re
+import subprocess
+import sys
+from typing import Sequence
+
+import manual
+import referee
+from case_tls import Authority
+from cases import case
+from clock import check, deadline, now
+from ctl import ask, ctl, require_ctl, start_agent
+from processes import ROOT, Broker, Node, free_port
+from world import STEADY, World
+
+WAIT = 5.0  # seconds after its start in which an agent does not vote
+PAIR = ("--voters", "a", "--voters", "b")
+
+
+def causes(node: Node) -> set[str]:
+    """On loopback the witness is always on a voter's host."""
+    voting = ask(node, "-g", "g", "status").get("voting", {})
+    return {cause["code"] for cause in voting.get("causes", ())} - {"witness-on-voter"}
+
+
+def await_causes(world: World, nodes: Sequence[Node], *codes: str, seconds: float = 3 * WAIT) -> None:
+    world.wait(f"the causes {codes}", seconds, lambda: all(causes(node) == set(codes) for node in nodes))
+
+
+def await_roles(world: World, nodes: Sequence[Node]) -> tuple[Node, Node]:
+    """The leader and its peer, once the pair is fully redundant."""
+    world.await_event("steady", 2 * WAIT)
+    await_causes(world, nodes)
+    leader = world.events("steady")[-1].node
+    return leader, next(node for node in nodes if node is not leader)
+
+
+def await_renewal_beyond_lease(world: World, leader: Node, since: float) -> None:
+    world.await_event("steady", 3 * world.timing.gap, after=since + 2 * world.timing.gap, node=leader)
+    world.check_unless_stalled(not world.events("unsteady", since, leader), "the role was interrupted", since)
+
+
+@case(seconds=35, timing=STEADY)
+def voting_pair(world: World) -> None:
+    """The role outlasts the peer and needs the witness then. Without both it ends, until the operator overrides."""
+    broker = world.start_broker()
+    world.url = f"local:{world.dir}/bus"
+    nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name in "ab"]
+    leader, peer = await_roles(world, nodes)
+    refusal = ctl(peer, "solo", "--lose-quorum")
+    check(refusal.returncode != 0 and f"{leader.name} leads" in refusal.stderr, refusal)
+
+    await_renewal_beyond_lease(world, leader, peer.kill())
+    await_causes(world, [leader], "voter-silent")
+    texts = [cause["text"] for cause in ask(leader, "-g", "g", "status")["voting"]["causes"]]
+    check(f"{peer.name} is silent; the leader stops if the witness fails" in texts, texts)
+
+    ended = world.await_event("unsteady", 3, after=broker.kill(), node=leader).mono
+    await_causes(world, [leader], "voter-silent", "witness-down")
+    check(ctl(leader, "solo").returncode != 0, "the override needs no confirmation")
+    check(not world.events("steady", ended), "a minority leads")
+    check(ctl(leader, "solo", "--lose-quorum").returncode == 0, "the override is refused")
+    alone = world.await_event("steady", 3, after=ended, node=leader).mono
+    check("quorum-override" in causes(leader), causes(leader))
+
+    broker.start()
+    peer = start_agent(world, peer.name, *PAIR, "--witness", broker.url)
+    await_causes(world, [leader, peer])
+    world.check_unless_stalled(not world.events("unsteady", alone), "the peer's return has ended the role", alone)
+    world.await_event("steady", 4, after=leader.kill(), node=peer)
+    referee.check_epochs(world.nodes)
+
+
+@case(seconds=15, timing=STEADY)
+def voting_tls(world: World) -> None:
+    """The witness takes login and TLS from the link. The leader connects in time beside that idle link."""
+    ca = Authority(world.dir, "ca")
+    certificate, key = ca.certify("broker")
+    broker = world.start_broker("allow_anonymous true", f"cafile {ca.certificate}", f"certfile {certificate}",
+                                f"keyfile {key}")
+    world.url = broker.url.replace("mqtt", "mqtts")
+    nodes = [start_agent(world, name, *PAIR, "--ca", str(ca.certificate), "--witness", world.url) for name in "ab"]
+    world.await_event("steady", 2 * WAIT)
+    await_causes(world, nodes, "witness-only-link")
+    leader = world.events("steady")[-1].node
+    killed = next(node for node in nodes if node is not leader).kill()
+    await_renewal_beyond_lease(world, leader, killed)
+    stamps = [event.mono for event in world.events("steady", killed - 1, leader)]
+    world.note(f"at most {max(b - a for a, b in itertools.pairwise(stamps)):.2f} s between two renewals")
+
+
+@case(seconds=30, timing=STEADY)
+def voting_two_witnesses(world: World) -> None:
+    """Voters with different brokers fail the self-check, and both report it."""
+    other = world.dir / "other"
+    other.mkdir()
+    brokers = {"a": Broker(world.dir), "b": Broker(other)}
+    for broker in brokers.values():
+        world.stack.callback(broker.remove)
+        broker.start()
+    nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name, broker in brokers.items()]
+    await_causes(world, nodes, "witness-shared", seconds=5 * WAIT)
+    check(ask(nodes[0], "-g", "g", "status")["voting"]["redundancy"] == "unsafe", "the redundancy is not unsafe")
+    for node in nodes:
+        world.wait("failed verdict", 2 * WAIT, lambda node=node: ctl(node, "check").returncode == 2)
+        check("serves two voters" in ctl(node, "check").stdout, ctl(node, "check").stdout)
+
+
+@case(seconds=45, timing=STEADY)
+def voting_manual_steps(world: World) -> None:
+    """The steps of doc/failures.md turn voting on in a running pair, and add and remove a voter."""
+    require_ctl()
+    broker = world.start_broker()
+    pair = manual.block("voting").replace("mqtt://broker.example", broker.url).replace("group web", "group g")
+    nodes: dict[str, Node] = {}
+
+    def write(name: str, text: str) -> pathlib.Path:
+        (world.dir / f"{name}.conf").write_text(text)
+        return world.dir / f"{name}.conf"
+
+    def start(name: str, text: str) -> None:
+        nodes[name] = start_agent(world, name, "-c", str(write(name, text)), url=f"local:{world.dir}/bus")
+
+    def change(name: str, text: str) -> None:
+        write(name, text)
+        nodes[name].left_at.append(now())
+        check(ctl(nodes[name], "reload").returncode == 0, f"{name} refuses {text}")
+        since = now()
+        world.wait(f"vote of {name}", 2 * WAIT, lambda: now() > since + WAIT)
+        world.await_event("steady", 2 * WAIT, after=now())
+
+    for name in ("web1", "web2"):
+        start(name, "group g { }\n")
+    world.await_event("steady", 2 * WAIT)
+    three = pair.replace("web2", "web2, web3")
+    for text in (pair, three):
+        for name in ("web1", "web2"):
+            change(name, text)
+    start("web3", three)
+    await_causes(world, list(nodes.values()))
+    nodes["web3"].terminate()
+    nodes.pop("web3").wait(10)
+    for name in nodes:
+        change(name, pair)
+    await_causes(world, list(nodes.values()))
+    referee.check_epochs(world.nodes)
+
+
+@case(seconds=2)
+def voting_check(world: World) -> None:
+    """--check says what a configuration survives, warns of what weakens it, and refuses what cannot work."""
+    udp = ("-n", "a", "-t", f"udp://127.0.0.1:{free_port()}?peer=127.0.0.1:{free_port()}")
+    witness = ("--witness", "mqtt://user:secret@broker.invalid")
+    for options, status, pattern in (
+            ((*udp, *PAIR, *witness), 0, r"2 voters and the witness .*broker.invalid.*\n.* 1 of these 3"),
+            ((*udp, *PAIR), 0, "warning.*the two voters have no witness"),
+            ((*udp, *PAIR, "--witness", "mqtt://b.lan.invalid"), 0, "warning.*on a voter's host"),
+            ((*udp, *PAIR, "--witness", "mqtt://127.0.0.1"), 0, "warning.*on a voter's host"),
+            (("-n", "a", "-t", "mqtt://broker.invalid", *PAIR), 0, "warning.*only the witness's broker connects"),
+            (("-n", "a", "-t", "mqtt://localhost", *PAIR), 0, "warning.*have no witness"),
+            ((*udp, *PAIR, "--voters", "c", *witness), 0, "warning.*the witness is not used"),
+            ((*udp, *PAIR, "--witness", "udp://127.0.0.1"), 2, "the witness must be a broker"),
+            ((*udp, *PAIR, "--witness", "mqtt://broker.invalid?pasword=x"), 2, "unknown option pasword"),
+            ((*udp, *PAIR, "--voters", "a"), 2, "named twice"),
+            ((*udp, "--voters", "a,b"), 2, "one node's name"),
+            ((*udp, *PAIR, "--gap", "3"), 2, r"at most 2\.5 s"),
+            ((*udp, *PAIR, "--strict", "none"), 2, "exclude each other")):
+        done = world.run("--check", *options)
+        text = done.stdout + done.stderr
+        check(done.returncode == status and re.search(pattern, text) and "secret" not in text, (options, text))
+
+
+@case(seconds=30)
+def demo_pair(world: World) -> None:
+    """What ./demo pair shows."""
+    require_ctl()
+    Broker(world.dir)  # skips without mosquitto
+    done = subprocess.run([sys.executable, "-B", ROOT / "examples/demo_pair.py"], text=True, capture_output=True,
+                          timeout=deadline(40), check=False)
+    check(done.returncode == 0 and "never on both" in done.stdout, done.stdout + done.stderr)
