@@ -40,6 +40,10 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
     [INPUT_VOLUNTEER] = {.input = "volunteer"},
+    [INPUT_WITNESS_UP] = {.input = "witness-up"},
+    [INPUT_WITNESS_DOWN] = {.input = "witness-down"},
+    [INPUT_WITNESS_ANSWER] = {.input = "witness-answer", .numbers = {"sent_ns"}},
+    [INPUT_SOLO] = {.input = "solo"},
     [INPUT_STOP] = {.input = "stop"},
 };
 
@@ -88,6 +92,7 @@ struct record_input record_input_from(const struct input *input,
         break;
     case INPUT_SHARDS_SENT:
     case INPUT_ACK:
+    case INPUT_WITNESS_ANSWER:
         recorded.numbers[0] = input->sent_ns;
         break;
     case INPUT_VALUE:
@@ -119,6 +124,9 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_SHARDS_MISSED:
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:
+    case INPUT_WITNESS_UP:
+    case INPUT_WITNESS_DOWN:
+    case INPUT_SOLO:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:
@@ -222,6 +230,7 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, 0, SHARDS_MAX - 1, input);
     case INPUT_SHARDS_SENT:
     case INPUT_ACK:
+    case INPUT_WITNESS_ANSWER:
         input->sent_ns = recorded->numbers[0];
         break;
     case INPUT_VALUE:
@@ -251,6 +260,9 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_SHARDS_MISSED:
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:
+    case INPUT_WITNESS_UP:
+    case INPUT_WITNESS_DOWN:
+    case INPUT_SOLO:
     case INPUT_TIMER:
     case INPUT_LINK_DOWN:
     case INPUT_ENABLE:

@@ -195,7 +195,7 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
 {
     LINK_LOCK_SCOPE(actor->link);
     struct actor_strict *s = calloc(1, sizeof *s);
-    bool is_taken = actor->election_ops != NULL || actor->shards != NULL;
+    bool is_taken = actor->election_ops != NULL || actor->shards != NULL || actor->voting != NULL;
     if (s == NULL || is_taken) {
         free(s);
         return is_taken ? ACTOR_ESTATE : ACTOR_ENOMEM;

@@ -3,6 +3,8 @@
 
 #include "spelling.h"
 
+#include "asyncactor/voting.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -324,6 +326,11 @@ static void check_groups(const struct settings *settings, struct diagnostics *di
                             group->is_strict
                                 ? "a strict group has no shards; use its locks, or another group"
                                 : "Serf cannot carry shards; use MQTT or UDP");
+        }
+        if (group->is_strict && actor_config_voters(group->config) > 0) {
+            diagnostics_add(diagnostics, where,
+                            "--voters and --strict exclude each other; a strict group has "
+                            "--strict-voters");
         }
         if (shares_output_file(settings, group)) {
             diagnostics_add(diagnostics, where,
