@@ -18,8 +18,9 @@ PKG_PROG_PKG_CONFIG
 AC_SYS_LARGEFILE
 AC_CHECK_HEADER([sys/queue.h], [],
     [AC_MSG_ERROR([sys/queue.h is missing: musl does not include it; on Alpine, install bsd-compat-headers.])])
-# Two manual pages are written by a program of this build, which a cross build cannot run.
-AM_CONDITIONAL([CROSS_COMPILING], [test "x$cross_compiling" = xyes])
+# Two manual pages are written by a program of this build.
+AC_ARG_VAR([EMULATOR], [runs the programs of a cross build, which otherwise lacks two manual pages])
+AM_CONDITIONAL([CAN_RUN_PROGRAMS], [test "x$cross_compiling" != xyes || test -n "$EMULATOR"])
 
 # ACTOR_LIBRARY(VARIABLE, MODULE, DEBIAN-PACKAGE, WAY-OUT)
 AC_DEFUN([ACTOR_LIBRARY],

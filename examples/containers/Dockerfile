@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
-# An agent in a container. From the top of the sources:
+# The agent and actorctl. ./release builds this image; to build it from the top of the sources:
 #   docker build -t actord -f examples/containers/Dockerfile .
-FROM debian:12-slim AS build
+ARG BASE=debian:12-slim
+
+FROM $BASE AS build
 WORKDIR /src/actord
 COPY debian debian
 RUN apt-get update && apt-get install -y --no-install-recommends dpkg-dev \
@@ -9,11 +11,15 @@ RUN apt-get update && apt-get install -y --no-install-recommends dpkg-dev \
 COPY . .
 RUN dpkg-buildpackage -us -uc -b
 
-FROM debian:12-slim
+FROM $BASE
 COPY --from=build /src/actord_*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/actord_*.deb \
-    && rm -r /tmp/actord_*.deb /var/lib/apt/lists/*
-# Without a name of its own an agent has that of its container's host.
-ENV ACTORCTL_SOCKET=/tmp/actord.sock
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/actord_*.deb ca-certificates \
+    && rm -r /tmp/actord_*.deb /var/lib/apt/lists/* && apt-get clean \
+    && install -d -o nobody -g nogroup /run/actord /var/lib/actord
+# The state directory keeps the epoch and `actorctl disable`. Other containers reach the agent through /run/actord.
+ENV STATE_DIRECTORY=/var/lib/actord ACTORCTL_SOCKET=/run/actord/agent.sock
+VOLUME /var/lib/actord
 USER nobody
-ENTRYPOINT ["actord", "--listen", "/tmp/actord.sock"]
+HEALTHCHECK --interval=10s --start-period=15s CMD actorctl check || exit 1
+# The node's name is the container's host name, unless --name sets one.
+ENTRYPOINT ["actord", "--listen", "/run/actord/agent.sock"]

@@ -1,32 +1,23 @@
 # SPDX-License-Identifier: MIT
-# Three agents and a broker. From the top of the sources:
-#   docker compose -f examples/containers/compose.yaml up
-#   docker compose -f examples/containers/compose.yaml exec a actorctl status
-#   docker compose -f examples/containers/compose.yaml kill a     # and another one leads
-name: actord
-
-x-agent: &agent
-  build:
-    context: ../..
-    dockerfile: examples/containers/Dockerfile
-  image: actord
-  command: [--transport, "mqtt://broker", --events]
-  depends_on: [broker]
-  restart: on-failure
-  healthcheck:
-    test: [CMD, actorctl, status]
-    interval: 10s
-
+# A web server on port 8080 of one host at a time. On each host of a LAN, with the image of a release:
+#   podman load -i actord-*-image-amd64.tar.gz && podman tag localhost/actord:VERSION localhost/actord
+#   NODE=$(hostname) DEVICE=eth0 podman-compose up -d
+# `docker` and `docker compose` take the same arguments. Multicast needs the host's network.
 services:
-  broker:
-    image: eclipse-mosquitto:2
-    command: [mosquitto, -c, /mosquitto-no-auth.conf]
-  a:
-    <<: *agent
-    hostname: a
-  b:
-    <<: *agent
-    hostname: b
-  c:
-    <<: *agent
-    hostname: c
+  agent:
+    image: localhost/actord
+    command: [--name, "${NODE}", --group, web, --transport, "udp://239.255.77.77?iface=${DEVICE}"]
+    network_mode: host
+    volumes: [state:/var/lib/actord, socket:/run/actord]
+    restart: always
+  web:
+    build: {context: ., dockerfile: web.Dockerfile}
+    hostname: "${NODE}"
+    network_mode: host
+    volumes: [socket:/run/actord]
+    depends_on: [agent]
+    restart: always
+
+volumes:
+  state:
+  socket:
