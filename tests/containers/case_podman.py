@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The block of doc/services.md with a Podman container on a Filesystem and a Route. Podman runs without systemd."""
+"""The blocks of doc/services.md and doc/recipes.md with a Podman container. Podman runs without systemd."""
 
 import os
 import pathlib
@@ -35,14 +35,13 @@ def shell(world: World, host: str, script: str) -> None:
     check(done.returncode == 0, f"{script}: {done.stderr}")
 
 
-def start_pair(world: World) -> Pair:
+def start_pair(world: World, block: str) -> Pair:
     if os.geteuid() != 0 or not shutil.which("podman") or not os.path.exists("/usr/lib/ocf/resource.d/heartbeat"):
         raise Skip("it needs root and the packages of [containers]")
     subprocess.run(["install", "/dev/stdin", world.dir / "engine"], input=ENGINE.encode(), check=True)
     for host in "ab":
         shell(world, host, CREATE)
         world.stack.callback(shell, world, host, '"$DIR/engine" rm --force --time 0 box')
-    block = manual.block("service-container")
     for old, new in (
         ("192.0.2.", "10.77.0."),
         ('/dev/sdb1"', f'{world.dir}/disk", "options=bind"'),
@@ -51,11 +50,11 @@ def start_pair(world: World) -> Pair:
         ("= podman", f'= "{world.dir}/engine"'),
     ):
         block = block.replace(old, new)
-    return Pair(world, *block.splitlines()[2:-2], ocf_root="/usr/lib/ocf")
+    return Pair(world, *block.split("service {")[1].splitlines()[:-2], ocf_root="/usr/lib/ocf")
 
 
 def check_move(world: World, fault: Callable[[Pair], object], last_word: str) -> Pair:
-    pair, log = start_pair(world), world.dir / "disk" / "log"
+    pair, log = start_pair(world, manual.block("service-container")), world.dir / "disk" / "log"
     old, new = pair.first, pair.second
     world.wait("the container", 20, lambda: log.exists() and "container box has started" in pair.errors(old))
     start = now()
@@ -99,3 +98,14 @@ def podman_agent_frozen(world: World) -> None:
     """The container is dead before its successor starts, although its graceful stop would outlast the lease."""
     pair = check_move(world, lambda pair: pair.agents[pair.first].freeze(), "runs")
     pair.agents[pair.first].kill()
+
+
+@case(seconds=25, timing=STEADY)
+def podman_recipe(world: World) -> None:
+    """The container and its address move together."""
+    pair, log = start_pair(world, manual.block("recipe-container")), world.dir / "mount" / "log"
+    world.wait("the container", 20, lambda: log.exists() and "container box has started" in pair.errors(pair.first))
+    pair.hand_over()
+    world.wait("the new container", 20, lambda: f"{pair.second} runs" in log.read_text())
+    check(f"{pair.first} stopped\n{pair.second} runs" in log.read_text(), "the old container has not stopped first")
+    check((pair.addresses(pair.first), pair.addresses(pair.second)) == (0, 1), "the address has not moved")
