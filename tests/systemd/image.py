@@ -11,8 +11,9 @@ import subprocess
 from clock import Failure
 from processes import ROOT
 
-RELEASE = "9246cc1"  # 0.2.0
+RELEASES = {"0.2.0": "9246cc1", "0.3.0": "cc6c0e12"}
 GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, procps, curl, nginx, sudo"
+BROKER_PACKAGES = "mosquitto, mosquitto-clients"
 
 
 def shell(script: str, *arguments: object, cwd: pathlib.Path = ROOT) -> str:
@@ -34,12 +35,19 @@ def build_package(directory: pathlib.Path, archive: str) -> pathlib.Path:
 
 
 def current_package(keep: pathlib.Path) -> pathlib.Path:
+    if "RELEASE" in os.environ:
+        return next(pathlib.Path(os.environ["RELEASE"]).glob("actord_*_amd64.deb"))
     return build_package(keep / "current", "git ls-files | tar -c -T -")
 
 
-def released_package(keep: pathlib.Path) -> pathlib.Path:
-    built = next((keep / RELEASE).glob("actord_*.deb"), None)
-    return built or build_package(keep / RELEASE, f"git archive {RELEASE}")
+def released_package(keep: pathlib.Path, version: str) -> pathlib.Path:
+    commit = RELEASES[version]
+    built = next((keep / commit).glob("actord_*.deb"), None)
+    return built or build_package(keep / commit, f"git archive {commit}")
+
+
+def released_file(version: str, path: str) -> str:
+    return shell('git -c safe.directory="$PWD" show "$1"', f"{RELEASES[version]}:{path}")
 
 
 def clone(directory: pathlib.Path) -> None:
@@ -88,7 +96,7 @@ def satisfy(root: pathlib.Path, dependencies: str, options: str = "") -> None:
 def guest_system(keep: pathlib.Path, package: pathlib.Path) -> pathlib.Path:
     """A minimal system with the package's dependencies, since the guests reach no mirror."""
     root = minimal_system(keep)
-    satisfy(root, GUEST_PACKAGES + ", " + shell('dpkg-deb --field "$1" Depends', package))
+    satisfy(root, ", ".join((GUEST_PACKAGES, BROKER_PACKAGES, shell('dpkg-deb --field "$1" Depends', package))))
     return root
 
 

@@ -8,6 +8,7 @@ from collections.abc import Callable
 import manual
 from clock import check, now
 from guest import Guest, wait
+from lan import Lan
 
 ADDRESS = "192.0.2.9"
 CONFIG = "/etc/actord/actord.conf"
@@ -15,8 +16,8 @@ TRANSPORT = 'transport = "udp://239.255.77.77?iface=eth0"\n'
 
 
 class Pair:
-    def __init__(self, guests: list[Guest], package: pathlib.Path) -> None:
-        self.guests = guests[:2]
+    def __init__(self, guests: list[Guest], lan: Lan, package: pathlib.Path) -> None:
+        self.guests, self.witness, self.lan = guests[:2], guests[2], lan
         self.package = f"/shared/new/{package.name}"
 
     def everywhere(self, script: str) -> None:

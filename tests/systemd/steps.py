@@ -14,6 +14,7 @@ import image
 import manual
 import readme
 import services
+import tutorial
 from clock import Failure, Skip, check, now
 from guest import Guest, wait
 from lan import Lan
@@ -21,6 +22,10 @@ from lan import Lan
 ADDRESS = "192.0.2.9"
 UNITS = "actord actord-role@web actord-vip@web"
 CONFIG = 'transport = "udp://239.255.77.77?iface=eth0"\n'
+CURL = f"curl -sS --max-time 1 --retry 20 --retry-delay 1 --retry-all-errors http://{ADDRESS}/"
+NGINX_LOG = """[Service]
+ExecStartPre=/bin/sh -c 'echo start %H >>/shared/nginx.log'
+ExecStopPost=/bin/sh -c 'echo stop %H >>/shared/nginx.log'"""
 
 # Signs of life on the guests' common clock. The job needs 2 s to stop, and systemd would restart it when killed.
 JOB = """trap 'left=100' TERM
@@ -55,8 +60,8 @@ sleep 3 && touch /run/actord/slow.ended"""
 
 
 class Site:
-    def __init__(self, guests: list[Guest], packages: dict[str, pathlib.Path]) -> None:
-        self.guests, self.packages, self.shared = guests, packages, guests[0].shared
+    def __init__(self, guests: list[Guest], lan: Lan, packages: dict[str, pathlib.Path]) -> None:
+        self.guests, self.lan, self.packages, self.shared = guests, lan, packages, guests[0].shared
 
     def everywhere(self, script: str) -> None:
         for guest in self.guests:
@@ -104,21 +109,36 @@ class Site:
         self.everywhere(f"systemctl start {UNITS}")
 
 
-def tutorial(site: Site) -> None:
-    """doc/tutorial.md, typed literally"""
-    answers = []
+def earlier_tutorial(site: Site) -> None:
+    """the tutorial of release 0.3.0, with the package of that release"""
+    page = image.released_file("0.3.0", "doc/tutorial.md")
     for guest in site.guests:
-        guest.run(f"cp /shared/new/{site.packages['new'].name} .")
-    for block in manual.blocks("tutorial"):
+        guest.run("cp /shared/0.3.0/actord_*.deb .")
+    for block in (fence[3] for fence in manual.FENCED.finditer(page)):
         if block.startswith("# on every host"):
             site.everywhere(block)
-            continue
-        guest = site.leader() if block.startswith("# on the leader") else site.guests[-1]
-        printed = guest.run(block)
-        if "curl" in block:
-            answers.append(printed)
-            check(printed == site.leader().name, f"curl prints {printed}")
-    check(len(set(answers)) == 2, f"the handover has not changed the answer: {answers}")
+    site.leader()
+
+
+def rolling_upgrade(site: Site) -> None:
+    """that set-up is upgraded one host at a time, the leader first, and nginx never runs twice"""
+    leader, log = site.leader(), site.shared / "nginx.log"
+    log.write_text(f"start {leader.name}\n")
+    for guest in site.guests:
+        guest.write("/run/systemd/system/nginx.service.d/log.conf", NGINX_LOG)
+    site.everywhere(f"systemctl daemon-reload; rm actord_*.deb; cp /shared/new/{site.packages['new'].name} .")
+    for guest in sorted(site.guests, key=lambda guest: guest is not leader):
+        guest.run("apt-get install -y --reinstall ./actord_*.deb")
+        wait("the verdict ok", 60, lambda guest=guest: guest.succeeds("actorctl check"))
+        check(guest.run(CURL) == site.leader().name, "the address does not lead to nginx")
+    site.everywhere("! ls -l $(pgrep '^actor(d|ctl)' | sed 's|.*|/proc/&/exe|') | grep deleted")
+    old = site.leader()
+    old.run("actorctl handover --steady")
+    site.leader(but=old)
+    lines = log.read_text().splitlines()
+    expected = [line for start in lines[::2] for line in (start, start.replace("start", "stop"))]
+    check(len(lines) > 4 and lines == expected[:-1], f"nginx has run twice, or not moved: {lines}")
+    site.everywhere("rm /run/systemd/system/nginx.service.d/log.conf; systemctl daemon-reload")
 
 
 def power_cut(site: Site) -> None:
@@ -367,7 +387,7 @@ def remove_and_purge(site: Site) -> None:
 def upgrade(site: Site) -> None:
     """an upgrade from 0.2.0 keeps the configuration and restarts the running units"""
     guest = site.guests[0]
-    guest.run("dpkg -i /shared/old/actord_*.deb; systemctl daemon-reload")
+    guest.run("dpkg -i /shared/0.2.0/actord_*.deb; systemctl daemon-reload")
     guest.write("/etc/actord/actord.conf", CONFIG + "group alone { }")
     guest.run("systemctl enable --now actord actord-role@alone")
     guest.run("dpkg -i actord_*.deb")
@@ -392,7 +412,8 @@ def from_source(site: Site) -> None:
 
 
 PACKAGE_STEPS = (
-    tutorial,
+    earlier_tutorial,
+    rolling_upgrade,
     power_cut,
     orderly_ends,
     deadline,
@@ -409,16 +430,22 @@ PACKAGE_STEPS = (
     remove_and_purge,
     upgrade,
 )
-PARTS = {"package": PACKAGE_STEPS, "services": services.STEPS, "readme": (quick_start, first_service, from_source)}
+PARTS = {
+    "tutorial": tutorial.STEPS,
+    "package": PACKAGE_STEPS,
+    "services": services.STEPS,
+    "readme": (quick_start, first_service, from_source),
+}
 
 
 def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Site:
     directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="systemd-", dir="/var/tmp")))
     (directory / "shared").mkdir()
     if part == "package":
-        packages = {"new": image.current_package(keep), "old": image.released_package(keep)}
+        packages = {version: image.released_package(keep, version) for version in image.RELEASES}
+        packages["new"] = image.current_package(keep)
         system = image.guest_system(keep, packages["new"])
-    elif part == "services":
+    elif part in ("services", "tutorial"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     else:
@@ -433,7 +460,7 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
         guest.host.ip(f"address add 192.0.2.{guest.host.number}/24 dev eth0")
         stack.callback(guest.cut_power)
         guest.boot()
-    return Site(guests, packages)
+    return Site(guests, lan, packages)
 
 
 def run_part(keep: pathlib.Path, part: str) -> bool:
@@ -442,7 +469,8 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            subject = services.Pair(site.guests, site.packages["new"]) if part == "services" else site
+            is_pair = part in ("services", "tutorial")
+            subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
                 step(subject)
