@@ -397,13 +397,8 @@ def upgrade(site: Site) -> None:
 
 
 def quick_start(site: Site) -> None:
-    """README.md, typed literally: the demo, the installation and the quick tests"""
-    readme.build_and_install(site.guests)
-
-
-def first_service(site: Site) -> None:
-    """README.md, typed literally: a service on one host at a time"""
-    readme.run_service(site.guests)
+    """README.md, typed literally: the demo and the quick tests"""
+    readme.build_and_test(site.guests[0])
 
 
 def from_source(site: Site) -> None:
@@ -434,7 +429,7 @@ PARTS = {
     "tutorial": tutorial.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
-    "readme": (quick_start, first_service, from_source),
+    "readme": (quick_start, from_source),
 }
 
 

@@ -56,6 +56,15 @@ def single_faults(pair: Pair) -> None:
     check(await_full_redundancy(pair)[0] is standby, "the service has moved back")
 
 
+def readme_block(pair: Pair) -> None:
+    """README.md: its block runs nginx on one host"""
+    pair.everywhere("systemctl stop actord")
+    for guest in pair.guests:
+        guest.write(CONFIG, manual.block("readme-service"))
+    pair.everywhere("systemctl enable --now actord")
+    pair.roles()
+
+
 def broker_recipe(pair: Pair) -> None:
     """doc/recipes.md: a standby MQTT broker takes over after a power cut"""
     for guest in pair.guests:
@@ -71,4 +80,4 @@ def broker_recipe(pair: Pair) -> None:
     wait("the other broker", 30, lambda: pair.witness.succeeds(publish))
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (type_tutorial, single_faults, broker_recipe)
+STEPS: tuple[Callable[[Pair], None], ...] = (type_tutorial, single_faults, readme_block, broker_recipe)
