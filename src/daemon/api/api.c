@@ -5,6 +5,7 @@
 #include "control.h"
 #include "event_stream.h"
 #include "metrics.h"
+#include "page_route.h"
 #include "registration.h"
 #include "reload_route.h"
 #include "shard_route.h"
@@ -21,7 +22,6 @@
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
-#include "page/page.h"
 #include "util/hex.h"
 
 #include <errno.h>
@@ -464,18 +464,10 @@ static void post_reload(void *context, const struct request *request, struct res
     reload_route_post(&api->reload_waiters, api->agent, response);
 }
 
-// --- Web page ------------------------------------------------------------------------------------
-
-static void get_page(void *context, const struct request *request, struct response *response)
-{
-    const char *known = request_header(request, "If-None-Match");
-    (void)context;
-    response->page = &live_page;
-    response->status = known != NULL && strstr(known, live_page.etag) != NULL ? 304 : 200;
-}
+// --- Routes --------------------------------------------------------------------------------------
 
 static const struct route routes[] = {
-    {"GET", "/", get_page},
+    {"GET", "/", page_route_get},
     {"GET", "/v1/groups", get_groups},
     {"GET", "/v1/groups/*", get_group},
     {"GET", "/v1/groups/*/peers", get_peers},
