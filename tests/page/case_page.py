@@ -297,6 +297,7 @@ def page_strict(world: World) -> None:
     world.wait("three voters", 6, lambda: sorted(browser.facts("facts")["Voters"][0].split(", ")) == ["a", "b", "c"])
     term = browser.facts("facts")["Voters"][1]
     browser.picture("strict")
+    world.check_unless_stalled(world.events("tag")[-1].node is leader, "the leader has changed by itself")
     killed_at = leader.kill()
     heir = world.await_event("tag", 10, after=killed_at)
     world.wait("next leader", 3, lambda: browser.text("leader") == heir.node.name)

@@ -193,7 +193,7 @@ class Group:
         """Its client finds out by itself."""
 
 
-UNHURRIED = ("roster", "steady", "steady-ping")
+UNHURRIED = ("roster", "steady", "steady-ping", "verdict")
 OF_MESSAGES = ("join", "leave", "peer", "good-node", "settling")
 
 Silence = Callable[[Group, Node], float]  # begins it, and returns when
