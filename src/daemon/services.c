@@ -3,9 +3,9 @@
 
 #include "daemon/config/raw_values.h"
 #include "os/ip_prefix.h"
+#include "os/path.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <ifaddrs.h>
 #include <jansson.h>
 #include <limits.h>
@@ -36,42 +36,14 @@ static bool is_kind(const json_t *resource, const char *kind)
 
 // --- Files ---------------------------------------------------------------------------------------
 
-// A file that the agent's user may not look at is assumed to exist, because root will use it.
-static bool may_exist(const char *path)
-{
-    return access(path, F_OK) == 0 || errno == EACCES;
-}
-
-static bool is_in_directories(const char *directories, const char *name)
-{
-    char path[PATH_MAX];
-    for (const char *at = directories; at != NULL && *at != '\0'; at += strspn(at, ":")) {
-        int len = (int)strcspn(at, ":");
-        snprintf(path, sizeof path, "%.*s/%s", len, at, name);
-        if (access(path, F_OK) == 0) {
-            return true;
-        }
-        at += len;
-    }
-    return false;
-}
-
-static bool has_program(const char *name)
-{
-    return strchr(name, '/') != NULL
-               ? may_exist(name)
-               : is_in_directories(getenv("PATH"), name) ||
-                     is_in_directories("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", name);
-}
-
 static bool has_unit(const char *name)
 {
     char template[256];
     const char *at = strchr(name, '@'), *more = getenv("SYSTEMD_UNIT_PATH");
     snprintf(template, sizeof template, "%.*s%s", at != NULL ? (int)(at + 1 - name) : 0, name,
              at != NULL ? strrchr(name, '.') : name);
-    return is_in_directories(UNIT_PATH, name) || is_in_directories(UNIT_PATH, template) ||
-           is_in_directories(more, name) || is_in_directories(more, template);
+    return path_is_in_directories(UNIT_PATH, name) || path_is_in_directories(UNIT_PATH, template) ||
+           path_is_in_directories(more, name) || path_is_in_directories(more, template);
 }
 
 // --- Definitions ---------------------------------------------------------------------------------
@@ -86,7 +58,7 @@ static void add_host_defaults(json_t *resource)
                                          text_of(resource, "type")));
     } else if (is_kind(resource, "container") && text_of(resource, "engine") == NULL) {
         json_object_set_new(resource, "engine",
-                            json_string(has_program("docker") ? "docker" : "podman"));
+                            json_string(path_has_program("docker") ? "docker" : "podman"));
     }
 }
 
@@ -171,12 +143,12 @@ static void check_resource(const json_t *resource, bool follows_ocf, const char 
     const char *path = text_of(resource, "path"), *engine = text_of(resource, "engine");
     if (is_kind(resource, "vip")) {
         check_addresses(resource, where, errors);
-    } else if (is_kind(resource, "ocf") && (path == NULL || !may_exist(path))) {
+    } else if (is_kind(resource, "ocf") && (path == NULL || !path_may_exist(path))) {
         diagnostics_add(
             errors, where,
             "ocf %s: there is no agent %s; correct the name, or install resource-agents", name,
             printable_text(path != NULL ? path : "").text);
-    } else if (is_kind(resource, "container") && !has_program(engine)) {
+    } else if (is_kind(resource, "container") && !path_has_program(engine)) {
         diagnostics_add(errors, where,
                         "container %s: there is no program %s; install it, or set engine", name,
                         printable_text(engine).text);
@@ -184,7 +156,8 @@ static void check_resource(const json_t *resource, bool follows_ocf, const char 
         diagnostics_add(errors, where,
                         "unit %s: this host has no such unit; correct the name, or install it",
                         name);
-    } else if (json_object_get(resource, "exec") != NULL && !follows_ocf && !has_program(name)) {
+    } else if (json_object_get(resource, "exec") != NULL && !follows_ocf &&
+               !path_has_program(name)) {
         diagnostics_add(errors, where, "%s %s: there is no such program; correct it, or install it",
                         text_of(resource, "kind"), printable_text(name).text);
     }

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: MIT
+// Looks for files and programs.
+#ifndef OS_PATH_H
+#define OS_PATH_H
+
+#include <stdbool.h>
+
+// Also true if this user may not look, because the service runs as another user.
+bool path_may_exist(const char *path);
+
+// `directories` are separated by colons, and may be NULL.
+bool path_is_in_directories(const char *directories, const char *name);
+
+// `name` is a path, or is searched in $PATH and in the system's directories.
+bool path_has_program(const char *name);
+
+#endif
