@@ -325,6 +325,15 @@ def resource_not_installed(site: Site) -> Mistake:
     return Mistake({"a": (1, "no-standby", "ocf disk cannot run")}, (site.dir / "b.monitor").unlink)
 
 
+@mistake
+def program_not_installed(site: Site) -> Mistake:
+    program = site.dir / "b.program"
+    site.start("a", service=COMMAND)
+    site.start("b", service=f'exec = {{ "{program}", "7200" }}')
+    site.serve("ab")
+    return Mistake({"a": (1, "no-standby", "no such program")}, lambda: program.symlink_to("/bin/sleep"))
+
+
 @sampled
 def resource_cannot_be_stopped(site: Site) -> Mistake:
     site.install_ocf_agent()

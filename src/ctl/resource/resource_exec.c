@@ -3,6 +3,7 @@
 #include "resource.h"
 
 #include "ctl/run/subprocess.h"
+#include "os/path.h"
 #include "util/time_units.h"
 
 #include <curl/curl.h>
@@ -117,6 +118,14 @@ static enum resource_status monitor_command(struct resource *resource)
     return has_ended(resource) ? RESOURCE_FAILED : RESOURCE_RUNNING;
 }
 
+static enum resource_status probe_command(struct resource *resource)
+{
+    const json_t *words = json_object_get(resource->definition, "exec");
+    return path_has_program(json_string_value(json_array_get(words, 0)))
+               ? RESOURCE_STOPPED
+               : resource_explain(resource, RESOURCE_ABSENT, "there is no such program");
+}
+
 static enum resource_status end_command(struct resource *resource, enum order_type kind)
 {
     if (has_ended(resource)) {
@@ -143,6 +152,7 @@ const struct resource_kind exec_kind = {.name = "exec",
                                         .init = init_command,
                                         .start = start_command,
                                         .monitor = monitor_command,
+                                        .probe = probe_command,
                                         .stop = stop_command,
                                         .kill = kill_command};
 

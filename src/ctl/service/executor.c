@@ -277,13 +277,21 @@ static void on_exit_of(struct executor *executor, pid_t pid, int status)
 
 // --- Actions -------------------------------------------------------------------------------------
 
+// The program of a command may lie on a file system that an OCF resource mounts only on the leader.
+static resource_action_fn *probe_of(const struct executor *executor,
+                                    const struct resource_kind *kind)
+{
+    bool has_ocf = sequence_find_type(&executor->sequence, ITEM_EXTERNAL) != NULL;
+    return kind == &exec_kind && has_ocf ? NULL : kind->probe;
+}
+
 static resource_action_fn *function_of(const struct executor *executor, struct step step)
 {
     const struct resource_kind *kind = executor->resources[step.index].kind;
     return step.action == ACTION_START  ? kind->start
            : step.action == ACTION_STOP ? kind->stop
            : step.action == ACTION_KILL ? kind->kill
-           : is_standby(executor)       ? kind->probe
+           : is_standby(executor)       ? probe_of(executor, kind)
                                         : kind->monitor;
 }
 

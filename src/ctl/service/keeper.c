@@ -28,7 +28,7 @@ static int keep(const void *context)
             executor_update(&executor);
             executor.sequence.keeps_addresses = service->view.keeps_addresses;
             next_ns = executor_run(&executor);
-            const struct item *addresses = sequence_addresses(&executor.sequence);
+            const struct item *addresses = sequence_find_type(&executor.sequence, ITEM_ADDRESSES);
             service->view.has_addresses = addresses == NULL || addresses->phase == PHASE_ACTIVE;
         }
         bool is_done =

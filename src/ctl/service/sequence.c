@@ -43,12 +43,12 @@ static bool is_resource(const struct item *item)
     return item->is_wanted && item->type != ITEM_CHECK;
 }
 
-const struct item *sequence_addresses(const struct sequence *sequence)
+const struct item *sequence_find_type(const struct sequence *sequence, enum item_type type)
 {
     const struct item *item;
     FOR_ITEMS(item, sequence)
     {
-        if (item->is_wanted && item->type == ITEM_ADDRESSES) {
+        if (item->is_wanted && item->type == type) {
             return item;
         }
     }

@@ -97,8 +97,8 @@ bool sequence_is_free(const struct item *item);
 // Returns whether no resource is active and no action is in progress.
 bool sequence_is_idle(const struct sequence *sequence);
 
-// Returns the item of the service's addresses, or NULL if it has none.
-const struct item *sequence_addresses(const struct sequence *sequence);
+// Returns an item of the service that has this type, or NULL.
+const struct item *sequence_find_type(const struct sequence *sequence, enum item_type type);
 
 // On a standby: whether every resource has been probed.
 bool sequence_is_probed(const struct sequence *sequence);

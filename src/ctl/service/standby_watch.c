@@ -84,7 +84,7 @@ static void watch_runner(struct watch *watch)
         if (pid == 0) {
             prctl(PR_SET_NAME, "actorctl");
             struct run_settings settings = *watch->settings;
-            settings.is_address = sequence_addresses(sequence) != NULL;
+            settings.is_address = sequence_find_type(sequence, ITEM_ADDRESSES) != NULL;
             _exit(run_task(watch->agent, &settings));
         }
         watch->runner = pid > 0 ? pid : 0;
