@@ -143,11 +143,15 @@ static void review_votes(struct review *review, const struct voting *voting,
                          const struct voting_status *status)
 {
     char names[VOTERS_MAX * (NAME_MAX_BYTES + 2)] = "";
-    unsigned silent = 0, count = review->voters->count;
+    unsigned silent = 0, named = 0, count = review->voters->count;
     for (unsigned i = 0; i < count; i++) {
-        if ((status->silent >> i & 1) != 0) {
+        bool is_silent = (status->silent >> i & 1) != 0;
+        silent += is_silent;
+        // This node casts no vote while the others are silent, which is then not worth saying.
+        if (is_silent && (status->silent == 1U << i ||
+                          strcmp(review->voters->names[i], review->link->name) != 0)) {
             size_t used = strlen(names);
-            snprintf(names + used, sizeof names - used, "%s%s", silent++ > 0 ? ", " : "",
+            snprintf(names + used, sizeof names - used, "%s%s", named++ > 0 ? ", " : "",
                      review->voters->names[i]);
         }
     }
@@ -155,7 +159,7 @@ static void review_votes(struct review *review, const struct voting *voting,
         report(review,
                reduced("voter-silent", "start its agent, or repair the network; an agent votes "
                                        "from 5 s after its start"),
-               "%s %s silent; %s", names, silent > 1 ? "are" : "is",
+               "%s %s silent; %s", names, named > 1 ? "are" : "is",
                consequence_of(review, count - silent));
     }
     if (review->witness != NULL && voting->failure[0] != '\0' &&

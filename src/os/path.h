@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-// Also true if this user may not look, because the service runs as another user.
+// A file that this user may not look at is assumed to exist, because root will use it.
 bool path_may_exist(const char *path);
 
 // `directories` are separated by colons, and may be NULL.

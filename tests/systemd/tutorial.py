@@ -36,7 +36,7 @@ def type_tutorial(pair: Pair) -> None:
 
 
 def await_full_redundancy(pair: Pair) -> tuple[Guest, Guest]:
-    is_full = "actorctl check && actorctl status | grep -w full"
+    is_full = """actorctl check && actorctl --json status | grep '"redundancy": *"full"'"""
     wait("full redundancy", 60, lambda: all(guest.succeeds(is_full) for guest in pair.guests))
     return pair.roles()
 

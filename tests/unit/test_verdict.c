@@ -191,14 +191,16 @@ END_TEST
 
 // --- Time ----------------------------------------------------------------------------------------
 
-// One character a second. Input: "." no cause, "l" no leader, "s" no standby, "k" a wrong key, and
-// " " no update. Output: the first letter of the level. The delay is 3 s, and 6 s for an election.
+// One character a second. Input: "." no cause, "l" no leader, "s" no standby, "k" a wrong key,
+// "b" a service that is starting, and " " no update. Output: the first letter of the level. The
+// delay is 3 s, and 6 s for an election.
 static const struct {
     const char *input, *levels;
     int begins, ends;
 } series[] = {
     {".lll.sss.lll.", "ooooooooooooo", 0, 0}, // hand-overs
     {"lllll.", "uuuuuo", 0, 0},
+    {"llbbbbbb.b.", "uuuuuuuuooo", 0, 0},
     {"lllllll", "uuuuuuf", 1, 0},
     {"ssss", "uuud", 1, 0},
     {".llll...", "ooooffoo", 1, 1},
@@ -213,15 +215,16 @@ START_TEST(causes_count_after_a_delay)
     char levels[32] = "";
     int begins = 0, ends = 0;
     for (int i = 0; series[_i].input[i] != '\0'; i++) {
-        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S};
         char input = series[_i].input[i];
+        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S,
+                                              input == 'b'};
         struct causes causes = {0};
         enum level before = verdict_level(&verdict);
         levels[i] = ' ';
         if (input == ' ') {
             continue;
         }
-        if (input != '.') {
+        if (input != '.' && input != 'b') {
             causes_add(&causes,
                        input == 'l'   ? CAUSE_NO_LEADER
                        : input == 's' ? CAUSE_NO_STANDBY

@@ -217,13 +217,15 @@ static void assess(struct monitor *monitor, struct agent_group *group)
 {
     struct watched *watched = watched_of(group);
     const struct facts *facts = &monitor->collected.facts;
-    const struct verdict_timing timing = timing_of(group);
+    struct verdict_timing timing = timing_of(group);
     struct causes causes;
     recollection_update(&watched->past, group, timing.now_ns);
     facts_collect(&monitor->collected, group, &watched->past, &monitor->findings);
     verdict_assess(facts, &causes);
     verdict_summarize(facts, watched->summary);
-    watched->past.has_service = verdict_service(facts).runners > 0;
+    const struct service_facts service = verdict_service(facts);
+    watched->past.has_service = service.runners > 0;
+    timing.is_starting = service.is_running && service.leader->is_starting;
     const struct verdict_changes changes = verdict_update(&watched->verdict, &causes, &timing);
     ask_for_runners(group, facts, timing.now_ns);
     facts_release(&monitor->collected);

@@ -26,12 +26,13 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
         {"no-leader", LEVEL_FAILED, false,
          "start, enable or repair enough members; `actorctl why` shows the election"},
     [CAUSE_VOTING_UNSAFE] = {"voting-unsafe", LEVEL_FAILED, false,
-                             "act before the network splits; `actorctl status` has each remedy"},
+                             "act before the network splits; see Voting in doc/failures.md"},
     [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
                              "stop it by hand, because it may run on two hosts"},
-    [CAUSE_SERVICE_DOWN] = {"service-down", LEVEL_FAILED, false,
-                            "start `actorctl serve` or the other runner, and read its log; after "
-                            "removing a service, run `actorctl reload` on each host"},
+    [CAUSE_SERVICE_DOWN] =
+        {"service-down", LEVEL_FAILED, false,
+         "read the log of `actorctl serve` or the other runner, or start it; after "
+         "removing a service, run `actorctl reload` on each host"},
     [CAUSE_SHARDS_VACANT] = {"shards-vacant", LEVEL_FAILED, false,
                              "start `actorctl run --shards` on an enabled host, and read its log; "
                              "after removing the shards, restart the agents"},
@@ -68,12 +69,12 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_HOST_UNABLE] = {"host-unable", LEVEL_DEGRADED, false,
                            "start the missing runner, or install the missing resource"},
     [CAUSE_NO_STANDBY] = {"no-standby", LEVEL_DEGRADED, false,
-                          "start or repair a second host, and compare its group, prefix and "
+                          "repair the standby or start one, and compare its group, prefix and "
                           "transport; after removing a host for good, run `actorctl reload`"},
     [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
                               "bring the missing voters back, or add voters until there are three"},
     [CAUSE_VOTING_REDUCED] = {"voting-reduced", LEVEL_DEGRADED, false,
-                              "restart no voter meanwhile; `actorctl status` has each remedy"},
+                              "repair the voter or the witness, and restart no voter meanwhile"},
     [CAUSE_LINK_LOST] = {"link-lost", LEVEL_DEGRADED, false,
                          "check that link's network, server and login"},
     [CAUSE_LINK_SILENT] = {"link-silent", LEVEL_DEGRADED, false,
@@ -182,7 +183,7 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
         holds_any |= holds;
         counts_any |= state->counts;
     }
-    if (!verdict->is_known && (counts_any || !holds_any)) {
+    if (!verdict->is_known && (counts_any || (!holds_any && !timing->is_starting))) {
         verdict->is_known = changes.is_any = true;
     }
     verdict->updated_ns = now_ns;

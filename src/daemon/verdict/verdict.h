@@ -87,6 +87,7 @@ struct verdict_timing {
     int64_t now_ns;
     int64_t delay_ns;    // longer than a hand-over, a failover and a restart
     int64_t election_ns; // replaces `delay_ns` for the first leader after this node has joined
+    bool is_starting;    // the service is not up yet, which postpones the first `ok`
 };
 
 struct verdict_changes {
