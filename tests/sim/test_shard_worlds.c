@@ -14,12 +14,13 @@ static struct shard_fleet *fleet;
 
 static void open_fleet(int hosts, uint32_t count, int64_t keepalive_ns)
 {
-    const struct shard_fleet_config config = {.world = {.params = params_default,
-                                                        .latency = {NS_PER_MS, NS_PER_MS},
-                                                        .lease_ns = keepalive_ns},
-                                              .hosts = hosts,
-                                              .count = count,
-                                              .trace = getenv("TRACE") != NULL ? stdout : NULL};
+    const struct shard_fleet_config config = {
+        .world = {.params = params_default,
+                  .latency = {.min_ns = NS_PER_MS, .max_ns = NS_PER_MS},
+                  .lease_ns = keepalive_ns},
+        .hosts = hosts,
+        .count = count,
+        .trace = getenv("TRACE") != NULL ? stdout : NULL};
     fleet = shard_fleet_new(&config);
 }
 

@@ -472,17 +472,19 @@ enum { KINDS = sizeof kinds / sizeof *kinds };
 static struct world_config draw_world(struct run *r, const struct kind *kind)
 {
     bool has_broker = below(r, 3) == 0;
-    const struct episode_plan plan = {.params = r->params,
-                                      .latency = {NS_PER_MS / 10, r->latency_ns},
-                                      .has_acks = has_broker,
-                                      .has_presence = has_broker,
-                                      .takeover = below(r, 2) ? TAKEOVER_AT_ONCE : TAKEOVER_SLOT};
+    const struct episode_plan plan = {
+        .params = r->params,
+        .latency = {.min_ns = NS_PER_MS / 10, .max_ns = r->latency_ns},
+        .has_acks = has_broker,
+        .has_presence = has_broker,
+        .takeover = below(r, 2) ? TAKEOVER_AT_ONCE : TAKEOVER_SLOT};
     struct world_config config = episode_world(&plan, &r->prng);
     config.choose_latency = choose_latency;
     config.choose_context = config.watch_context = r;
     config.watch = watch_leases;
-    config.witness = (struct witness_model){.latency = {NS_PER_MS / 10, r->params.gap_ns / 25},
-                                            .eviction_ns = r->params.gap_ns / 5};
+    config.witness = (struct witness_model){
+        .latency = {.min_ns = NS_PER_MS / 10, .max_ns = r->params.gap_ns / 25},
+        .eviction_ns = r->params.gap_ns / 5};
     if (kind->is_harsh) {
         config.skew_ppm = below(r, 2) == 0 ? 100 : 5000;
         config.late_ns = below(r, 4) == 0 ? r->params.gap_ns / 25 : 0;

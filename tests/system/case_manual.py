@@ -85,4 +85,4 @@ def manual_simulator(world: World) -> None:
     command = ["sh", "-e", "-c", "".join(manual.blocks("simulator"))]
     done = subprocess.run(command, cwd=world.dir, env=environment, text=True, capture_output=True, check=False)
     check(done.returncode == 0 and "failover" in done.stdout, done.stdout + done.stderr)
-    check("<svg" in (world.dir / "run.html").read_text(), "run.html has no picture")
+    check('{"event":"steady"' in (world.dir / "run.html").read_text(), "run.html has no leader to draw")
