@@ -440,6 +440,18 @@ START_TEST(leader_without_input_claims_again_only_after_input)
 }
 END_TEST
 
+START_TEST(sole_voter_claims_again_without_input)
+{
+    start("m");
+    at(s, 7);
+    sleep_until(s, 9.85); // just after `until`
+    timer(s);
+    expect_line(s, "unsteady lease");
+    at(s, 15);
+    expect_line(s, "> claim");
+}
+END_TEST
+
 START_TEST(witness_that_serves_both_voters_is_reported)
 {
     leads("ma");
@@ -542,6 +554,7 @@ int main(void)
     tcase_add_test(c, evicted_claimant_stays_away_for_ten_seconds);
     c = add_case(suite, "U6: one-way loss");
     tcase_add_test(c, leader_without_input_claims_again_only_after_input);
+    tcase_add_test(c, sole_voter_claims_again_without_input);
     c = add_case(suite, "U7: self-check");
     tcase_add_loop_test(c, witness_that_serves_both_voters_is_reported, 0, 2);
     c = add_case(suite, "U8: override");

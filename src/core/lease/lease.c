@@ -481,7 +481,8 @@ static int64_t last_input_ns(const struct engine *e)
 
 bool lease_awaits_input(const struct engine *e)
 {
-    return is_voting(e) && !e->ballots.is_solo && last_input_ns(e) < e->lease.unheard_ns;
+    bool needs_votes = e->config.voter_count > 1 && !e->ballots.is_solo;
+    return needs_votes && last_input_ns(e) < e->lease.unheard_ns;
 }
 
 void lease_expire(struct engine *e, struct effects *fx)
