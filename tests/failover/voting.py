@@ -199,7 +199,7 @@ def cold_start(is_alone: bool) -> Apply:
         start, bound = now(), (2 * WAIT if is_alone else WAIT + fleet.promise.gap)
         for member in [leader] if is_alone else fleet.members:
             restart_agent(fleet, member)
-        fleet.wait(bound + PATIENCE, fleet.running)
+        fleet.wait(bound + PATIENCE, lambda: any(run.first > start for run in fleet.runs()))
         return measure(fleet, start, bound)
 
     return apply

@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { WORLDS = 300, HOSTS_MAX = 7 };
 
@@ -217,7 +218,10 @@ static void play_rough(struct game *g)
         pass(g, prng_between(&g->prng, 1, 2 * interval_ns));
     }
     pass(g, 11 * g->gap_ns);
-    g->fleet->config.world.loss = 0;
+    // A renewal needs its acknowledgement within about a gap, including the delay of its timer.
+    struct world_config *world = &g->fleet->config.world;
+    world->latency.max_ns = MIN(world->latency.max_ns, g->gap_ns / 100 * 98 - world->late_ns);
+    world->loss = 0;
     for (int i = 0; i < g->hosts; i++) {
         restore(g, i);
     }
