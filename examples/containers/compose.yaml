@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # A web server on port 8080 of one host at a time. On each host of a LAN, with the image of a release:
-#   podman load -i actord-*-image-amd64.tar.gz && podman tag localhost/actord:VERSION localhost/actord
+#   podman load -i actord-*-image-amd64.tar && podman tag localhost/actord:VERSION localhost/actord
 #   NODE=$(hostname) DEVICE=eth0 podman-compose up -d
 # `docker` and `docker compose` take the same arguments. Multicast needs the host's network.
 services:

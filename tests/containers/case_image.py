@@ -20,7 +20,7 @@ exec /usr/bin/podman --root "$DIR/root" --runroot "$DIR/run" --tmpdir "$DIR/tmp"
     --storage-driver vfs --cgroup-manager cgroupfs --events-backend none "$@"
 """
 SETTINGS = '[containers]\ndefault_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]\n'
-LOAD = """podman load -i "$RELEASE"/actord-*-image-amd64.tar.gz
+LOAD = """podman load -i "$RELEASE"/actord-*-image-amd64.tar
 podman tag "$(podman images --quiet localhost/actord)" localhost/actord
 podman build --network host --isolation chroot --tag containers_web --file web.Dockerfile ."""
 
