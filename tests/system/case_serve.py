@@ -241,13 +241,8 @@ def serve_reloads_only_changes(world: World) -> None:
     more = 'vip = { "10.77.0.98/24", "10.77.0.99/24", "fd77::99/64" }'
     pair.write(name, more, ocf("disk"), ocf("route", 'params = "mark=2"'), pair.command())
     check(ctl(agent, "reload").returncode == 0, "the reload is refused")
-    world.wait("the new resource", 5, lambda: "start:route2 3" in pair.log.read_text())
-    check(
-        [line.split()[1] for line in pair.log.read_text().splitlines()] == ["stop:route", "start:route2"],
-        pair.log.read_text(),
-    )
+    pair.await_log((name, ["stop:route", "start:route2"], 3))
     check(pair.errors(name).count(": added") == 3 and ": removed" not in pair.errors(name), "an address was touched")
-    pair.log.write_text("")
 
     pair.write(name, ADDRESSES, "unit = no-such-unit")
     done = ctl(agent, "reload")

@@ -20,6 +20,8 @@ static void init(struct resource *resource)
     read_addresses(resource, &resource->addresses);
 }
 
+// New addresses are added at once, because resources of the same reload may need them. The next
+// monitor reports a failure.
 static bool update(struct resource *resource)
 {
     struct address_set next;
@@ -28,6 +30,9 @@ static bool update(struct resource *resource)
         return false;
     }
     address_set_replace(&resource->addresses, &next);
+    if (resource->may_run) {
+        address_set_hold(&resource->addresses, resource->view->until_ns);
+    }
     return true;
 }
 
