@@ -409,7 +409,7 @@ static const struct field shards_fields[] = {
 static const struct field shard_fields[] = {
     OF_SHARD(listed_ns, AS_SIGNED), OF_SHARD(epoch, AS_SIGNED),
     OF_SHARD(taker, AS_NUMBER),     ONE(struct shard, asked_ns, AS_SIGNED, 0, 0),
-    OF_SHARD(held_ns, AS_SIGNED),
+    OF_SHARD(held_ns, AS_SIGNED),   OF_SHARD(take_ns, AS_SIGNED),
 };
 static const struct field record_fields[] = {
     OF_RECORD(name_len, AS_NUMBER, NAME_MAX_BYTES),

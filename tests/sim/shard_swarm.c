@@ -8,6 +8,8 @@
 //   shard_swarm -i VIOLATION KIND WORLDS
 //       prints the first world with that violation; fails if there is none
 #include "campaign.h"
+#include "core/base/engine_state.h"
+#include "core/shards/shard_data.h"
 #include "sim/shards/shard_fleet.h"
 
 #include <inttypes.h>
@@ -282,8 +284,11 @@ static void play_one_fault(struct game *g)
     } else if (running > 1 && chance(g, 0.3)) {
         shard_fleet_leave(g->fleet, host);
     } else if (running > 1 && chance(g, 0.3)) {
+        // The pause counts from the end of the host's lease. The others may have read a renewal
+        // whose acknowledgement has not reached the host.
+        const struct shards *state = world_engine(g->world, host)->shards;
+        pause_ns += g->gap_ns * 9 / 8 + g->gap_ns / 20 + (state->sent_ns - state->counted_ns);
         world_kill(g->world, host);
-        pause_ns += g->gap_ns * 9 / 8 + g->gap_ns / 20; // counted from the end of its lease
     } else {
         referee->faulty_host = host;
         moves = disturb(g, host) ? UINT64_MAX : 0;

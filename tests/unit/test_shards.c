@@ -329,6 +329,18 @@ START_TEST(want_that_counts_late_is_withdrawn)
 }
 END_TEST
 
+// The want was sent at 4 s, and may have reached the broker only at 5 s.
+START_TEST(gap_begins_when_the_want_counts)
+{
+    go_to(3.95);
+    acknowledges = false;
+    go_to(4.95);
+    acknowledges = true;
+    go_to(7);
+    SEES("6.500 > shards owns 0-3");
+}
+END_TEST
+
 START_TEST(work_starts_when_the_taking_counts)
 {
     go_to(5.3);
@@ -493,6 +505,7 @@ int main(void)
     tests = add_case(suite, "N4: taking");
     tcase_add_test(tests, want_must_be_a_gap_old);
     tcase_add_test(tests, want_must_count);
+    tcase_add_test(tests, gap_begins_when_the_want_counts);
     tcase_add_test(tests, want_that_counts_late_is_withdrawn);
     tcase_add_test(tests, work_starts_when_the_taking_counts);
     tcase_add_loop_test(tests, nothing_is_taken_before_the_backlog_is_read, 0, 2);

@@ -27,7 +27,8 @@ struct shard_records {
 // What this node knows about one shard that it wants or owns.
 struct shard {
     int64_t
-        listed_ns; // when the first message with the shard in its present set was sent, or NEVER
+        listed_ns;   // when the first message with the shard in its present set was sent, or NEVER
+    int64_t take_ns; // a gap after the first want has counted, or NEVER (rule N4)
     int64_t epoch;
     uint64_t taker;   // the nonce of the target, while that wants the shard; else 0 (rule N5)
     int64_t asked_ns; // since when `taker` has been seen to want the shard

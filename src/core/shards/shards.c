@@ -123,7 +123,11 @@ static void count_messages(const struct engine *e, int64_t sent_ns)
             shard_set_add(&s->report.started, shard);
         }
     }
-    if (!shard_set_is_empty(&s->wants)) {
+    FOR_EACH_SHARD (shard, &s->wants) {
+        struct shard *item = &s->items[shard];
+        if (item->listed_ns <= s->counted_ns) {
+            item->take_ns = earlier(item->take_ns, e->now_ns + s->gap_ns);
+        }
         wake(e);
     }
 }
@@ -142,12 +146,16 @@ static void report(struct shards *s, struct effects *fx)
 
 // --- Sending (rule N8) ---------------------------------------------------------------------------
 
-static void mark_listed(const struct engine *e, const struct shard_set *set)
+// Returns whether any shard is listed for the first time.
+static bool mark_listed(const struct engine *e, const struct shard_set *set)
 {
+    bool has_new = false;
     FOR_EACH_SHARD (shard, set) {
         struct shard *item = &e->shards->items[shard];
+        has_new |= item->listed_ns == NEVER;
         item->listed_ns = earlier(item->listed_ns, e->now_ns);
     }
+    return has_new;
 }
 
 static void send_state(const struct engine *e, struct effects *fx)
@@ -164,13 +172,14 @@ static void send_state(const struct engine *e, struct effects *fx)
     m->shards = (struct shard_fields){s->setup.layout, shard_set_encode(&s->owns, s->bitmaps[0]),
                                       shard_set_encode(&s->wants, s->bitmaps[1])};
     mark_listed(e, &s->owns);
-    mark_listed(e, &s->wants);
+    // The wait of rule N4 begins with the acknowledgement, but the owner's of rule N5 at once.
+    int64_t ack_delay_ns = mark_listed(e, &s->wants) ? 0 : s->gap_ns / 8;
     // Replacing the newest keeps the oldest, which is the next to be acknowledged.
     s->pending_count -= s->pending_count == SHARD_PENDING_MAX;
     s->pending_ns[s->pending_count++] = s->sent_ns = e->now_ns;
     s->is_urgent = s->has_news = false;
     if (e->config.lease_ns > 0) {
-        s->ack_request_ns = earlier(s->ack_request_ns, e->now_ns + s->gap_ns / 8);
+        s->ack_request_ns = earlier(s->ack_request_ns, e->now_ns + ack_delay_ns);
     }
 }
 
@@ -471,7 +480,7 @@ static void update_wants(const struct engine *e, const struct survey *survey)
         if (survey->members[survey->targets[shard]] == NULL && !shard_set_has(&s->owns, shard)) {
             shard_set_add(&wants, shard);
             if (!shard_set_has(&s->wants, shard)) {
-                s->items[shard].listed_ns = NEVER;
+                s->items[shard].listed_ns = s->items[shard].take_ns = NEVER;
             }
         }
     }
@@ -494,9 +503,8 @@ static void take(const struct engine *e, const struct survey *survey)
     int64_t epoch = 0;
     FOR_EACH_SHARD (shard, &s->wants) {
         struct shard *item = &s->items[shard];
-        bool has_counted = item->listed_ns <= s->counted_ns;
-        if (!has_counted || shard_set_has(&survey->blocked, shard) ||
-            !is_due(e, item->listed_ns + s->gap_ns) || !is_due(e, e->suspend.backlog_until_ns)) {
+        if (shard_set_has(&survey->blocked, shard) || !is_due(e, item->take_ns) ||
+            !is_due(e, e->suspend.backlog_until_ns)) {
             continue;
         }
         s->epoch = epoch = epoch != 0 ? epoch : next_epoch(e);
