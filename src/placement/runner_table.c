@@ -58,7 +58,7 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->is_prompt = runner->is_prompt;
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
-    item->is_unresponsive = false;
+    item->has_started = item->is_unresponsive = false; // it reports on each connection
     int index = (int)(item - table->list);
     table->used = MAX(table->used, index + 1);
     return index;

@@ -308,6 +308,18 @@ START_TEST(isolated_leader_yields_to_the_successor_of_the_majority)
 }
 END_TEST
 
+// The fault ends the job, but seldom the lease. The runner is suspended before the next renewal.
+START_TEST(runner_that_is_suspended_between_two_starts_is_given_up)
+{
+    serve(_i, 2, false);
+    fleet_inject(fleet, _i % 2 ? FAULT_PAUSE : FAULT_STALL, 0, 2700 * MS);
+    pass(_i % 2 ? 2701 * MS : 2699 * MS);
+    fleet_inject(fleet, FAULT_SUSPEND, 0, FOR_GOOD);
+    pass(20 * S);
+    ck_assert_int_eq(fleet_job_host(fleet), 1);
+}
+END_TEST
+
 // Kills, restarts, hand-overs and maintenance follow each other faster than the group settles.
 START_TEST(job_never_overlaps_under_random_faults)
 {
@@ -348,6 +360,7 @@ int main(void)
         crash_loop_of_the_old_leader_does_not_disturb_its_successor,
         isolated_standby_yields_to_the_incumbent,
         isolated_leader_yields_to_the_successor_of_the_majority,
+        runner_that_is_suspended_between_two_starts_is_given_up,
         job_never_overlaps_under_random_faults,
     };
     const char *wanted = getenv("SEEDS"); // more seeds for a campaign

@@ -203,6 +203,13 @@ static struct deadline deadline_of(const struct role_control *control, const str
     return deadline;
 }
 
+bool role_control_has_lapsed(const struct role_control *control, const struct role *role,
+                             int64_t now_ns)
+{
+    const struct deadline deadline = deadline_of(control, role);
+    return !control->is_running && now_ns >= deadline_term_ns(&deadline);
+}
+
 struct order role_control_next(struct role_control *control, const struct role *role,
                                int64_t now_ns)
 {
@@ -217,7 +224,7 @@ struct order role_control_next(struct role_control *control, const struct role *
     // reject requests that carry the old one.
     bool is_stale = control->epoch != 0 && role->epoch != 0 && role->epoch != control->epoch;
     if (!control->is_running) {
-        if (may_run && now_ns < deadline_term_ns(&order.deadline)) {
+        if (may_run && !role_control_has_lapsed(control, role, now_ns)) {
             order.kind = ORDER_START;
             control->is_running = true;
             control->epoch = role->epoch;

@@ -59,6 +59,11 @@ struct role_control {
     int64_t epoch;            // the fencing token with which the command was started
 };
 
+// Whether the command is not running, and the lease is too short to start it. The runner then
+// reports a stop although it may still have the role, so that the agent expects a new start.
+bool role_control_has_lapsed(const struct role_control *control, const struct role *role,
+                             int64_t now_ns);
+
 // Returns the next order (start, renew or stop), which the caller must send to the supervisor. Call
 // repeatedly until it returns ORDER_NONE.
 struct order role_control_next(struct role_control *control, const struct role *role,

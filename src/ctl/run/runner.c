@@ -192,8 +192,11 @@ static void update_command(struct runner *runner)
 {
     bool was_ready = is_ready(runner);
     if (!runner->control.is_leaving) {
-        runner_registration_update(&runner->registration, &runner->agent, runner->role.is_held,
-                                   was_ready, runner->control.is_running);
+        bool has_role =
+            runner->role.is_held &&
+            !role_control_has_lapsed(&runner->control, &runner->role, clock_boottime_ns());
+        runner_registration_update(&runner->registration, &runner->agent, has_role, was_ready,
+                                   runner->control.is_running);
     }
     send_orders(runner);
     timer_set_at(runner->timer_fd, TIMER_NEVER);

@@ -191,7 +191,8 @@ static void connect_if_due(struct host *host)
 static void update_registration(struct host *host)
 {
     struct sim_runner *runner = &host->runner;
-    bool has_role = runner->role.is_held;
+    bool has_role = runner->role.is_held &&
+                    !role_control_has_lapsed(&runner->control, &runner->role, host->fleet->now_ns);
     runner->owes_stop |= has_role;
     if (runner->has_response && has_role && !runner->has_started) {
         runner->has_started = true;
