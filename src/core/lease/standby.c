@@ -71,9 +71,13 @@ void standby_note_blocked(struct engine *e)
     }
 }
 
+// A successor whose other waits are about to end begins with their end, which is sooner than an
+// ordinary claim would allow (rule L5).
 static bool may_inherit(const struct engine *e)
 {
-    return e->now_ns <= e->standby.inherit_by_ns && lease_waits_end_ns(e, false) <= e->now_ns;
+    int64_t by_ns = e->standby.inherit_by_ns;
+    return e->now_ns <= by_ns &&
+           lease_waits_end_ns(e, false) <= earlier(by_ns, e->now_ns + e->params.gap_ns);
 }
 
 // Returns when this node should claim leadership. After a suspend it first reads the queued
