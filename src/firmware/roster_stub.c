@@ -214,6 +214,10 @@ void steady_due(struct engine *e UNUSED, bool is_timer UNUSED, struct effects *f
 {
 }
 
+void steady_note_effects(struct engine *e UNUSED, const struct effects *fx UNUSED)
+{
+}
+
 int64_t steady_due_ns(const struct engine *e UNUSED)
 {
     return NEVER;

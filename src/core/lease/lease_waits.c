@@ -130,6 +130,11 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     return is_new;
 }
 
+void lease_waits_forget_epoch(struct engine *e)
+{
+    e->lease_waits.leader_epoch = 0;
+}
+
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release)
 {
     if (e->epoch.of_heartbeats > release->epoch) {

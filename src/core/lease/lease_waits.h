@@ -15,6 +15,9 @@ bool lease_waits_received(struct engine *e, node_id sender, const struct message
 // Records the sender of a heartbeat as the leader. Returns true if the leader or its epoch is new.
 bool lease_waits_follow(struct engine *e, node_id sender, const struct message *heartbeat);
 
+// Makes the leader's next heartbeat count as new.
+void lease_waits_forget_epoch(struct engine *e);
+
 // Blocks this node's leadership claims for a while, so that the successor named by the old leader
 // can take over. The old leader calls this too (rule L5).
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);

@@ -76,6 +76,23 @@ static void follow(struct engine *e, node_id sender, const struct message *heart
     }
 }
 
+// Applications forget a leader that leaves, although only its messages may have been lost.
+void steady_note_effects(struct engine *e, const struct effects *fx)
+{
+    bool has_left = false;
+    for (uint32_t i = 0; e->lease_waits.leader != NODE_ABSENT && i < fx->count; i++) {
+        const struct event *event = &fx->items[i].event;
+        if (fx->items[i].type == EFFECT_EVENT &&
+            (event->type == EVENT_LEAVE || event->type == EVENT_STEADY_PING) &&
+            name_equal(event->who, nodes_name(&e->nodes, e->lease_waits.leader))) {
+            has_left = event->type == EVENT_LEAVE;
+        }
+    }
+    if (has_left) {
+        lease_waits_forget_epoch(e);
+    }
+}
+
 // Whether to ignore a heartbeat because its sender can send but not receive. Such a leader must not
 // keep the other nodes from electing a new one (rule F6). A heartbeat that names a backup leader is
 // accepted, because it shows that the sender receives from other nodes. Under voting, such a leader

@@ -33,6 +33,9 @@ void steady_expire(struct engine *e, struct effects *fx);
 void steady_due(struct engine *e, bool is_timer, struct effects *fx);
 int64_t steady_due_ns(const struct engine *e);
 
+// Call with all effects of a step. After the leader has left, its next heartbeat is reported again.
+void steady_note_effects(struct engine *e, const struct effects *fx);
+
 // Adds the steady leader and the members' protocol version to a turn holder's member list.
 void steady_complete_view(const struct engine *e, struct message *view);
 
