@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Judges a fleet by its job alone. doc/simulator.md defines the three violations.
+// Judges a fleet by its job alone. tests/sim/README.md defines the three violations.
 #ifndef SIM_JOB_JOB_REFEREE_H
 #define SIM_JOB_JOB_REFEREE_H
 
