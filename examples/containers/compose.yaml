@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 # A web server on port 8080 of one host at a time. On each host of a LAN, with the image of a release:
 #   podman load -i actord-*-image-amd64.tar && podman tag localhost/actord:VERSION localhost/actord
-#   NODE=$(hostname) DEVICE=eth0 podman-compose up -d
-# `docker` and `docker compose` take the same arguments. Multicast needs the host's network.
+#   systemctl start podman.socket && export DOCKER_HOST=unix:///run/podman/podman.sock
+#   NODE=$(hostname) DEVICE=eth0 docker-compose up -d
+# With Docker, write `docker` for `podman`, and leave out the second line.
+# Multicast needs the host's network, which podman-compose 1.0.3 (Debian 12) cannot use.
 services:
   agent:
     image: localhost/actord

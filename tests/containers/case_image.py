@@ -9,7 +9,8 @@ import subprocess
 from case_udp import start_lan
 from cases import case
 from clock import Skip, check
-from processes import ROOT
+from lan import Host
+from processes import ROOT, Process
 from world import World
 
 EXAMPLE = ROOT / "examples" / "containers"
@@ -26,19 +27,30 @@ podman build --network host --isolation chroot --tag containers_web --file web.D
 
 
 class Engine:
-    def __init__(self, world: World, name: str, network: str) -> None:
-        self.directory, self.network = world.dir / name, network
+    def __init__(self, world: World, name: str, host: Host) -> None:
+        self.directory, self.host = world.dir / name, host
         self.directory.mkdir()
         (self.directory / "containers.conf").write_text(SETTINGS)
         subprocess.run(["install", "/dev/stdin", self.directory / "podman"], input=PODMAN.encode(), check=True)
         self.variables = {"DIR": str(self.directory), "PATH": f"{self.directory}:/usr/sbin:/usr/bin"}
         self.variables |= {"CONTAINERS_CONF": f"{self.directory}/containers.conf", "NODE": name, "DEVICE": "eth0"}
+        self.variables["DOCKER_HOST"] = f"unix://{self.directory}/socket"
         done = self.run(LOAD, on_lan=False)
         check(done.returncode == 0, done)
         world.stack.callback(self.run, "podman rm --all --force --time 0")
+        self.start_api(world)
+
+    def start_api(self, world: World) -> None:
+        """Serves Docker's API for docker-compose, as podman.socket does."""
+        api = Process("Podman's API")
+        command = [*self.host.prefix, "podman", "system", "service", "--time", "0", self.variables["DOCKER_HOST"]]
+        with open(self.directory / "api.log", "wb") as log:
+            api.process = subprocess.Popen(command, env={**os.environ, **self.variables}, stdout=log, stderr=log)
+        world.stack.callback(api.remove)
+        world.wait(api.name, 10, (self.directory / "socket").exists)
 
     def run(self, script: str, on_lan: bool = True) -> subprocess.CompletedProcess:
-        command = [*(("nsenter", f"--net={self.network}") if on_lan else ()), "sh", "-ec", script]
+        command = [*(self.host.prefix if on_lan else ()), "sh", "-ec", script]
         environment = {**os.environ, **self.variables}
         return subprocess.run(
             command, cwd=EXAMPLE, env=environment, capture_output=True, text=True, timeout=300, check=False
@@ -54,12 +66,12 @@ class Engine:
 @case(seconds=120)
 def image_runs_the_example(world: World) -> None:
     """The web server runs on one host, and moves when its agent stops. The health check follows the verdict."""
-    if "RELEASE" not in os.environ or os.geteuid() != 0 or not shutil.which("podman-compose"):
+    if "RELEASE" not in os.environ or os.geteuid() != 0 or not shutil.which("docker-compose"):
         raise Skip("it needs root, RELEASE and the packages of [release-test]")
     hosts = dict(zip("ab", start_lan(world, "ab").hosts, strict=True))
-    engines = {name: Engine(world, name, f"/proc/{host.process.pid}/ns/net") for name, host in hosts.items()}
+    engines = {name: Engine(world, name, host) for name, host in hosts.items()}
     for engine in engines.values():
-        done = engine.run("podman-compose up -d")
+        done = engine.run("docker-compose up -d")
         check(done.returncode == 0, done)
     world.wait("two healthy agents", 30, lambda: all(engine.is_healthy() for engine in engines.values()))
     (old,) = world.wait("the web server", 15, lambda: [name for name in "ab" if engines[name].page() == name])
