@@ -354,6 +354,18 @@ START_TEST(work_starts_when_the_taking_counts)
 }
 END_TEST
 
+// The sender's epoch is the lower one.
+START_TEST(taking_that_has_not_counted_yields_to_an_owner)
+{
+    go_to(5.3);
+    acknowledges = false;
+    go_to(5.7);
+    HEAR(.owns = 1);
+    proof(s, 5.5);
+    SEES("5.700 shards start 1-3");
+}
+END_TEST
+
 START_TEST(nothing_is_taken_before_the_backlog_is_read)
 {
     go_to(5.45);
@@ -505,6 +517,7 @@ int main(void)
     tests = add_case(suite, "N4: taking");
     tcase_add_test(tests, want_must_be_a_gap_old);
     tcase_add_test(tests, want_must_count);
+    tcase_add_test(tests, taking_that_has_not_counted_yields_to_an_owner);
     tcase_add_test(tests, gap_begins_when_the_want_counts);
     tcase_add_test(tests, want_that_counts_late_is_withdrawn);
     tcase_add_test(tests, work_starts_when_the_taking_counts);

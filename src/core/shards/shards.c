@@ -262,7 +262,8 @@ static void on_setup(const struct engine *e, const struct shard_setup *setup)
 }
 
 // Rule N6. A sender that does not know the shard's epoch has the older claim, and stops when it
-// reads this node's message. Often it has stopped already, and its message was only delayed.
+// reads this node's message. Often it has stopped already, and its message was only delayed. Work
+// that has not started yields to any sender, whose renewals a stalled connection may have hidden.
 static void resolve_conflicts(const struct engine *e, const struct shard_record *record,
                               int64_t epoch, struct effects *fx)
 {
@@ -277,7 +278,7 @@ static void resolve_conflicts(const struct engine *e, const struct shard_record 
     }
     FOR_EACH_SHARD (shard, &s->owns) {
         if (shard_set_has(&claimed, shard) && !shard_set_has(&s->stopping, shard) &&
-            epoch >= s->items[shard].epoch) {
+            (!shard_set_has(&s->working, shard) || epoch >= s->items[shard].epoch)) {
             stop_shard(s, shard, SHARD_CONFLICT);
             s->items[shard].held_ns = e->now_ns + s->gap_ns;
             has_stopped = true;
