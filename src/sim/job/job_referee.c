@@ -150,7 +150,7 @@ static int64_t suspension_ns(const struct job_referee *r)
     int64_t total_ns = 0;
     for (const struct hit *hit = r->hits; hit < r->hits + r->hit_count; hit++) {
         if (hit->fault == FAULT_SUSPEND && hit->until_ns > r->vacant_ns &&
-            hit->host != r->last_host) {
+            (hit->host != r->last_host || hit->at_ns > r->vacant_ns)) {
             total_ns += rules->confirm_ns + rules->lease_ns;
         }
     }
