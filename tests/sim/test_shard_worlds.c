@@ -93,6 +93,8 @@ START_TEST(backlog_is_read_before_taking)
     world_prng(fleet->world)->state =
         (uint64_t)_i; // decides whether the timer or the backlog is first
     world_thaw(fleet->world, 0);
+    run_to(7.5);
+    ck_assert_int_eq(shards_epoch(world_engine(fleet->world, 0), 0), 0);
     run_to(30);
     judge();
 }
