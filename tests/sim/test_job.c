@@ -137,6 +137,18 @@ START_TEST(job_outlasts_a_stall_of_two_seconds)
 }
 END_TEST
 
+// Each blackout may swallow the same member's list, because a turn lasts 8.5 s too.
+START_TEST(job_outlasts_a_blackout_in_every_turn)
+{
+    serve(_i, 2, false);
+    for (int turn = 0; turn < 10; turn++) {
+        suffer(FAULT_CUT, 0, 1400 * MS);
+        pass(7100 * MS);
+    }
+    expect(0, 0);
+}
+END_TEST
+
 START_TEST(job_outlasts_a_blackout_of_two_seconds)
 {
     serve(_i, 2, false);
@@ -346,6 +358,7 @@ int main(void)
     const TTest *const tests[] = {
         job_outlasts_a_stall_of_two_seconds,
         job_outlasts_a_blackout_of_two_seconds,
+        job_outlasts_a_blackout_in_every_turn,
         job_outlasts_a_stall_after_the_deputy_has_died,
         graceful_stop_is_prompt_however_recently_the_deputy_died,
         hand_over_to_a_dead_host_stops_nothing,

@@ -61,6 +61,7 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
     if (m->type != MESSAGE_WAIT && sender != SELF &&
         (incarnation == 0 || incarnation == m->nonce)) {
         failure_detector_note_sender(e, m, fx);
+        index_channel_works(e, sender);
         liveness_received(e, sender, m);
         voter_note_settings(e, sender, m, fx);
     }

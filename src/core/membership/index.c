@@ -179,6 +179,11 @@ void index_forget_misses(struct engine *e, node_id id)
     }
 }
 
+void index_channel_works(struct engine *e, node_id id)
+{
+    nodes_get(&e->nodes, id)->viewless = 0;
+}
+
 // Records that a leader has published its member list as required. The list may come from the
 // previous leader. Lists from older releases may not identify their sender, and are credited to
 // such a leader. Other lists without a sender are responses, which prove nothing about the leader.

@@ -19,6 +19,9 @@ void index_turn_begins(struct engine *e, struct effects *fx);
 // from its current turn.
 void index_forget_misses(struct engine *e, node_id id);
 
+// Resets that count alone, because another message of the node has passed the lists' channel.
+void index_channel_works(struct engine *e, node_id id);
+
 void index_view_received(struct engine *e, const struct message *m);
 
 // Records that the current leader has failed to publish a member list, if the timeout for that has
