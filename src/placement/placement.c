@@ -162,9 +162,7 @@ void placement_set_leader(struct placement *placement, bool is_leader, int64_t n
     placement->is_leader = is_leader;
     placement->has_failed = placement->has_counted = false;
     placement->finished = 0;
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        placement->standbys[i].retry_ns = 0;
-    }
+    placement_end_deferrals(placement);
     update_times(placement, now_ns);
 }
 
@@ -267,6 +265,13 @@ void placement_defer(struct placement *placement, const char *node, int64_t retr
         if (strcmp(placement->standbys[i].node, node) == 0) {
             placement->standbys[i].retry_ns = retry_ns;
         }
+    }
+}
+
+void placement_end_deferrals(struct placement *placement)
+{
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        placement->standbys[i].retry_ns = 0;
     }
 }
 

@@ -75,6 +75,7 @@ struct standby *placement_successor(struct placement *placement, int64_t now_ns)
 
 // Keeps placement_successor() from returning `node` before `retry_ns`.
 void placement_defer(struct placement *placement, const char *node, int64_t retry_ns);
+void placement_end_deferrals(struct placement *placement);
 
 // Whether handing the leadership to `node` would stop some of the service: this node leads and runs
 // it, and `node` is known to have fewer runners. "" stands for a node without runners.

@@ -263,7 +263,10 @@ static void follow_event(struct placer *placer, struct runner_table *table,
             placer->changed_ns = group->now_ns; // the member may be restarting
         }
     } else if (event->type == PLACER_LINK_UP) {
+        // The outage has ended any hand-over, and explains why members have not confirmed one.
         placer->linked_ns = group->now_ns;
+        placer->move_ns = 0;
+        placement_end_deferrals(&placer->placement);
     } else if (event->type == PLACER_JOIN) {
         placer->changed_ns = group->now_ns;
         if (group->is_steady && placer->announced > 0) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // When a leader hands over for its runners, and to whom (L10).
-#include "placement/placement.h"
+#include "placement/placer.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -291,6 +291,40 @@ START_TEST(a_full_table_refuses_no_node)
 }
 END_TEST
 
+// Returns whether the review that follows the input requests a hand-over.
+static bool hands_over_after(struct placer *placer, struct placer_input input)
+{
+    static struct runner_table table;
+    struct placer_effects effects;
+    const struct group_view group = {.name = "g",
+                                     .node = "m",
+                                     .now_ns = now_ns,
+                                     .gap_ns = S,
+                                     .cycle_ns = 10 * S,
+                                     .is_steady = true,
+                                     .is_enabled = true,
+                                     .leader = "m"};
+    placer_step(placer, &table, &group, &input, &effects);
+    placer_step(placer, &table, &group, &(struct placer_input){.type = PLACER_REVIEW}, &effects);
+    return effects.hands_over;
+}
+
+#define HANDS_OVER_AFTER(...) hands_over_after(&placer, (struct placer_input){__VA_ARGS__})
+
+START_TEST(leader_asks_again_after_its_own_outage)
+{
+    static struct placer placer;
+    placer_init(&placer);
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_STEADY));
+    ck_assert(HANDS_OVER_AFTER(.type = PLACER_ANNOUNCEMENT, .node = "b",
+                               .announcement = {.count = 1, .for_ms = 60000, .is_settled = true}));
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_ACCEPTED, .node = "b"));
+    now_ns += 2 * S;
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_OTHER_EVENT));
+    ck_assert(HANDS_OVER_AFTER(.type = PLACER_LINK_UP));
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tests = tcase_create(name);
@@ -308,6 +342,7 @@ int main(void)
     tcase_add_test(tests, leader_leaves_for_a_member_with_a_runner_that_it_never_had);
     tcase_add_test(tests, failed_leader_does_not_choose_a_member_with_a_part_of_the_service);
     tcase_add_test(tests, hand_over_on_request_needs_all_runners);
+    tcase_add_test(tests, leader_asks_again_after_its_own_outage);
     tcase_add_test(tests, lost_runner_moves_the_role_at_once);
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
