@@ -76,10 +76,19 @@ void runner_table_disconnect(struct runner_entry *runner, const struct group_vie
     }
 }
 
+static int64_t grace_end_ns(const struct runner_entry *runner, const struct group_view *group)
+{
+    int64_t grace_ns = runner->grace_ns >= 0 ? runner->grace_ns : group->gap_ns;
+    return group->now_ns + grace_ns + group->gap_ns;
+}
+
 bool runner_table_report(struct runner_entry *runner, const struct group_view *group,
                          enum runner_report report)
 {
     bool is_outcome = !runner->is_once && (report == RUNNER_FINISHED || report == RUNNER_FAILED);
+    if (report == RUNNER_STARTED && !runner->has_started) { // the role may have ended meanwhile
+        runner->stop_by_ns = MAX(runner->stop_by_ns, grace_end_ns(runner, group));
+    }
     runner->is_unresponsive = false;
     runner->confirm_by_ns = 0;
     runner->has_started = report == RUNNER_STARTED;
@@ -92,16 +101,15 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
 }
 
 // A deadline is never before the end of the last lease, because the command of a frozen runner may
-// run until then.
+// run until then. Only a reported start earns the grace period, since a frozen runner would use it
+// up.
 void runner_table_follow_role(struct runner_table *table, const struct group_view *group,
                               int64_t until_ns)
 {
     for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
         struct runner_entry *item = &table->list[i];
-        int64_t grace_ns = item->grace_ns >= 0 ? item->grace_ns : group->gap_ns;
         item->is_engaged |= group->is_steady;
-        item->stop_by_ns =
-            MAX(until_ns, item->is_unresponsive ? 0 : group->now_ns + grace_ns + group->gap_ns);
+        item->stop_by_ns = MAX(until_ns, item->has_started ? grace_end_ns(item, group) : 0);
     }
 }
 

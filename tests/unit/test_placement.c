@@ -325,6 +325,23 @@ START_TEST(leader_asks_again_after_its_own_outage)
 }
 END_TEST
 
+// The role ends at once. The runner is frozen, or its report was still on its way.
+START_TEST(grace_period_needs_a_reported_start)
+{
+    static struct runner_table table;
+    struct group_view group = {.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
+    const struct runner_entry runner = {.id = "r", .grace_ns = 60 * S, .connection = &table};
+    table = (struct runner_table){0};
+    int index = runner_table_add(&table, &group, &runner);
+    group.is_steady = false;
+    runner_table_follow_role(&table, &group, 102 * S);
+    if (_i == 1) {
+        runner_table_report(&table.list[index], &group, RUNNER_STARTED);
+    }
+    ck_assert_int_eq(runner_table_busy_until_ns(&table, "g"), (_i == 1 ? 161 : 102) * S);
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tests = tcase_create(name);
@@ -343,6 +360,7 @@ int main(void)
     tcase_add_test(tests, failed_leader_does_not_choose_a_member_with_a_part_of_the_service);
     tcase_add_test(tests, hand_over_on_request_needs_all_runners);
     tcase_add_test(tests, leader_asks_again_after_its_own_outage);
+    tcase_add_loop_test(tests, grace_period_needs_a_reported_start, 0, 2);
     tcase_add_test(tests, lost_runner_moves_the_role_at_once);
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
