@@ -56,9 +56,10 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->grace_ns = runner->grace_ns;
     item->is_once = runner->is_once;
     item->is_prompt = runner->is_prompt;
+    item->has_started &= item->connection == runner->connection; // it reports on each connection
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
-    item->has_started = item->is_unresponsive = false; // it reports on each connection
+    item->is_unresponsive = false;
     int index = (int)(item - table->list);
     table->used = MAX(table->used, index + 1);
     return index;
