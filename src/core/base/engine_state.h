@@ -350,7 +350,7 @@ struct deputy {
     node_id who;
     int64_t asked_ns;     // since when a confirmation is outstanding, or NEVER
     int64_t confirmed_ns; // when the last confirmation arrived
-    bool is_ready;        // the deputy could lead at once, according to that confirmation
+    bool is_ready;        // the deputy could lead within gap/2, according to that confirmation
 };
 
 // Another process may hold a lease until `end_ns`, so this node must not begin to lead before then

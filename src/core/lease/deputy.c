@@ -28,12 +28,13 @@ void deputy_named(struct engine *e, node_id id, bool requests_confirmation)
     }
 }
 
-void deputy_confirmed(struct engine *e, node_id sender, bool may_lead)
+// A deputy that is only pausing after a late timer (rule J4) still leads sooner than any claimant.
+void deputy_confirmed(struct engine *e, node_id sender, int64_t delay_ns)
 {
     if (sender == e->deputy.who) {
         e->deputy.asked_ns = NEVER;
         e->deputy.confirmed_ns = e->now_ns;
-        e->deputy.is_ready = may_lead;
+        e->deputy.is_ready = delay_ns <= e->params.gap_ns / 2;
     }
 }
 

@@ -14,8 +14,8 @@ bool deputy_check_is_due(const struct engine *e, node_id id);
 // Records a heartbeat that names `id`, which may be NODE_ABSENT.
 void deputy_named(struct engine *e, node_id id, bool requests_confirmation);
 
-// Records a confirmation from `sender`. `may_lead`: that node could lead at once.
-void deputy_confirmed(struct engine *e, node_id sender, bool may_lead);
+// Records a confirmation from `sender`, which could lead after `delay_ns`.
+void deputy_confirmed(struct engine *e, node_id sender, int64_t delay_ns);
 
 // Whether `id` is the deputy and has confirmed within the last `span_ns`.
 bool deputy_has_confirmed(const struct engine *e, node_id id, int64_t span_ns);

@@ -554,12 +554,11 @@ static void handle_release(struct engine *e, node_id sender, const struct messag
                                : m->lease.heard;
     lease->confirmed_by = sender;
     lease->confirmed_ns = e->now_ns;
-    bool may_lead = m->lease.for_ms == 0;
-    deputy_confirmed(e, sender, may_lead);
+    deputy_confirmed(e, sender, m->lease.for_ms * NS_PER_MS);
     if (sender != lease->successor || lease->confirm_by_ns == NEVER) {
         return;
     }
-    if (may_lead) {
+    if (m->lease.for_ms == 0) {
         lease->confirm_by_ns = NEVER;
         lease_step_down(e, UNTAG_HANDOVER, fx);
     } else if (!lease->is_extended) {
