@@ -92,13 +92,14 @@ def actorctl_commands(world: World, release: Release) -> None:
     """Every command and flag of actorctl works on a running agent."""
     a, _ = start_agents(world)
     write_inputs(world, release)
-    with subprocess.Popen([ACTORCTL, "-s", a.socket, "watch"], stdout=subprocess.PIPE) as watch:
+    output = world.dir / "watch.out"
+    with output.open("wb") as file, subprocess.Popen([ACTORCTL, "-s", a.socket, "watch"], stdout=file) as watch:
         try:
             run_lines(world, release, "actorctl.txt", "-s", a.socket)
+            world.wait("unsteady event from actorctl watch", 5, lambda: b"unsteady" in output.read_bytes())
             check(watch.poll() is None, f"actorctl watch has ended with status {watch.returncode}")
         finally:
             watch.terminate()
-        check(b"unsteady" in watch.stdout.read(), "actorctl watch has printed no unsteady event")
 
 
 @case(seconds=14)
