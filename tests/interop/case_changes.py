@@ -5,7 +5,7 @@ from typing import Any
 
 from cases import case
 from clock import check, check_duration, check_unless_stalled, now
-from mixed import Mixed, python_ring
+from mixed import MIXED, Mixed, python_ring
 from processes import Event, Node
 from world import NAMED, TURN, World
 
@@ -38,7 +38,7 @@ def kill_holder(world: World, mixed: Mixed, kind: list[Node]) -> None:
     await_following(world, mixed, holder, holder.kill())
 
 
-@case(seconds=35)
+@case(seconds=35, timing=MIXED)
 def python_holder_killed(world: World) -> None:
     """A Python node is killed with -9 while it is tagged."""
     mixed = Mixed(world)
@@ -46,7 +46,7 @@ def python_holder_killed(world: World) -> None:
     kill_holder(world, mixed, mixed.pythons)
 
 
-@case(seconds=35)
+@case(seconds=35, timing=MIXED)
 def holder_of_ours_killed(world: World) -> None:
     """One of ours is."""
     mixed = Mixed(world)
@@ -61,7 +61,7 @@ def check_said(mixed: Mixed, node: Node, key: str, value: Any) -> None:
               for message in messages), f"{node.name} has not said {key}: {value}")
 
 
-@case(seconds=35)
+@case(seconds=35, timing=MIXED)
 def holder_of_ours_ends(world: World) -> None:
     """One of ours says good-bye while it is tagged: Python nodes live on, and follow who takes over."""
     mixed = Mixed(world)
@@ -72,7 +72,7 @@ def holder_of_ours_ends(world: World) -> None:
     check_said(mixed, holder, "left", True)
 
 
-@case(seconds=45)
+@case(seconds=45, timing=MIXED)
 def ours_hands_over(world: World) -> None:
     """One of ours hands its turn to another of ours by name, and then to a Python node, which does
     not understand that: others follow all the same."""
@@ -98,7 +98,7 @@ def ours_hands_over(world: World) -> None:
 
 # --- Parameters --------------------------------------------------------------------------------
 
-SLOWER = {"version": 4, "cycle": 1.4, "gap": 0.2, "nodes": 5}
+SLOWER = {"version": 4, "cycle": 1.8, "gap": 0.4, "nodes": 5}
 
 
 def await_setup(world: World, nodes: list[Node], version: int) -> None:
@@ -119,12 +119,12 @@ def change(world: World, mixed: Mixed, asks: Node) -> None:
     turns = world.await_turns(8, after=begun + SLOWER["cycle"])
     slots = [later.mono - earlier.mono for earlier, later in zip(turns, turns[1:])]
     shortest = SLOWER["cycle"] - SLOWER["gap"] - 0.05
-    check_unless_stalled(min(slots) >= shortest, f"a slot of {min(slots):.2f} s, with a cycle of 1.4 s",
+    check_unless_stalled(min(slots) >= shortest, f"a slot of {min(slots):.2f} s, with a cycle of 1.8 s",
                          shortest - min(slots), begun)
     mixed.check_wire()
 
 
-@case(seconds=35)
+@case(seconds=35, timing=MIXED)
 def python_asks_for_parameters(world: World) -> None:
     """A Python node does."""
     mixed = Mixed(world)
@@ -132,7 +132,7 @@ def python_asks_for_parameters(world: World) -> None:
     change(world, mixed, mixed.pythons[0])
 
 
-@case(seconds=35)
+@case(seconds=35, timing=MIXED)
 def ours_asks_for_parameters(world: World) -> None:
     """One of ours does."""
     mixed = Mixed(world)
@@ -140,7 +140,7 @@ def ours_asks_for_parameters(world: World) -> None:
     change(world, mixed, mixed.member("c2", 5))
 
 
-@case(seconds=45)
+@case(seconds=45, timing=MIXED)
 def restart_beside_its_echo(world: World) -> None:
     """Python nodes answer older parameters under the name of whoever set them: one of ours that
     restarts hears its own name, stays, and takes them over."""

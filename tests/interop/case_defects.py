@@ -3,7 +3,7 @@
 import cbor
 from cases import case
 from clock import check, now
-from mixed import Mixed
+from mixed import MIXED, Mixed
 from world import TURN, World
 
 
@@ -28,7 +28,7 @@ def check_ended(mixed: Mixed, alone: Mixed) -> None:
     mixed.world.note(f"Python nodes end with or without ours: {mixed.pythons[0].log[-1][:60]}")
 
 
-@case(seconds=25)
+@case(seconds=25, timing=MIXED)
 def python_ends_by_one_bad_message(world: World) -> None:
     """The CBOR integer 5 ends every Python node, also in a group without ours; ours say that they
     dropped it, and lead on."""
@@ -43,7 +43,7 @@ def python_ends_by_one_bad_message(world: World) -> None:
     check(len(world.events(TURN, sent)) > 0, "nobody leads on")
 
 
-@case(seconds=35)
+@case(seconds=35, timing=MIXED)
 def python_ends_by_a_broker_restart(world: World) -> None:
     """So does a restart of the broker; ours are back by themselves."""
     mixed, alone = two_groups(world)

@@ -3,7 +3,7 @@
 import referee
 from cases import case
 from clock import allowed, check, check_unless_stalled, now
-from mixed import Mixed, python_ring, ring
+from mixed import MIXED, Mixed, python_ring, ring
 from world import TURN, World
 
 BEACONS_A_SLOT = 1 + allowed(0.1)  # of the long run; the more Python nodes and load, the more of them collide
@@ -33,43 +33,43 @@ def take_turns(world: World, pythons: int, ours: int, distinct: bool, cycles: in
     mixed.check_wire()
 
 
-@case(seconds=150)
+@case(seconds=150, timing=MIXED)
 def three_and_three(world: World) -> None:
     """3 Python nodes and 3 of ours: 100 cycles without two tagged; all had turns, nobody ended."""
     take_turns(world, 3, 3, False, LONG)
 
 
-@case(seconds=50)
+@case(seconds=50, timing=MIXED)
 def three_and_three_by_value(world: World) -> None:
     """The same with distinct values."""
     take_turns(world, 3, 3, True, SHORT)
 
 
-@case(seconds=50)
+@case(seconds=50, timing=MIXED)
 def one_python(world: World) -> None:
     """One Python node among five of ours."""
     take_turns(world, 1, 5, False, SHORT)
 
 
-@case(seconds=50)
+@case(seconds=50, timing=MIXED)
 def one_python_by_value(world: World) -> None:
     """The same with distinct values."""
     take_turns(world, 1, 5, True, SHORT)
 
 
-@case(seconds=50)
+@case(seconds=50, timing=MIXED)
 def one_of_ours(world: World) -> None:
     """One of ours among five Python nodes."""
     take_turns(world, 5, 1, False, SHORT)
 
 
-@case(seconds=50)
+@case(seconds=50, timing=MIXED)
 def one_of_ours_by_value(world: World) -> None:
     """The same with distinct values."""
     take_turns(world, 5, 1, True, SHORT)
 
 
-@case(seconds=40)
+@case(seconds=40, timing=MIXED)
 def what_only_ours_know(world: World) -> None:
     """A Python node does not mind wishes, drain, or who will be away: it goes on taking its turns."""
     mixed = Mixed(world)
@@ -91,7 +91,7 @@ def what_only_ours_know(world: World) -> None:
 # --- Newcomers ---------------------------------------------------------------------------------
 
 
-@case(seconds=30)
+@case(seconds=30, timing=MIXED)
 def python_newcomer(world: World) -> None:
     """A Python node comes into a group of ours, and has its turn."""
     mixed = Mixed(world)
@@ -111,7 +111,7 @@ def first_said(mixed: Mixed, kind: str) -> float:
          if heard.decoded()["t"] == kind and heard.decoded()["node"] == "c0"), None))
 
 
-@case(seconds=30)
+@case(seconds=30, timing=MIXED)
 def newcomer_of_ours(world: World) -> None:
     """One of ours comes into a group of Python nodes: no turn is cut."""
     mixed = Mixed(world)

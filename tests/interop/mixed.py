@@ -10,12 +10,15 @@ import guard
 from clock import Failure, Skip, now
 from mqtt import Tap
 from processes import ACTORD, ROOT, Node
-from world import TURN, World
+from world import TURN, Timing, World
 
 HERE = ROOT / "tests" / "interop"
 PYTHON = ROOT / "build" / "interop-venv" / "bin" / "python"
 MEMBER = ACTORD.parent / "tests" / "interop" / "member"
 UNAIDED_CYCLES = 40  # that Python nodes get to be heard by themselves
+# A Python node does not notice that it was stalled, and takes a turn beside the holder if a stall and the latency
+# together exceed the gap. A saturated virtual machine stalls for 0.1 s and more.
+MIXED = Timing(1.2, 0.3)
 
 
 def ring(size: int) -> list[str]:
