@@ -4,6 +4,7 @@
 
     mqtt_consumers.py HOST PORT DEVICES_FILE
 
+The file names one device on each line.
 Each shard has a persistent session at the broker, which moves with the shard. The broker therefore queues the messages
 that arrive during a move, and delivers again those that the old owner has not acknowledged. Needs paho-mqtt 2."""
 import pathlib
