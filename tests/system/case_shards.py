@@ -13,6 +13,7 @@ from cases import case
 from clock import check, check_duration, now
 from ctl import Runner, ask, ctl, start_agent
 from processes import ACTORD, ROOT, Node
+from site_of_hosts import verdict_of
 from world import STEADY, Timing, World
 
 # Logs its start and its end, and needs a moment to stop.
@@ -92,6 +93,24 @@ def shards_runner_fails(world: World) -> None:
     frozen.process.send_signal(signal.SIGSTOP)
     await_loads(world, a=6)
     check(not frozen.command(), "a command of the frozen runner still runs")
+
+
+@case(seconds=30, timing=STEADY)
+def shards_verdict(world: World) -> None:
+    """The verdict names one failing command and a runner's wrong layout, and is ok after each repair."""
+    a, b = (start_agent(world, name) for name in "ab")
+    repaired = world.dir / "repaired"
+    script = f"[ $ACTOR_SHARD = door ] || [ -e {repaired} ] && exec sleep 600"
+    Runner(world, a, "--shards", "door,yard", "--", "sh", "-c", script)
+    world.await_event("shard", 8, node=a)
+    wrong = run(world, b, "5")
+    world.wait("report of the failing command", 12, lambda: "shard yard keeps failing" in str(verdict_of(a)))
+    check(ctl(a, "check").returncode == 2, "the verdict is not failed")
+    repaired.touch()
+    world.wait("report of the wrong layout", 10, lambda: "shard-layout" in str(verdict_of(b)))
+    wrong.process.terminate()
+    for node in (b, a):
+        world.wait(f"ok on {node.name}", 25, lambda n=node: verdict_of(n)["state"] == "ok")
 
 
 @case(seconds=14, timing=STEADY)

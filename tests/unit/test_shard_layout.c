@@ -148,6 +148,24 @@ START_TEST(failed_command_restarts_with_backoff)
 }
 END_TEST
 
+START_TEST(crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard)
+{
+    struct shard_job job = running_job();
+    int64_t now_ns = 10 * S;
+    shard_job_renew(&job, now_ns, 100 * S, S);
+    for (int failures = 0; failures < 3; failures++) {
+        ck_assert(!shard_job_is_in_crash_loop(&job, now_ns));
+        shard_job_ended(&job, false, now_ns);
+        now_ns = job.retry_ns;
+        ck_assert_int_eq(shard_job_next(&job, true, now_ns).kind, ORDER_START);
+    }
+    ck_assert(shard_job_is_in_crash_loop(&job, now_ns + 10 * S - 1));
+    ck_assert(!shard_job_is_in_crash_loop(&job, now_ns + 10 * S));
+    shard_job_revoke(&job);
+    ck_assert(!shard_job_is_in_crash_loop(&job, now_ns));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("shard layout");
@@ -163,6 +181,7 @@ int main(void)
     tcase_add_test(tests, shard_is_reported_only_after_its_command_has_ended);
     tcase_add_test(tests, expired_deadline_is_not_extended);
     tcase_add_test(tests, failed_command_restarts_with_backoff);
+    tcase_add_test(tests, crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -42,7 +42,10 @@ int cmd_shards(const struct agent *agent, const struct args *args)
         print_owners(shards);
     }
     if (other != NULL) {
-        fail(STATUS_OK, "node %s uses other shards; give all nodes the same count or names", other);
+        fail(STATUS_OK,
+             "node %s uses other shards; give all nodes the same count, or the same names in "
+             "the same order",
+             other);
     }
     json_decref(group);
     return status;

@@ -70,6 +70,12 @@ bool shard_job_keeps_failing(const struct shard_job *job)
     return job->failures >= FAILURES_TO_GIVE_UP && !job->control.is_running;
 }
 
+bool shard_job_is_in_crash_loop(const struct shard_job *job, int64_t now_ns)
+{
+    bool is_stable = job->control.is_running && now_ns - job->started_ns >= STABLE_NS;
+    return job->role.is_held && job->failures >= FAILURES_TO_GIVE_UP && !is_stable;
+}
+
 bool shard_job_owes_report(const struct shard_job *job)
 {
     return job->ended_epoch != 0 && !job->control.is_running;

@@ -32,6 +32,9 @@ bool shard_job_ended(struct shard_job *job, bool was_terminated, int64_t now_ns)
 // Whether the command has failed so often that this host seems unable to run it.
 bool shard_job_keeps_failing(const struct shard_job *job);
 
+// Whether the command of an owned shard has failed that often, and has not run stably since.
+bool shard_job_is_in_crash_loop(const struct shard_job *job, int64_t now_ns);
+
 // Whether the agent must be told that the command of `ended_epoch` has stopped.
 bool shard_job_owes_report(const struct shard_job *job);
 

@@ -44,6 +44,7 @@ struct shard_runner {
     struct subscription subscription;
     char path[320];
     struct slot *slots;
+    const struct slot *failing;     // the first shard in a crash loop, or NULL
     int signals, timer_fd, reports; // the last is an epoll descriptor for the supervisors
     sigset_t signal_mask;           // the commands inherit these two as actorctl did
     struct rlimit descriptors;
@@ -296,6 +297,20 @@ static bool put(struct shard_runner *runner, json_t *body)
     return status == OK;
 }
 
+static void find_crash_loop(struct shard_runner *runner)
+{
+    const struct slot *failing = NULL;
+    int64_t now_ns = clock_boottime_ns();
+    FOR_EACH_SLOT (slot, runner) {
+        if (shard_job_is_in_crash_loop(&slot->job, now_ns)) {
+            failing = slot;
+            break;
+        }
+    }
+    runner->owes_report |= failing != runner->failing;
+    runner->failing = failing;
+}
+
 // Returns false if a report must be sent again.
 static bool tell_agent(struct shard_runner *runner)
 {
@@ -314,6 +329,9 @@ static bool tell_agent(struct shard_runner *runner)
     if (runner->owes_layout) {
         json_object_set_new(body, "layout",
                             runner->is_leaving ? json_null() : json_string(runner->layout_text));
+    }
+    if (runner->failing != NULL) {
+        json_object_set_new(body, "failing", json_integer(number_of(runner->failing)));
     }
     if (!put(runner, body)) {
         return false;
@@ -396,6 +414,7 @@ static bool update(struct shard_runner *runner)
             is_running |= slot->job.control.is_running;
         }
     }
+    find_crash_loop(runner);
     if (!tell_agent(runner)) {
         next_ns = MIN(next_ns, clock_boottime_ns() + RETRY_MS * NS_PER_MS);
     }

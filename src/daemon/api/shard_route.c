@@ -100,8 +100,7 @@ static void take_report(struct agent_group *group, const char *id, const struct 
         if (layout != NULL) {
             set_layout(group, layout, response);
         }
-        shard_holder_report(group, json_object_get(body, "stopped"),
-                            json_is_true(json_object_get(body, "left")));
+        shard_holder_report(group, body);
     }
     json_decref(body);
 }

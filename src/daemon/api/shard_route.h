@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The route of `actorctl run --shards`: GET registers the runner and streams its events, and PUT
-// takes its reports (doc/api.md).
+// takes its reports (PROTOCOL.md).
 #ifndef DAEMON_API_SHARD_ROUTE_H
 #define DAEMON_API_SHARD_ROUTE_H
 

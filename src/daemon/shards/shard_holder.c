@@ -29,6 +29,7 @@ struct holding {
     int64_t asked_ns;           // since when the runner owes a report, or 0
     int64_t promised_ns;        // the last `until` that a runner got: its commands end by then
     int64_t hooks_end_ns;       // the time limit for the queued `unshard` hooks
+    int64_t failing;            // the shard that the runner reports as failing, or -1
     uv_timer_t timer;
     uint8_t phases[SHARD_LAYOUT_COUNT_MAX];
     uint64_t epochs[SHARD_LAYOUT_COUNT_MAX];
@@ -105,16 +106,31 @@ bool shard_holder_register(struct agent_group *group, const struct shard_client 
     if (holding != NULL) {
         holding->runner = *client;
         holding->asked_ns = 0;
+        holding->failing = -1;
         actor_retain_shards(group->actor, true);
     }
     return holding != NULL;
 }
 
-bool shard_holder_has_runner(const struct agent_group *group, const char *id)
+static bool has_any_runner(const struct agent_group *group)
 {
     const struct holding *holding = holding_of(group);
-    return holding != NULL && holding->runner.connection != NULL &&
-           strcmp(holding->runner.id, id) == 0;
+    return holding != NULL && holding->runner.connection != NULL;
+}
+
+bool shard_holder_has_runner(const struct agent_group *group, const char *id)
+{
+    return has_any_runner(group) && strcmp(holding_of(group)->runner.id, id) == 0;
+}
+
+bool shard_holder_has_program(const struct agent_group *group)
+{
+    return group->settings->shards != NULL || has_any_runner(group);
+}
+
+int64_t shard_holder_failing(const struct agent_group *group)
+{
+    return has_any_runner(group) ? holding_of(group)->failing : -1;
 }
 
 static void forget_runner(struct holding *holding)
@@ -131,12 +147,14 @@ static void drop_runner(struct holding *holding)
     holding->runner.close(connection);
 }
 
-void shard_holder_report(struct agent_group *group, const json_t *stopped, bool has_left)
+void shard_holder_report(struct agent_group *group, const json_t *report)
 {
     struct holding *holding = holding_of(group);
-    const json_t *pair;
+    const json_t *pair, *stopped = json_object_get(report, "stopped");
+    const json_t *failing = json_object_get(report, "failing");
     size_t i;
     holding->asked_ns = 0;
+    holding->failing = json_is_integer(failing) ? json_integer_value(failing) : -1;
     json_array_foreach(stopped, i, pair)
     {
         uint64_t shard = (uint64_t)json_integer_value(json_array_get(pair, 0));
@@ -147,7 +165,7 @@ void shard_holder_report(struct agent_group *group, const json_t *stopped, bool 
         }
     }
     review_soon(holding);
-    if (has_left) {
+    if (json_is_true(json_object_get(report, "left"))) {
         holding->promised_ns = 0;
         drop_runner(holding);
     }

@@ -25,9 +25,16 @@ bool shard_holder_is_free(const struct agent_group *group);
 bool shard_holder_register(struct agent_group *group, const struct shard_client *client);
 bool shard_holder_has_runner(const struct agent_group *group, const char *id);
 
-// Handles a report of the registered runner: pairs of a shard and its epoch, whose commands have
-// stopped. With `has_left`, all have stopped, and the registration ends.
-void shard_holder_report(struct agent_group *group, const json_t *stopped, bool has_left);
+// Handles a report of the registered runner. `stopped` has pairs of a shard and its epoch, whose
+// commands have stopped, and `failing` is a shard in a crash loop. With `left`, all commands have
+// stopped, and the registration ends.
+void shard_holder_report(struct agent_group *group, const json_t *report);
+
+// Whether this node has hooks or a runner for shards.
+bool shard_holder_has_program(const struct agent_group *group);
+
+// Returns the number of a shard whose command keeps failing on this node, or -1.
+int64_t shard_holder_failing(const struct agent_group *group);
 
 // Call when a runner's connection has closed.
 void shard_holder_disconnect(struct agent *agent, const void *connection);

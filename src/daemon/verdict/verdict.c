@@ -36,6 +36,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_SHARDS_VACANT] = {"shards-vacant", LEVEL_FAILED, false,
                              "start `actorctl run --shards` on an enabled host, and read its log; "
                              "after removing the shards, restart the agents"},
+    [CAUSE_SHARD_FAILING] = {"shard-failing", LEVEL_FAILED, false,
+                             "read the log of `actorctl run --shards`, or stop that runner to move "
+                             "this host's shards"},
     [CAUSE_SHARD_LAYOUT] = {"shard-layout", LEVEL_DEGRADED, false,
                             "give every host the same `shards`, in the same order"},
     [CAUSE_MULTICAST_BLOCKED] = {"multicast-blocked", LEVEL_DEGRADED, true,

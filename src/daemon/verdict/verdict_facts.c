@@ -6,6 +6,7 @@
 #include "daemon/directory/directory.h"
 #include "daemon/failover/abilities.h"
 #include "daemon/failover/runners.h"
+#include "daemon/shards/shard_holder.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 
@@ -296,13 +297,29 @@ static void collect_runners(struct facts *facts, const json_t *abilities)
     }
 }
 
-static void note_vacancy(void *context, uint32_t shard, const char *name, const char *owner)
+struct shard_search {
+    struct facts *facts;
+    int64_t failing;
+};
+
+static void note_shard(void *context, uint32_t shard, const char *name, const char *owner)
 {
-    struct facts *facts = context;
-    (void)shard;
+    const struct shard_search *search = context;
+    struct facts *facts = search->facts;
+    if (shard == search->failing) {
+        snprintf(facts->failing_shard, sizeof facts->failing_shard, "%s", name);
+    }
     if (owner == NULL && facts->vacant_shard[0] == '\0') {
         snprintf(facts->vacant_shard, sizeof facts->vacant_shard, "%s", name);
     }
+}
+
+static void collect_shards(struct facts *facts, const struct agent_group *group)
+{
+    struct shard_search search = {facts, shard_holder_failing(group)};
+    actor_shard_owners(group->actor, note_shard, &search);
+    actor_other_layout(group->actor, facts->other_layout, sizeof facts->other_layout);
+    facts->has_left_shards = !shard_holder_has_program(group);
 }
 
 static void add_weakness(void *causes, const struct actor_weakness *weakness)
@@ -333,8 +350,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_self(facts, group);
     collect_voting(facts, group);
     collect_others(facts, group);
-    actor_shard_owners(group->actor, note_vacancy, facts);
-    actor_other_layout(group->actor, facts->other_layout, sizeof facts->other_layout);
+    collect_shards(facts, group);
     collected->strict = strict_status(group);
     if (group->settings->is_strict) {
         collect_cluster(facts, collected->strict);

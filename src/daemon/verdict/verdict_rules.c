@@ -101,6 +101,13 @@ static void assess_service(const struct facts *facts, const struct service_facts
 
 static void assess_shards(const struct facts *facts, struct causes *causes)
 {
+    if (facts->has_left_shards && facts->other_layout[0] != '\0') {
+        return; // the layout that this node remembers is obsolete
+    }
+    if (facts->failing_shard[0] != '\0') {
+        causes_add(causes, CAUSE_SHARD_FAILING,
+                   "the command of the shard %s keeps failing on this host", facts->failing_shard);
+    }
     if (facts->vacant_shard[0] != '\0') {
         causes_add(causes, CAUSE_SHARDS_VACANT, "not all shards have an owner; the first is %s",
                    facts->vacant_shard);

@@ -50,6 +50,8 @@ struct facts {
     bool is_check_optional;
     bool has_local_broker, has_remote_members;
     char vacant_shard[65];        // the first shard without an owner; "": none
+    char failing_shard[65];       // a shard whose command keeps failing here; "": none
+    bool has_left_shards;         // this node's layout, if any, is that of a former runner
     char other_layout[65];        // a member with other shards than this node; "": none
     int voters, reachable_voters; // 0 outside of strict groups
     int64_t quiet_ns;             // members send at least once in this time
