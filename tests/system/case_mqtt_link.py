@@ -10,8 +10,9 @@ import sys
 from case_faults import start_second
 from cases import case
 from clock import check, now
+from lan import Host, Lan
 from mqtt import packet, text
-from processes import free_port
+from processes import Broker, Node, free_port
 from proxy import Proxy
 from world import NAMED, Timing, World
 
@@ -118,3 +119,39 @@ def newcomer_beside_cut_off_holder(world: World) -> None:
     ended = world.await_event("untag", 10, node=holder)
     began = world.await_event("tag", 10, node=newcomer)
     check(began.mono > ended.mono, f"both held the turn for {ended.mono - began.mono:.2f} s")
+
+
+def undelivered_bytes(host: Host) -> int:
+    return sum(int(line.split()[2]) for line in host.run("ss", "--tcp", "--numeric", "--no-header").splitlines())
+
+
+@case(seconds=10, timing=NAMED)
+def restart_during_outage(world: World) -> None:
+    """An agent that ends while it is cut off leaves no packets in the kernel, which its successor would take for
+    another process of its name. Without an outage, the broker receives its DISCONNECT."""
+    lan = Lan(2)
+    world.stack.callback(lan.close)
+    server, client = lan.hosts
+    broker = Broker(world.dir, "allow_anonymous true", "listener 1883")
+    mosquitto = world.spawn("mosquitto", [*server.prefix, broker.program, "-c", str(broker.config)])
+    world.url, world.places = f"mqtt://{server.address}", {"a": client.prefix}
+
+    def start() -> Node:
+        node = world.node("a")
+        world.await_event("steady", 10, node=node)
+        return node
+
+    for end in (Node.kill, Node.terminate):
+        node = start()
+        lan.cut(client.number)
+        world.await_event("unsteady", 10, after=now(), node=node)
+        check(undelivered_bytes(client) > 0, "the agent has sent nothing during the outage")
+        end(node)
+        node.wait(5)
+        check(undelivered_bytes(client) == 0, f"packets remain after {end.__name__}")
+        lan.heal()
+    node = start()
+    node.terminate()
+    node.wait(5)
+    world.await_word(mosquitto, r"Client actord-a-\w+ disconnected\.")
+    mosquitto.kill()

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -97,6 +98,37 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
         }
     }
     closedir(descriptors);
+}
+
+static void set_abort(int fd, bool aborts)
+{
+    const struct linger linger = {.l_onoff = aborts, .l_linger = 0};
+    setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
+}
+
+void mqtt_socket_abort_on_close(struct mqtt_socket *socket, int fd)
+{
+    if (fd >= 0) {
+        set_abort(fd, true);
+        socket->abort_fd = fd;
+        socket->abort_port = local_port(fd);
+    }
+}
+
+static bool is_stalled(int fd)
+{
+    struct tcp_info info;
+    socklen_t len = sizeof info;
+    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+           (info.tcpi_retransmits > 0 || info.tcpi_probes > 0);
+}
+
+void mqtt_socket_prepare_close(struct mqtt_socket *socket)
+{
+    unsigned port = atomic_exchange(&socket->abort_port, 0);
+    if (port != 0 && port == local_port(socket->abort_fd) && !is_stalled(socket->abort_fd)) {
+        set_abort(socket->abort_fd, false);
+    }
 }
 
 void mqtt_socket_acknowledge(int fd)

@@ -11,6 +11,8 @@
 
 struct mqtt_socket {
     int fd;                       // owned by Paho; -1: not identified
+    int abort_fd;                 // see mqtt_socket_abort_on_close()
+    _Atomic unsigned abort_port;  // its local port, or 0; set on Paho's thread
     uint8_t old_ports[65536 / 8]; // bit set of the local ports in use before the connect
 };
 
@@ -22,6 +24,15 @@ void mqtt_socket_prepare(struct mqtt_socket *socket);
 // TCP_NODELAY on it. If several new sockets match, all get the options, and `socket->fd` stays -1.
 void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address *peers,
                            size_t count);
+
+// Makes the kernel discard undelivered data when `fd`, the connection to the broker, is closed or
+// the process dies. It would otherwise deliver that data after an outage, and a restarted node
+// would conclude that its name is taken (PROTOCOL.md J5). Ignores -1.
+void mqtt_socket_abort_on_close(struct mqtt_socket *socket, int fd);
+
+// Undoes that unless the connection is stalled, so that the broker gets the last packets. Call
+// before closing. Paho may have closed the descriptor already.
+void mqtt_socket_prepare_close(struct mqtt_socket *socket);
 
 // Sets TCP_NODELAY.
 void mqtt_socket_disable_delay(int fd);
