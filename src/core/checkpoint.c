@@ -60,8 +60,8 @@ struct field {
 #define SENT(path) TIME(path.at_ns), FLAG(path.lone), VALUE(path.value)
 #define ENTRY(path) NODE(path.who), NUMBER(path.turns_since, 0), FLAG(path.seen)
 #define RENEWAL(path)                                                                          \
-    DUE(path.sent_ns), TIME(path.end_ns), TIME(path.seq), TIME(path.epoch), NODE(path.deputy), \
-        FLAG(path.is_late)
+    DUE(path.sent_ns), TIME(path.end_ns), TIME(path.gap_ns), TIME(path.seq), TIME(path.epoch), \
+        NODE(path.deputy), FLAG(path.is_late)
 #define WAIT(path)                                                                   \
     NODE(path.who), NUMBER(path.nonce, NONCE_MAX), TIME(path.seq), TIME(path.epoch), \
         TIME(path.end_ns), DUE(path.gone_ns), FLAG(path.is_leader)

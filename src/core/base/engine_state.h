@@ -300,6 +300,7 @@ enum lease_state {
 struct renewal {
     int64_t sent_ns; // NEVER if this entry is unused
     int64_t end_ns;  // the new end of the lease, if this renewal takes effect
+    int64_t gap_ns;  // the maximum latency that the group assumed at `sent_ns`
     int64_t seq, epoch;
     node_id deputy;
     // This heartbeat was sent so close to the lease's expiry that the backup leader may already be

@@ -92,8 +92,9 @@ static int64_t end_ns(const struct engine *e, int64_t sent_ns)
 static void note_renewal(struct engine *e, node_id deputy, bool is_late)
 {
     struct lease *lease = &e->lease;
-    lease->newest = (struct renewal){
-        e->now_ns, end_ns(e, e->now_ns), lease->seq, lease->epoch, deputy, is_late};
+    lease->newest = (struct renewal){e->now_ns,  end_ns(e, e->now_ns), e->params.gap_ns,
+                                     lease->seq, lease->epoch,         deputy,
+                                     is_late};
     if (lease->oldest.sent_ns == NEVER) {
         lease->oldest = lease->newest;
     }
@@ -120,11 +121,12 @@ static node_id choose_deputy(const struct engine *e)
 
 // Whether the lease is so close to expiry that a heartbeat sent now might arrive too late to stop
 // the backup leader from taking over. That node waits one maximum latency less than the others
-// (rule L3).
+// (rule L3). A raised latency limit does not apply to a lease that was sized for the previous one.
 static bool is_late(const struct engine *e)
 {
     const struct renewal *counted = &e->lease.counted;
-    return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - e->params.gap_ns;
+    int64_t gap_ns = earlier(counted->gap_ns, e->params.gap_ns);
+    return counted->deputy != NODE_ABSENT && e->now_ns > counted->end_ns - gap_ns;
 }
 
 // Returns the time between regular heartbeats. While work depends on the role, enough of the lease
