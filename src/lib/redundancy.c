@@ -133,7 +133,7 @@ static void review_safety(struct review *review, const struct voting_status *sta
 static const char *consequence_of(const struct review *review, unsigned voting)
 {
     unsigned count = review->voters->count, votes = 2 * voting + (review->witness != NULL);
-    return votes <= count        ? "no leader has a majority"
+    return votes <= count        ? "the voters on this side have no majority"
            : 2 * voting == count ? "the leader stops if the witness fails"
            : votes <= count + 2  ? "the leader stops if another voter fails"
                                  : "fewer further faults are survived";
@@ -143,6 +143,7 @@ static void review_votes(struct review *review, const struct voting *voting,
                          const struct voting_status *status)
 {
     char names[VOTERS_MAX * (NAME_MAX_BYTES + 2)] = "";
+    const char *solo = (status->unsafe & UNSAFE_SOLO) != 0 ? "the override needs no votes" : NULL;
     unsigned silent = 0, named = 0, count = review->voters->count;
     for (unsigned i = 0; i < count; i++) {
         bool is_silent = (status->silent >> i & 1) != 0;
@@ -160,18 +161,20 @@ static void review_votes(struct review *review, const struct voting *voting,
                reduced("voter-silent", "start its agent, or repair the network; an agent votes "
                                        "from 5 s after its start"),
                "%s %s silent; %s", names, named > 1 ? "are" : "is",
-               consequence_of(review, count - silent));
+               solo != NULL ? solo : consequence_of(review, count - silent));
     }
     if (review->witness != NULL && voting->failure[0] != '\0' &&
         (status->lacks_witness || silent > 0)) {
         report(review, reduced("witness-down", "start the broker, or correct its URL or login"),
-               "the witness %s is unreachable: %s; the leader needs a majority of the voters",
-               review->witness->text, voting->failure);
+               "the witness %s is unreachable: %s; %s", review->witness->text, voting->failure,
+               solo != NULL ? solo : "the leader needs a majority of the voters");
     } else if (review->witness != NULL && status->lacks_witness && silent == 0) {
         report(review,
-               reduced("witness-unready", "if this lasts more than 6 s, enable the standby and "
-                                          "check that it reaches the witness"),
-               "no standby holds the witness; a failover may be late or impossible");
+               reduced("witness-unready", "if this lasts more than 6 s, check the broker, and "
+                                          "that the standby is enabled and reaches it"),
+               "no standby holds the witness %s, which may be down; a failover may be late or "
+               "impossible",
+               review->witness->text);
     }
 }
 

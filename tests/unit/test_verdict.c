@@ -76,6 +76,15 @@ static const struct row {
      "",
      {.leader = "a", .vacant_shard = "7", .other_layout = "b", .has_left_shards = true},
      {{.name = "a"}}},
+    {"no-leader service-down",
+     "a silent voter may run it",
+     {.is_voting = true},
+     {{.name = "a", RUNNER}}},
+    {"no-leader service-down",
+     "runs nowhere",
+     {.is_voting = true},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER}}},
+    {"no-leader", "that this host reaches", {.voters = 3, .reachable_voters = 1}, {{.name = "a"}}},
     {"shard-layout", "member b has", {.leader = "a", .other_layout = "b"}, {{.name = "a"}}},
     {"no-standby", "no other member", {.leader = "a"}, {{.name = "a", RUNNER}}},
     {"no-standby",
@@ -269,6 +278,20 @@ START_TEST(a_burst_of_rejected_messages_is_no_recurrence)
 }
 END_TEST
 
+START_TEST(summary_promises_no_takeover_while_a_vote_is_missing)
+{
+    struct host_facts hosts[] = {{.name = "a", RUNNER}, {.name = "b", RUNNER}};
+    struct facts facts = {.leader = "a", .hosts = hosts, .host_count = 2};
+    char summary[SENTENCE_BYTES];
+    verdict_summarize(&facts, summary);
+    ck_assert_str_eq(summary, "the service runs on a; 1 standby can take over");
+    causes_add(&facts.reported, CAUSE_VOTING_REDUCED, "the witness is unreachable");
+    verdict_summarize(&facts, summary);
+    ck_assert_str_eq(summary,
+                     "the service runs on a; the voters lack full redundancy at the moment");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("verdict");
@@ -278,6 +301,7 @@ int main(void)
     tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
     tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);
     tcase_add_test(tests, a_burst_of_rejected_messages_is_no_recurrence);
+    tcase_add_test(tests, summary_promises_no_takeover_while_a_vote_is_missing);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

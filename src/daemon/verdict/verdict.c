@@ -48,7 +48,7 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "set `iface` in the transport's URL to the network that all members share"},
     [CAUSE_KEY_MISMATCH] =
         {"key-mismatch", LEVEL_DEGRADED, true,
-         "give every host the same `key-file`; until then each side has its own leader"},
+         "give every host the same `key-file`; until then each side may have its own leader"},
     [CAUSE_MESSAGES_REJECTED] =
         {"messages-rejected", LEVEL_DEGRADED, true,
          "correct or stop the sender; a foreign program needs another group or prefix"},

@@ -331,9 +331,9 @@ static void add_weakness(void *causes, const struct actor_weakness *weakness)
 
 static void collect_voting(struct facts *facts, const struct agent_group *group)
 {
-    bool votes =
+    facts->is_voting =
         actor_redundancy(group->actor, add_weakness, &facts->reported) != ACTOR_REDUNDANCY_OFF;
-    facts->leads_by_votes = votes && actor_steady_until(group->actor) != 0;
+    facts->leads_by_votes = facts->is_voting && actor_steady_until(group->actor) != 0;
 }
 
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,

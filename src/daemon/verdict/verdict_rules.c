@@ -18,6 +18,13 @@ static int count_present(const struct facts *facts)
     return count;
 }
 
+// Whether this node may be in a minority, which cannot know what the majority does.
+static bool may_be_outvoted(const struct facts *facts)
+{
+    bool misses_members = count_present(facts) < MAX(facts->host_count, 2);
+    return (facts->is_voting && misses_members) || facts->reachable_voters < facts->voters;
+}
+
 // --- The service ---------------------------------------------------------------------------------
 
 struct service_facts verdict_service(const struct facts *facts)
@@ -87,7 +94,10 @@ static void assess_service(const struct facts *facts, const struct service_facts
     if (service->runners == 0 || service->is_running) {
         return;
     }
-    if (facts->leader == NULL) {
+    if (facts->leader == NULL && may_be_outvoted(facts)) {
+        causes_add(causes, CAUSE_SERVICE_DOWN,
+                   "the service runs on no reachable host, but a silent voter may run it");
+    } else if (facts->leader == NULL) {
         causes_add(causes, CAUSE_SERVICE_DOWN, "the service runs nowhere, because no host leads");
     } else if (leader != NULL && leader->is_failing) {
         causes_add(causes, CAUSE_SERVICE_DOWN,
@@ -150,7 +160,8 @@ static void assess_leader(const struct facts *facts, const struct service_facts 
         (facts->hosts[0].is_observer && facts->has_turn_holder && service->runners == 0)) {
         return;
     }
-    causes_add(causes, CAUSE_NO_LEADER, "the group has no steady leader");
+    causes_add(causes, CAUSE_NO_LEADER, "the group has no steady leader%s",
+               may_be_outvoted(facts) ? " that this host reaches" : "");
     if (facts->waits_for != NULL) {
         causes_add(causes, CAUSE_NO_LEADER, "%s", facts->waits_for);
     } else if (list_obstacles(facts, &election, list) == 0) {
@@ -282,7 +293,9 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
                  : is_up              ? "the service runs on"
                                       : "the service is not up yet on",
                  facts->leader);
-    if (able > 0) {
+    if (facts->reported.sentences[CAUSE_VOTING_REDUCED][0] != '\0') {
+        sentence_add(sentence, "; ", "the voters lack full redundancy at the moment");
+    } else if (able > 0) {
         sentence_add(sentence, "; ", "%d %s can take over", able,
                      able > 1 ? "standbys" : "standby");
     } else if (facts->host_count == 1) {

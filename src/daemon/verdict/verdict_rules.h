@@ -45,6 +45,7 @@ struct facts {
     const char *waits_for; // why a strict group cannot elect one; NULL: unknown
     bool has_turn_holder;
     bool leads_by_votes; // this node leads under voting, which needs no link
+    bool is_voting;      // the group has the setting `voters`
     bool is_disabled;    // by `actorctl disable`
     int failing_check;   // the number of one of this node's health checks; 0: all pass
     bool is_check_optional;
