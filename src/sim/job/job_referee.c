@@ -25,8 +25,9 @@ struct job_referee {
     struct hit *hits;
     size_t hit_count, hit_capacity;
     struct judged_host {
-        bool is_active;  // its command runs, and is not paused
-        bool has_failed; // its agent knows of a crash, and the command has not run here since
+        bool is_active;    // its command runs, and is not paused
+        bool has_failed;   // its agent knows of a crash, and the command has not run here since
+        bool is_departing; // its agent was asked to stop, and may be waiting for a successor
         int64_t started_ns, ended_ns; // of its command
         int64_t ending_ns;            // when that command was first asked to stop
         int64_t able_ns;              // since when it is able, or UNABLE
@@ -256,7 +257,7 @@ static bool has_lost_majority(const struct job_referee *r, int host)
 
 static void judge_stop(struct job_referee *r, int host)
 {
-    bool is_provoked = has_lost_majority(r, host) ||
+    bool is_provoked = r->hosts[host].is_departing || has_lost_majority(r, host) ||
                        (r->rules.has_preemption && host != 0 && !r->hosts[0].has_failed);
     for (const struct hit *hit = r->hits; hit < r->hits + r->hit_count; hit++) {
         is_provoked |= provokes(r, hit, host);
@@ -322,6 +323,7 @@ void job_referee_observe(void *referee, const struct job_event *event)
     switch (event->type) {
     case JOB_FAULT:
         add_hit(r, event);
+        host->is_departing |= event->fault == FAULT_STOP_AGENT;
         return;
     case JOB_STARTED:
         r->verdict.restarts += host->ended_ns == r->now_ns;
@@ -356,7 +358,7 @@ void job_referee_observe(void *referee, const struct job_event *event)
         host->has_failed = host->ended_ns == r->now_ns;
         return;
     case JOB_AGENT_STARTED:
-        host->has_failed = false;
+        host->has_failed = host->is_departing = false;
         return;
     }
 }
