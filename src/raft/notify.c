@@ -24,8 +24,17 @@ static void report_lease(struct raft *r, enum raft_effect_type type, struct raft
     output_effect(fx, type)->until_ns = r->reported.until_ns;
 }
 
-// Tells the application when the leader's lease starts, is extended or ends. To limit the rate of
-// events, an extension is reported only once it amounts to 0.3 election timeouts.
+// To limit the rate of events, an extension is reported only once it amounts to 0.3 election
+// timeouts, or the reported lease ends within that time. That lease would otherwise end and begin
+// again, which restarts the work.
+static bool is_renewal_due(const struct raft *r)
+{
+    int64_t step_ns = r->leader.shortest_ns * 3 / 10,
+            gain_ns = leader_lease_ns(r) - r->reported.until_ns;
+    return gain_ns >= step_ns || (gain_ns > 0 && r->reported.until_ns - r->now_ns <= step_ns);
+}
+
+// Tells the application when the leader's lease starts, is extended or ends.
 static void notify_lease(struct raft *r, struct raft_effects *fx)
 {
     bool may_act = leader_has_committed_in_term(r) && !r->transfer.is_timeout_now_sent &&
@@ -35,8 +44,7 @@ static void notify_lease(struct raft *r, struct raft_effects *fx)
                          fx);
     } else if (may_act && r->reported.until_ns == 0) {
         report_lease(r, RAFT_LEASE_ACQUIRED, fx);
-    } else if (may_act &&
-               leader_lease_ns(r) - r->reported.until_ns >= r->leader.shortest_ns * 3 / 10) {
+    } else if (may_act && is_renewal_due(r)) {
         report_lease(r, RAFT_LEASE_RENEWED, fx);
     }
 }
