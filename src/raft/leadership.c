@@ -75,12 +75,60 @@ static bool await_confirmation(struct leadership *role, const struct raft *raft,
     return false;
 }
 
+// Returns the voter that follows this leader in the cyclic order of ids, or 0. With
+// `must_be_ready`, skips those that do not respond or store no entries.
+static uint64_t next_voter(const struct leadership *role, const struct raft *raft,
+                           bool must_be_ready)
+{
+    bool is_committed;
+    const struct raft_members *members = raft_members(raft, &is_committed);
+    uint64_t self = raft_leader(raft), next = 0;
+    for (uint32_t i = 0; i < members->count; i++) {
+        uint64_t id = members->list[i].id, match = 0;
+        int64_t heard_ns = 0;
+        bool is_voter = members->list[i].votes && raft_progress(raft, id, &match, &heard_ns);
+        bool is_ready =
+            match >= role->idle_index && live_successor(role, raft, id, role->idle_ns) != 0;
+        if (is_voter && (is_ready || !must_be_ready) && (next == 0 || id - self < next - self)) {
+            next = id;
+        }
+    }
+    return next;
+}
+
+// Passes on a leadership that this disabled member cannot use. It does not know which voters are
+// enabled, so the leadership visits each in turn, at a limited rate in case none is (rule Q26).
+static void pass_on(struct leadership *role, const struct raft *raft, int64_t now_ns,
+                    struct leadership_effects *fx)
+{
+    if (raft_is_transferring(raft) || now_ns < role->next_pass_ns) {
+        return;
+    }
+    if (role->idle_ns == 0) {
+        role->idle_ns = now_ns;
+        role->idle_index = raft_committed(raft);
+    }
+    uint64_t successor = next_voter(role, raft, true);
+    if (successor == next_voter(role, raft, false) ||
+        now_ns - role->idle_ns >= role->election_ns / 4) {
+        fx->transfers = true;
+        fx->successor = successor;
+        role->idle_ns = 0;
+        role->next_pass_ns = now_ns + role->election_ns;
+    }
+}
+
 // Transfers the leadership if the application has asked for that or has disabled this node. If the
 // application retains the lease, the transfer waits until its work has stopped (rule L7).
 static void hand_over_if_due(struct leadership *role, const struct raft *raft,
                              const struct leadership_input *input, struct leadership_effects *fx)
 {
     int64_t now_ns = input->now_ns, end_ns = raft_lease_until_ns(raft);
+    if (end_ns != 0 && role->is_disabled && !role->is_held && !role->is_stopping) {
+        pass_on(role, raft, now_ns, fx);
+        return;
+    }
+    role->idle_ns = 0;
     if (end_ns == 0 || !(role->is_disabled || role->is_stopping ||
                          (role->is_handing_over && await_confirmation(role, raft, now_ns, fx)))) {
         return;

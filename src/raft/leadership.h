@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The application's role on top of Raft's lease: when the application is told that it leads, when
-// it must stop its work, and when the leadership is transferred (rules L7 and Q25). Pure, like
+// it must stop its work, and when the leadership is transferred (rules L7, Q25 and Q26). Pure, like
 // Raft.
 #ifndef RAFT_LEADERSHIP_H
 #define RAFT_LEADERSHIP_H
@@ -18,6 +18,9 @@ struct leadership {
     bool is_retained;     // the last value of RAFT_IN_RETAIN
     bool is_stopping;     // the application was told to stop, and the transfer waits for that
     bool is_released;     // the application has stopped its work
+    int64_t idle_ns;      // since when this disabled leader has looked for a successor, or 0
+    uint64_t idle_index;  // the commit index at that time
+    int64_t next_pass_ns; // the earliest time at which it looks again
 };
 
 enum leadership_input_type {

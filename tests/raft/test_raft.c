@@ -4,6 +4,7 @@
 #include <check.h>
 
 #include "raft/configuration.h"
+#include "raft/leadership.h"
 #include "raft/raft.h"
 #include "raft/raft_log.h"
 #include "sim/world/prng.h"
@@ -309,6 +310,62 @@ START_TEST(dead_voter_is_no_successor)
 }
 END_TEST
 
+// Sends the next heartbeat, which only `responder` acknowledges, or no member if that is 0.
+static void heartbeat(struct alone *a, struct raft_message last[4], uint64_t responder,
+                      int64_t *now_ns)
+{
+    *now_ns += 100;
+    go(a, last, (struct raft_input){.now_ns = *now_ns});
+    if (responder != 0) {
+        agree(a, last, responder, *now_ns);
+    }
+}
+
+START_TEST(cut_off_leader_reports_its_last_extension_in_time)
+{
+    static struct alone a;
+    struct raft_message last[4] = {0};
+    int64_t now_ns = lead_three(&a, last), first_ns = raft_lease_until_ns(a.raft);
+    heartbeat(&a, last, 2, &now_ns);
+    int64_t end_ns = now_ns + 900;
+    ck_assert_int_eq(raft_lease_until_ns(a.raft), first_ns);
+    while (now_ns < first_ns - 200) {
+        heartbeat(&a, last, 0, &now_ns);
+    }
+    ck_assert_int_eq(raft_lease_until_ns(a.raft), end_ns);
+    teardown(&a);
+}
+END_TEST
+
+static struct leadership_effects poll_role(struct leadership *role, const struct alone *a,
+                                           int64_t now_ns)
+{
+    struct leadership_effects fx;
+    leadership_step(role, a->raft, &(struct leadership_input){LEADERSHIP_POLL, .now_ns = now_ns},
+                    &fx);
+    return fx;
+}
+
+START_TEST(disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout)
+{
+    static struct alone a;
+    struct raft_message last[4] = {0};
+    struct leadership role = {.election_ns = 1000, .is_disabled = true};
+    int64_t now_ns = lead_three(&a, last);
+    heartbeat(&a, last, 2, &now_ns);
+    heartbeat(&a, last, 3, &now_ns);
+    ck_assert_uint_eq(raft_successor(a.raft, 0, 0), 3);
+    ck_assert_uint_eq(poll_role(&role, &a, now_ns).successor, 2);
+    for (int beats = 0; beats < 12; beats++) { // member 2 is dead
+        heartbeat(&a, last, 3, &now_ns);
+        ck_assert(!poll_role(&role, &a, now_ns).transfers);
+    }
+    heartbeat(&a, last, 3, &now_ns);
+    ck_assert_uint_eq(poll_role(&role, &a, now_ns).successor, 3);
+    teardown(&a);
+}
+END_TEST
+
 START_TEST(removed_leader_lets_a_retained_lease_run_out)
 {
     static struct alone a;
@@ -437,6 +494,10 @@ int main(void)
     add_case(suite, "whoever_stores_last_hears_at_once_what_is_committed",
              whoever_stores_last_hears_at_once_what_is_committed);
     add_case(suite, "dead_voter_is_no_successor", dead_voter_is_no_successor);
+    add_case(suite, "cut_off_leader_reports_its_last_extension_in_time",
+             cut_off_leader_reports_its_last_extension_in_time);
+    add_case(suite, "disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout",
+             disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout);
     add_case(suite, "removed_leader_lets_a_retained_lease_run_out",
              removed_leader_lets_a_retained_lease_run_out);
     add_case(suite, "nothing_that_is_heard_ends_a_member", nothing_that_is_heard_ends_a_member);

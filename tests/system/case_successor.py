@@ -3,9 +3,10 @@
 
 import signal
 
-from case_service import Service, serve, strict_group
+from case_service import Service, hand_over, serve, strict_group
+from case_strict import LONG_ELECTION
 from cases import case
-from clock import check
+from clock import check, now
 from ctl import ctl, start_agent
 from world import Timing, World
 
@@ -69,3 +70,37 @@ def successor_must_respond_in_strict_group(world: World) -> None:
     check(service.history() == [f"start {old.name}"], service.history())
     service.crash()
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+
+
+@case(seconds=12)
+def successor_is_found_among_disabled_voters(world: World) -> None:
+    """Disabled voters hold only a few elections a second, and the service starts on the one that is enabled."""
+    old, other, new = nodes = strict_group(world)
+    service = serve(world, nodes)
+    term, start = world.events("steady")[-1]["term"], now()
+    for node in (new, other, old):
+        ctl(node, "disable")
+    world.await_event("steady-ping", 10, after=now() + LONG_ELECTION)
+    ctl(new, "enable")
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+    elections = world.await_event("steady", 5, after=start, node=new)["term"] - term
+    check(elections <= len(nodes) * ((now() - start) / LONG_ELECTION + 2), f"{elections} elections")
+
+
+@case(seconds=12)
+def successor_is_no_stopping_voter(world: World) -> None:
+    """A voter that Raft elects while its agent closes the broker's connection starts no service."""
+    broker = world.start_broker()
+    old, stopping, _ = nodes = strict_group(world)
+    service = serve(world, nodes)
+    hand_over(world, old, stopping)
+    service.await_move(old)
+    hand_over(world, stopping, old)
+    world.wait("second move", 10, lambda: len(service.history()) == 5)
+    start = broker.freeze()
+    stopping.terminate()
+    world.await_word(stopping, "leaving")
+    ctl(old, "handover", "--steady", "--timeout", "2", stopping.name)
+    check(stopping.wait(10) == 0, "the agent has not exited gracefully")
+    broker.thaw()
+    check(not world.events("steady", start, stopping), f"the stopping agent has led: {service.history()}")
