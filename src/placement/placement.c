@@ -62,6 +62,21 @@ void placement_forget(struct placement *placement, const char *node)
     }
 }
 
+void placement_mark_absent(struct placement *placement, const char *node)
+{
+    for (int i = 0; i < STANDBYS_MAX; i++) {
+        placement->standbys[i].is_absent |= strcmp(placement->standbys[i].node, node) == 0;
+    }
+}
+
+void placement_mark_present(struct placement *placement, const char *node, int64_t now_ns)
+{
+    const struct standby *standby = find(placement, node, now_ns);
+    if (standby != NULL && standby->is_absent) {
+        placement_forget(placement, node);
+    }
+}
+
 // If the table is full, the member that is least suitable as a successor is dropped.
 void placement_update_standby(struct placement *placement, const struct standby *standby,
                               int64_t now_ns)
@@ -235,6 +250,9 @@ static bool is_improvement(const struct placement *placement, const struct stand
 static bool is_asked_before(const struct standby *a, const struct standby *b, int64_t now_ns)
 {
     bool is_new = now_ns < a->new_until_ns;
+    if (a->is_absent != b->is_absent) {
+        return b->is_absent;
+    }
     if (a->retry_ns != b->retry_ns) {
         return a->retry_ns < b->retry_ns;
     }

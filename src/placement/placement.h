@@ -29,6 +29,7 @@ struct standby {
     int64_t new_until_ns;   // the member has just connected, and may be unable to lead until then
     int64_t raised_ns;      // when `runners` last grew
     bool is_settled;        // the member says that this was at least RUNNER_START_NS ago
+    bool is_absent;         // see placement_mark_absent()
     int64_t retry_ns;       // the earliest time to offer this member the leadership again
 };
 
@@ -54,6 +55,12 @@ struct placement {
 void placement_update_standby(struct placement *placement, const struct standby *standby,
                               int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
+
+// Keeps a member that has left the transport as the last choice. When it returns, its agent may be
+// a new one, so placement_mark_present() forgets it unless it has reported again.
+void placement_mark_absent(struct placement *placement, const char *node);
+void placement_mark_present(struct placement *placement, const char *node, int64_t now_ns);
+
 bool placement_has_standbys(const struct placement *placement, int64_t now_ns);
 
 // Whether `node` can run the service: it has reported an `actorctl run` process, and is not in the

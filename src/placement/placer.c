@@ -243,6 +243,21 @@ static void follow_role(struct placer *placer, struct runner_table *table,
     placement_set_leader(&placer->placement, group->is_steady, group->now_ns);
 }
 
+// A stopping broker reports all members as gone, but those of a strict group can still lead.
+static void follow_leave(struct placer *placer, const struct group_view *group, const char *node)
+{
+    if (group->election_ns != 0) {
+        placement_mark_absent(&placer->placement, node);
+    } else {
+        placement_forget(&placer->placement, node);
+    }
+    if (placer->placement.is_departing) {
+        placer->move_ns = 0;
+    } else {
+        placer->changed_ns = group->now_ns; // the member may be restarting
+    }
+}
+
 // Tracks the leader, and repeats this node's announcement when others may have missed it. A new
 // leader must learn which nodes can run the service, and the other members must learn if the leader
 // cannot.
@@ -256,18 +271,14 @@ static void follow_event(struct placer *placer, struct runner_table *table,
     if (is_steady || event->type == PLACER_UNSTEADY) {
         follow_role(placer, table, group, event->until_ns);
     } else if (event->type == PLACER_LEAVE) {
-        placement_forget(&placer->placement, event->node);
-        if (placer->placement.is_departing) {
-            placer->move_ns = 0;
-        } else {
-            placer->changed_ns = group->now_ns; // the member may be restarting
-        }
+        follow_leave(placer, group, event->node);
     } else if (event->type == PLACER_LINK_UP) {
         // The outage has ended any hand-over, and explains why members have not confirmed one.
         placer->linked_ns = group->now_ns;
         placer->move_ns = 0;
         placement_end_deferrals(&placer->placement);
     } else if (event->type == PLACER_JOIN) {
+        placement_mark_present(&placer->placement, event->node, group->now_ns);
         placer->changed_ns = group->now_ns;
         if (group->is_steady && placer->announced > 0) {
             ask_member(placer, event->node);

@@ -4,10 +4,11 @@
 import signal
 
 from case_service import Service, hand_over, serve, strict_group
-from case_strict import LONG_ELECTION
+from case_strict import LONG_ELECTION, await_ready, members
 from cases import case
 from clock import check, now
 from ctl import ctl, start_agent
+from proxy import Proxy
 from world import Timing, World
 
 TIMING = Timing(3.0, 1.0)
@@ -104,3 +105,23 @@ def successor_is_no_stopping_voter(world: World) -> None:
     check(stopping.wait(10) == 0, "the agent has not exited gracefully")
     broker.thaw()
     check(not world.events("steady", start, stopping), f"the stopping agent has led: {service.history()}")
+
+
+@case(seconds=12)
+def successor_is_remembered_without_the_broker(world: World) -> None:
+    """A strict group moves a crashed service to a member that the broker has reported as gone."""
+    broker, proxies = world.start_broker(), {}
+    for name in "abc":
+        proxies[name] = Proxy(broker.port)
+        world.stack.callback(proxies[name].close)
+        world.url = proxies[name].url
+        members(world, name, election=LONG_ELECTION)
+    await_ready(world, world.nodes)
+    old = world.await_event("steady", 10).node
+    new = next(node for node in world.nodes if node is not old)
+    service = serve(world, [old, new])
+    world.wait("announcement", 10, lambda: "1 standby can take over" in ctl(old, "check").stdout)
+    proxies[new.name].close()
+    world.await_event("leave", 10, node=old)
+    service.crash()
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
