@@ -358,6 +358,11 @@ def serve_as_witness(world: World, broker: Foreign) -> None:
     """A broker that does not evict must fail the self-check. Any other supports a pair through both deaths."""
     broker.start()
     nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name in "ab"]
+    if broker.name == "rumqttd" and broker.version == "5":  # that port refuses the witness's MQTT 3.1.1
+        leader = world.await_event("steady", 3 * WAIT).node
+        await_causes(world, [node for node in nodes if node is not leader], "witness-down")
+        world.note("is reported as down")
+        return
     leader, peer = await_roles(world, nodes)
     world.await_event("steady", 5 * WAIT, after=now() + 4.5 * WAIT)
     if broker.name in NO_WITNESS:
