@@ -125,6 +125,18 @@ def undelivered_bytes(host: Host) -> int:
     return sum(int(line.split()[2]) for line in host.run("ss", "--tcp", "--numeric", "--no-header").splitlines())
 
 
+def end_during_outage(world: World, lan: Lan, node: Node, end) -> None:
+    """Cuts off the last host, ends its agent, and checks that no packets remain."""
+    client = lan.hosts[-1]
+    lan.cut(client.number)
+    world.await_event("unsteady", 10, after=now(), node=node)
+    check(undelivered_bytes(client) > 0, "the agent has sent nothing during the outage")
+    end(node)
+    node.wait(5)
+    check(undelivered_bytes(client) == 0, f"packets remain after {end.__name__}")
+    lan.heal()
+
+
 @case(seconds=10, timing=NAMED)
 def restart_during_outage(world: World) -> None:
     """An agent that ends while it is cut off leaves no packets in the kernel, which its successor would take for
@@ -142,16 +154,29 @@ def restart_during_outage(world: World) -> None:
         return node
 
     for end in (Node.kill, Node.terminate):
-        node = start()
-        lan.cut(client.number)
-        world.await_event("unsteady", 10, after=now(), node=node)
-        check(undelivered_bytes(client) > 0, "the agent has sent nothing during the outage")
-        end(node)
-        node.wait(5)
-        check(undelivered_bytes(client) == 0, f"packets remain after {end.__name__}")
-        lan.heal()
+        end_during_outage(world, lan, start(), end)
     node = start()
     node.terminate()
     node.wait(5)
     world.await_word(mosquitto, r"Client actord-a-\w+ disconnected\.")
+    mosquitto.kill()
+
+
+@case(seconds=10, timing=NAMED)
+def restart_during_outage_with_tunnel(world: World) -> None:
+    """No packets remain if the agent uses its loopback tunnel, as for two connections to a named WebSocket server."""
+    lan = Lan(2)
+    world.stack.callback(lan.close)
+    server, client = lan.hosts
+    broker = Broker(world.dir, "allow_anonymous true", "listener 8080", "protocol websockets", "socket_domain ipv4")
+    mosquitto = world.spawn("mosquitto", [*server.prefix, broker.program, "-c", str(broker.config)])
+    hosts = world.dir / "hosts"
+    hosts.write_text(f"{server.address} broker.test\n")
+    with_hosts = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(hosts)]
+    world.url, world.places = "ws://broker.test:8080/mqtt", {"a": [*client.prefix, *with_hosts]}
+    for end in (Node.kill, Node.terminate):
+        node = world.node("a", "--events-to", world.url)
+        world.await_event("steady", 10, node=node)
+        world.wait("tunnel", 10, lambda: client.run("ss", "--tcp", "--no-header", "dst", "127.0.0.1"))
+        end_during_outage(world, lan, node, end)
     mosquitto.kill()
