@@ -113,6 +113,33 @@ START_TEST(dead_standbys_do_not_hide_a_live_one)
 }
 END_TEST
 
+START_TEST(absent_standby_is_the_last_choice_until_it_returns)
+{
+    hear("absent", 1, 9, 0);
+    hear("present", 1, 0, 0);
+    lead_with(1);
+    end_command(true);
+    placement_mark_absent(&placement, "absent");
+    ck_assert_str_eq(successor(), "present");
+    placement_forget(&placement, "present");
+    ck_assert_str_eq(successor(), "absent");
+    placement_mark_present(&placement, "absent", now_ns);
+    ck_assert_str_eq(successor(), "");
+}
+END_TEST
+
+START_TEST(announcement_that_precedes_the_join_is_kept)
+{
+    hear("b", 1, 0, 0);
+    lead_with(1);
+    end_command(true);
+    placement_mark_absent(&placement, "b");
+    hear("b", 1, 0, 0);
+    placement_mark_present(&placement, "b", now_ns);
+    ck_assert_str_eq(successor(), "b");
+}
+END_TEST
+
 START_TEST(newcomer_and_unconfirmed_standby_are_asked_last)
 {
     hear("b", 1, 0, 0);
@@ -384,6 +411,8 @@ int main(void)
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);
     tcase_add_test(tests, dead_standbys_do_not_hide_a_live_one);
+    tcase_add_test(tests, absent_standby_is_the_last_choice_until_it_returns);
+    tcase_add_test(tests, announcement_that_precedes_the_join_is_kept);
     tcase_add_test(tests, newcomer_and_unconfirmed_standby_are_asked_last);
     tcase_add_test(tests, leader_that_has_not_failed_does_not_delay_the_last_resort);
     tcase_add_test(tests, status_0_moves_nothing);
