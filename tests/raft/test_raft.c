@@ -494,9 +494,8 @@ int main(void)
     add_case(suite, "whoever_stores_last_hears_at_once_what_is_committed",
              whoever_stores_last_hears_at_once_what_is_committed);
     add_case(suite, "dead_voter_is_no_successor", dead_voter_is_no_successor);
-    add_case(suite, "cut_off_leader_reports_its_last_extension_in_time",
-             cut_off_leader_reports_its_last_extension_in_time);
-    add_case(suite, "disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout",
+    add_case(suite, "Q5: last extension", cut_off_leader_reports_its_last_extension_in_time);
+    add_case(suite, "Q26: disabled leader",
              disabled_leader_passes_on_to_the_next_live_voter_once_in_a_timeout);
     add_case(suite, "removed_leader_lets_a_retained_lease_run_out",
              removed_leader_lets_a_retained_lease_run_out);
