@@ -28,6 +28,15 @@ static bool read_count(const char *text, uint64_t *count)
     return ok;
 }
 
+uint64_t campaign_number(const char *text)
+{
+    uint64_t number;
+    if (!read_count(text, &number)) {
+        exit(2);
+    }
+    return number;
+}
+
 static bool take_option(struct campaign *campaign, int option)
 {
     switch (option) {

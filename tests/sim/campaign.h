@@ -19,6 +19,9 @@ struct campaign {
 // `argv`; -1: something is wrong, which getopt has said on stderr.
 int campaign_read(struct campaign *campaign, int argc, char **argv);
 
+// Returns the seed or count in a command-line argument. Exits if it is no positive number.
+uint64_t campaign_number(const char *text);
+
 // A line of the table: one climate or class.
 struct row {
     const char *name;

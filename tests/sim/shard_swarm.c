@@ -412,10 +412,10 @@ int main(int argc, char **argv)
     struct campaign campaign;
     uint64_t starts = 0;
     if (argc == 4 && strcmp(argv[1], "-t") == 0) {
-        return judge(find_kind(argv[2]), strtoull(argv[3], NULL, 10), stdout, NULL, &starts);
+        return judge(find_kind(argv[2]), campaign_number(argv[3]), stdout, NULL, &starts);
     }
     if (argc == 5 && strcmp(argv[1], "-i") == 0) {
-        uint64_t seed = 1, runs = strtoull(argv[4], NULL, 10);
+        uint64_t seed = 1, runs = campaign_number(argv[4]);
         while (seed <= runs && !judge(find_kind(argv[3]), seed, NULL, argv[2], &starts)) {
             seed++;
         }

@@ -599,12 +599,12 @@ int main(int argc, char **argv)
 {
     struct campaign campaign;
     if (argc == 4 && strcmp(argv[1], "-t") == 0) {
-        uint64_t seed = strtoull(argv[3], NULL, 10);
+        uint64_t seed = campaign_number(argv[3]);
         const struct verdict verdict = play(find_kind(argv[2]), seed, stdout);
         return print_violations(find_kind(argv[2]), seed, &verdict);
     }
     if (argc == 5 && strcmp(argv[1], "-i") == 0) {
-        return !seek(argv[2], find_kind(argv[3]), strtoull(argv[4], NULL, 10));
+        return !seek(argv[2], find_kind(argv[3]), campaign_number(argv[4]));
     }
     if (campaign_read(&campaign, argc, argv) != argc || campaign.table) {
         fputs("usage: voting_swarm [--runs WORLDS] [--first SEED] [--only KIND]\n"
