@@ -131,8 +131,8 @@ END_TEST
 // Ends what it has started too, whether or not that obeys. What stays alive would hold the pipe.
 static const char *const stubborn[] = {
     "sleep 1000 & sleep 1000",
-    "(trap '' TERM; while :; do sleep 0.01; done) & sleep 1000",
-    "trap '' TERM; while :; do sleep 0.01; done",
+    "(trap '' TERM; for i in $(seq 30000); do sleep 0.01; done) & sleep 1000",
+    "trap '' TERM; for i in $(seq 30000); do sleep 0.01; done",
 };
 
 START_TEST(its_group_is_ended_when_its_time_is_over)
