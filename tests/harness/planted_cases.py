@@ -3,6 +3,8 @@
 import json
 import os
 import pathlib
+import signal
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
@@ -87,6 +89,16 @@ def skipped(world: World) -> None:
     """Cannot run here."""
     attempt(world)
     raise Skip("no network namespaces")
+
+
+@case(seconds=9)
+def interrupted(world: World) -> None:
+    """The runner is stopped while a process runs that its world does not know yet. That inherits all descriptors."""
+    attempt(world)
+    with subprocess.Popen(["sleep", "60"], close_fds=False) as process:
+        signal.raise_signal(signal.SIGTERM)
+        if process.wait() == 0:
+            os._exit(1)  # the runner has missed the signal
 
 
 # --- Each of these would pass in a second attempt ---

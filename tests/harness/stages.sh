@@ -35,8 +35,7 @@ select_stages() {
             quick | long) tiers+="$word " ;;
             *)
                 if [[ " ${stage_names[*]} " != *" $word "* ]]; then
-                    echo "check: there is no stage \"$word\". Name a tier (quick, ci, all, long) or stages:" >&2
-                    list_stages >&2
+                    echo "check: there is no stage \"$word\". Name a tier (quick, ci, all, long), or see ./check --list." >&2
                     exit 2
                 fi
                 named+="$word "
@@ -78,7 +77,8 @@ programs_in() { make -s -C "$logs/$1" --eval "list-programs: ; @echo $2" list-pr
 # skipped, or fails without a summary (a crash, a leak at exit), counts as one test.
 run_program() {
     local name=$2 output status=0
-    output=$(cd "$logs/$1" && srcdir=$OLDPWD "${@:3}" "./$name" 2>&1) || status=$?
+    # An interrupted Check program kills its whole process group, so timeout gives it its own.
+    output=$(cd "$logs/$1" && srcdir=$OLDPWD timeout 12h "${@:3}" "./$name" 2>&1) || status=$?
     if [ "$status" = 77 ]; then
         output="skip $name: ${output##*$'\n'}" status=0
     elif [ "$status" != 0 ] && ! grep -qE 'Failures: [1-9]|Errors: [1-9]' <<<"$output"; then
@@ -182,6 +182,17 @@ has_builds() {
 # Protects the timed stages of CI. The quick tier alone keeps its priority, so that it also finishes beside other work.
 lower_priority() { ! has_tier ci || renice -n "$1" -p "$BASHPID" >/dev/null; }
 
+# family_of PID...: prints these processes and their descendants, parents first.
+family_of() {
+    local pid children
+    for pid in "$@"; do
+        [ "$pid" != "$BASHPID" ] || continue
+        echo "$pid"
+        read -ra children < <(cat /proc/"$pid"/task/*/children 2>/dev/null)
+        family_of "${children[@]}"
+    done
+}
+
 # set_cpus LIST PID...: moves these processes and their descendants to those CPUs.
 set_cpus() {
     local pid children
@@ -235,7 +246,7 @@ run_stage() (
 # whose builds are ready.
 run_lane() {
     local name is_waiting=yes
-    while [ "$is_waiting" ]; do
+    while [ "$is_waiting" ] && [ -d "$state" ]; do
         is_waiting=
         for name in "${selected[@]}"; do
             if [ "${lane_of[$name]}" != "$1" ] || [ -e "$state/$name.taken" ]; then continue; fi
@@ -272,13 +283,22 @@ summarize() {
     [ "$failed" -eq 0 ]
 }
 
+# Ends the processes of an interrupted run, because background jobs ignore Ctrl-C.
+end_run() {
+    local self=$BASHPID family
+    mapfile -t family < <(family_of "$self")
+    kill "${family[@]:1}" 2>/dev/null
+    rm -rf "$state"
+}
+
 # run_stages [BUILD]...: runs the selected stages. The builds are made one after the other, in this order.
 run_stages() {
     local worker cpus computing=() timed=()
     cpus=$(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)), sep=",")')
     mkdir -p "$logs"
     state=$(mktemp -d -p "$logs" run.XXXXXX) # for the locks and counts of this run
-    trap 'rm -r "$state"' EXIT
+    trap end_run EXIT
+    trap 'exit 130' INT
     (
         lower_priority 5
         run_builds "$@"

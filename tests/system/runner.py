@@ -5,6 +5,7 @@ A case whose failure a measured stall of the machine explains (clock.Inconclusiv
 "inconclusive NAME" and rerun once, after all others. Every other failure is final, an expired wait included."""
 import argparse
 import concurrent.futures
+import contextlib
 import importlib
 import os
 import pathlib
@@ -17,7 +18,7 @@ from typing import NoReturn, Sequence
 
 from cases import CASES, Case
 from clock import INCONCLUSIVE_MAX, Failure, Inconclusive, Skip, now
-from processes import ACTORD
+from processes import ACTORD, family_of
 from world import World, judge
 
 
@@ -26,6 +27,7 @@ class Runner:
 
     def __init__(self, on_broker: bool) -> None:
         self.on_broker = on_broker
+        self.is_stopping = False
         self.inconclusive: list[Case] = []
         self.printing = threading.Lock()
         self.worlds: set[World] = set()
@@ -44,6 +46,8 @@ class Runner:
                 world.start_broker()
             case.function(world)
 
+        if self.is_stopping:
+            return
         world, start = World(case.name, case.timing), now()
         self.worlds.add(world)
         try:
@@ -71,15 +75,31 @@ class Runner:
 
     def run_all(self, cases: Sequence[Case], jobs: int, may_rerun: bool) -> None:
         with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-            for case in sorted(cases, key=lambda case: -case.seconds):
-                pool.submit(self.run, case, may_rerun)
+            runs = [pool.submit(self.run, case, may_rerun) for case in sorted(cases, key=lambda case: -case.seconds)]
+            # Only this thread runs signal handlers, and a signal that another thread receives does not wake it.
+            while concurrent.futures.wait(runs, timeout=0.5).not_done:
+                pass
 
     def stop(self, *_: object) -> NoReturn:
         """By a signal: nothing that was started stays behind."""
+        self.is_stopping = True
+        for number in (signal.SIGINT, signal.SIGTERM):
+            signal.signal(number, signal.SIG_IGN)
         for world in list(self.worlds):
-            world.close()
+            with contextlib.suppress(Exception):  # its case may be closing it too
+                world.close()
         sys.stdout.flush()
+        # The cases' threads are still running, and may have started processes in a closed world.
+        sys.addaudithook(refuse_process)
+        for pid in family_of(os.getpid())[1:]:
+            with contextlib.suppress(OSError):
+                os.kill(pid, signal.SIGKILL)
         os._exit(130)
+
+
+def refuse_process(event: str, _: tuple) -> None:
+    if event == "subprocess.Popen":
+        raise Failure("the run was interrupted")
 
 
 def load(directory: pathlib.Path) -> None:
@@ -91,7 +111,8 @@ def load(directory: pathlib.Path) -> None:
 def arguments(description: str) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=description,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("-k", metavar="PATTERN", default="", help="only cases whose name matches")
+    parser.add_argument("-k", metavar="PATTERN", action="append", default=[],
+                        help="only cases whose name matches; may be repeated")
     parser.add_argument("-j", metavar="N", type=int, default=3, help="so many at a time (3)")
     parser.add_argument("--repeat", metavar="N", type=int, default=1, help="each so many times")
     parser.add_argument("--list", action="store_true", help="only tell what there is")
@@ -101,7 +122,10 @@ def arguments(description: str) -> argparse.Namespace:
     options = parser.parse_intermixed_args()
     unknown = set(options.names) - {case.name for case in CASES}
     if unknown:
-        parser.error(f"no such case: {' '.join(sorted(unknown))}")
+        parser.error(f"no such case: {' '.join(sorted(unknown))}; --list shows the names")
+    for pattern in options.k:
+        if not any(re.search(pattern, name) for name in options.names or [case.name for case in CASES]):
+            parser.error(f"no case matches {pattern}; --list shows the names")
     return options
 
 
@@ -110,7 +134,7 @@ def main(directory: pathlib.Path, description: str) -> int:
     load(directory)
     options = arguments(description)
     cases = [case for case in CASES
-             if re.search(options.k, case.name) and (not options.names or case.name in options.names)]
+             if re.search("|".join(options.k), case.name) and (not options.names or case.name in options.names)]
     if options.list:
         for case in cases:
             print(f"{case.name}: {' '.join(case.function.__doc__.split())}")
