@@ -62,6 +62,7 @@ def no_proxy_schemes(world: World) -> None:
     websocket = ("protocol websockets", "socket_domain ipv4")
     port = world.start_broker("allow_anonymous true", *tls, f"listener {ws} 127.0.0.1", *websocket,
                               f"listener {wss} 127.0.0.1", *websocket, *tls).port
+    world.wait("all listeners", 5, lambda: world.broker.listens(ws) and world.broker.listens(wss))
     one = Puppet(world, "one")
     one.send(PROGRAM + "exempt, ca = {'no_proxy': 'localhost,127.0.0.1'}, DIR / 'cert.pem'")
     one.expect(f"route('ws://localhost:{ws}', exempt)", "broker")

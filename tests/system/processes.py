@@ -147,9 +147,9 @@ class Broker(Process):
             time.sleep(0.01)
         return now()
 
-    def listens(self) -> bool:
+    def listens(self, port: int = 0) -> bool:
         with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+            return probe.connect_ex(("127.0.0.1", port or self.port)) == 0
 
     def connections(self, name: str = "") -> list[str]:
         """A line for each connection that an actord made, of that name only if there is one."""
