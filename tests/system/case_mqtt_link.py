@@ -133,7 +133,7 @@ def end_during_outage(world: World, lan: Lan, node: Node, end) -> None:
     check(undelivered_bytes(client) > 0, "the agent has sent nothing during the outage")
     end(node)
     node.wait(5)
-    check(undelivered_bytes(client) == 0, f"packets remain after {end.__name__}")
+    check(undelivered_bytes(client) == 0, f"packets remain after {end.__name__}: {client.run('ss', '-tn')}")
     lan.heal()
 
 

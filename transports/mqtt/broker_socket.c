@@ -54,6 +54,14 @@ static bool is_connected_to(int fd, const struct mqtt_address *peers, size_t cou
     return false;
 }
 
+// Paho does not set SO_LINGER, so a socket that has it belongs to another connection.
+static bool has_linger(int fd)
+{
+    struct linger linger;
+    socklen_t len = sizeof linger;
+    return getsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, &len) == 0 && linger.l_onoff != 0;
+}
+
 static void enable(int fd, int tcp_option)
 {
     const int on = 1;
@@ -91,7 +99,7 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
     }
     while ((fd = next_socket(descriptors, &port)) >= 0) {
         bool is_old = (socket->old_ports[port / 8] & 1U << port % 8) != 0;
-        if (!is_old && is_connected_to(fd, peers, count)) {
+        if (!is_old && is_connected_to(fd, peers, count) && !has_linger(fd)) {
             fcntl(fd, F_SETFD, FD_CLOEXEC);
             mqtt_socket_disable_delay(fd);
             socket->fd = ++found == 1 ? fd : -1;

@@ -123,12 +123,14 @@ bool mqtt_connect_is_proxy_exempt(const char *host, int port)
     return false;
 }
 
-int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms)
+static int connect_socket(const struct mqtt_address *address, int timeout_ms, bool aborts)
 {
     int fd = socket(address->socket.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
     }
+    const struct linger linger = {.l_onoff = aborts, .l_linger = 0};
+    setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
     struct pollfd pending = {.fd = fd, .events = POLLOUT};
     int error = 0;
     socklen_t size = sizeof error;
@@ -146,6 +148,16 @@ int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms)
         return -1;
     }
     return fd;
+}
+
+int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms)
+{
+    return connect_socket(address, timeout_ms, false);
+}
+
+int mqtt_connect_tunnel_socket(const struct mqtt_address *address, int timeout_ms)
+{
+    return connect_socket(address, timeout_ms, true);
 }
 
 int mqtt_connect_probe(const struct mqtt_address *address)

@@ -42,6 +42,10 @@ bool mqtt_connect_is_proxy_exempt(const char *host, int port);
 int mqtt_connect_probe(const struct mqtt_address *address);
 // Returns a connected, non-blocking socket, or -1 with errno set.
 int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms);
+
+// The same, but the socket aborts on close from the start, so that mqtt_socket_configure() on
+// another link never takes it for Paho's.
+int mqtt_connect_tunnel_socket(const struct mqtt_address *address, int timeout_ms);
 // Formats the address in numeric form.
 void mqtt_address_format(const struct mqtt_address *address, char *text, size_t size);
 
