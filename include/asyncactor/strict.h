@@ -255,6 +255,17 @@ int actor_strict_set_version(struct actor_strict *strict, unsigned version, int6
 // Writes the member's status as a NUL-terminated JSON object. Returns the length, or ACTOR_EINVAL.
 int actor_strict_status(const struct actor_strict *strict, char *json, size_t size);
 
+// A member of the cluster, as this one sees it. Valid during the callback.
+struct actor_strict_member {
+    const char *name;
+    bool is_voter, is_reachable;
+    bool is_catching_up; // it has lost data, and does not vote yet
+};
+typedef void actor_strict_member_fn(void *context, const struct actor_strict_member *member);
+// Calls `on_member` for each member, and writes why this one cannot serve calls, or "" if it can.
+void actor_strict_members(const struct actor_strict *strict, actor_strict_member_fn *on_member,
+                          void *context, char *obstacle, size_t size);
+
 #ifdef __cplusplus
 }
 #endif

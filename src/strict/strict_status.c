@@ -27,18 +27,27 @@ static json_t *name_or_null(const struct actor_strict *s, uint64_t id)
     return name != NULL ? json_string(name) : id != 0 ? json_string(id_text(id).text) : json_null();
 }
 
+static bool is_reachable(const struct actor_strict *s, uint64_t id, int64_t now_ns)
+{
+    uint64_t match = 0;
+    int64_t heard_ns = 0;
+    if (id == replica_id(s->replica)) {
+        return true;
+    }
+    return raft_progress(replica_raft(s->replica), id, &match, &heard_ns)
+               ? now_ns - heard_ns < s->config.election_ns
+               : mesh_is_up(replica_mesh(s->replica), id);
+}
+
 static json_t *member_json(const struct actor_strict *s, const struct raft_member *member,
                            int64_t now_ns)
 {
     uint64_t match = 0;
     int64_t heard_ns = 0;
-    bool is_me = member->id == replica_id(s->replica);
     bool is_known = raft_progress(replica_raft(s->replica), member->id, &match, &heard_ns);
-    json_t *json =
-        json_pack("{s:o, s:s, s:s, s:b}", "name", name_or_null(s, member->id), "id",
-                  id_text(member->id).text, "role", member->votes ? "voter" : "observer", "here",
-                  is_me || (is_known ? now_ns - heard_ns < s->config.election_ns
-                                     : mesh_is_up(replica_mesh(s->replica), member->id)));
+    json_t *json = json_pack("{s:o, s:s, s:s, s:b}", "name", name_or_null(s, member->id), "id",
+                             id_text(member->id).text, "role", member->votes ? "voter" : "observer",
+                             "here", is_reachable(s, member->id, now_ns));
     if (is_known) {
         json_object_set_new(json, "match", json_integer((json_int_t)match));
     }
@@ -142,6 +151,30 @@ static json_t *health_json(const struct actor_strict *s)
                      (json_int_t)(limit != 0 ? limit : s->config.memory), "flushes", "count",
                      (json_int_t)flushes.count, "seconds", (double)flushes.total_ns / 1e9,
                      "running", (double)running_ns / 1e9);
+}
+
+void actor_strict_members(const struct actor_strict *s, actor_strict_member_fn *on_member,
+                          void *context, char *obstacle, size_t size)
+{
+    LINK_LOCK_SCOPE(s->actor->link);
+    const struct raft *raft = replica_raft(s->replica);
+    bool is_committed;
+    const struct raft_members *members = raft_members(raft, &is_committed);
+    for (const struct raft_member *at = members->list; at < members->list + members->count; at++) {
+        const char *name = membership_name(&s->membership, at->id);
+        const struct id_text id = id_text(at->id);
+        struct raft_peer peer;
+        on_member(context,
+                  &(struct actor_strict_member){
+                      .name = name != NULL ? name : id.text,
+                      .is_voter = at->votes,
+                      .is_reachable = is_reachable(s, at->id, replica_now_ns()),
+                      .is_catching_up = raft_peer(raft, at->id, &peer) && peer.is_catching_up});
+    }
+    struct missing_report report;
+    missing_describe(&s->membership, &report);
+    const char *cause = waits_for(s, &report, replica_now_ns());
+    snprintf(obstacle, size, "%s", cause != NULL ? cause : "");
 }
 
 int actor_strict_status(const struct actor_strict *s, char *text, size_t size)

@@ -326,6 +326,16 @@ int actor_strict_status(const struct actor_strict *strict, char *json, size_t si
     return ACTOR_EUNSUPPORTED;
 }
 
+void actor_strict_members(const struct actor_strict *strict, actor_strict_member_fn *on_member,
+                          void *context, char *obstacle, size_t size)
+{
+    (void)strict;
+    (void)on_member;
+    (void)context;
+    (void)obstacle;
+    (void)size;
+}
+
 int actor_strict_config_reset(struct actor_strict_config *config, const char *backup)
 {
     (void)config;
