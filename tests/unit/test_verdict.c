@@ -12,7 +12,10 @@
 // --- Rules ---------------------------------------------------------------------------------------
 
 #define RUNNER .runners = 1, .wants_service = true
-#define NO_RUNNER .lacks = 1, .wants_service = true
+#define NO_RUNNER .condition.lacks = 1, .wants_service = true
+#define DIGESTS(...)                    \
+    .condition.digests = {__VA_ARGS__}, \
+    .condition.digest_count = sizeof(int[]){__VA_ARGS__} / sizeof(int)
 
 // The first host is this node, and a row has one link unless it says otherwise.
 static const struct row {
@@ -57,7 +60,7 @@ static const struct row {
     {"service-down",
      "keeps failing",
      {.leader = "b"},
-     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .is_failing = true}}},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.is_failing = true}}},
     {"service-down member-silent no-standby",
      "b (it is silent)",
      {.leader = "a"},
@@ -65,7 +68,35 @@ static const struct row {
     {"service-stuck",
      "ocf disk cannot be stopped on b",
      {.leader = "a"},
-     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .stuck = "ocf disk"}}},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.stuck = "ocf disk"}}},
+    {"service-down",
+     "not up on b, where unit x is starting",
+     {.leader = "b"},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.pending = "unit x is starting"}}},
+    {"service-down",
+     "not up on b, where a resource",
+     {.leader = "b"},
+     {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.is_starting = true}}},
+    {"",
+     "",
+     {.leader = "a", .compared = {"x", "y"}},
+     {{.name = "a", RUNNER, DIGESTS(1, 2)},
+      {.name = "b", RUNNER, DIGESTS(2, 1)},
+      {.name = "c", RUNNER}}},
+    {"hosts-differ",
+     "c differs from a in y",
+     {.leader = "a", .compared = {"x", "y"}},
+     {{.name = "a", RUNNER, DIGESTS(1, 2)},
+      {.name = "b", RUNNER, DIGESTS(1, 2)},
+      {.name = "c", RUNNER, DIGESTS(1, 3)}}},
+    {"hosts-differ",
+     "b differs from a in a resource",
+     {.leader = "a", .compared = {"x"}},
+     {{.name = "a", RUNNER, DIGESTS(1)}, {.name = "b", RUNNER, DIGESTS(1, 2)}}},
+    {"hosts-differ",
+     "cannot compare y",
+     {.leader = "a", .compared = {"x", "y"}},
+     {{.name = "a", RUNNER, DIGESTS(1, 0)}, {.name = "b", RUNNER, DIGESTS(1, 0)}}},
     {"shards-vacant", "the first is 7", {.leader = "a", .vacant_shard = "7"}, {{.name = "a"}}},
     {"shard-failing", "shard 7 keeps", {.leader = "a", .failing_shard = "7"}, {{.name = "a"}}},
     {"shards-vacant",
@@ -99,8 +130,8 @@ static const struct row {
      "b (health check number 2 fails), c (unit x cannot run)",
      {.leader = "a"},
      {{.name = "a", RUNNER},
-      {.name = "b", .failing_check = 2},
-      {.name = "c", .obstacle = "unit x cannot run"}}},
+      {.name = "b", .condition.check = 2},
+      {.name = "c", .condition.obstacle = "unit x cannot run"}}},
     {"no-standby",
      "the runner `vip` is missing",
      {.leader = "a"},
@@ -210,15 +241,17 @@ END_TEST
 // --- Time ----------------------------------------------------------------------------------------
 
 // One character a second. Input: "." no cause, "l" no leader, "s" no standby, "k" a wrong key,
-// "b" a service that is starting, and " " no update. Output: the first letter of the level. The
-// delay is 3 s, and 6 s for an election.
+// "b" a service that is starting, "d" a difference, and " " no update. Output: the first letter of
+// the level. The delay is 3 s, and 6 s for an election.
 static const struct {
     const char *input, *levels;
     int begins, ends;
 } series[] = {
     {".lll.sss.lll.", "ooooooooooooo", 0, 0}, // hand-overs
     {"lllll.", "uuuuuo", 0, 0},
-    {"llbbbbbb.b.", "uuuuuuuuooo", 0, 0},
+    {"llbb.bbb.", "uuuuooooo", 0, 0},
+    {"llllbbbb", "uuuuuuuf", 1, 0},
+    {"ddddddddddddddddddddddddddddddd", "ooooooooooooooooooooooooooooood", 1, 0},
     {"lllllll", "uuuuuuf", 1, 0},
     {"ssss", "uuud", 1, 0},
     {".llll...", "ooooffoo", 1, 1},
@@ -234,17 +267,18 @@ START_TEST(causes_count_after_a_delay)
     int begins = 0, ends = 0;
     for (int i = 0; series[_i].input[i] != '\0'; i++) {
         char input = series[_i].input[i];
-        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S,
-                                              input == 'b'};
+        const struct verdict_timing timing = {(i + 1) * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S};
         struct causes causes = {0};
         enum level before = verdict_level(&verdict);
         levels[i] = ' ';
         if (input == ' ') {
             continue;
         }
-        if (input != '.' && input != 'b') {
+        if (input != '.') {
             causes_add(&causes,
                        input == 'l'   ? CAUSE_NO_LEADER
+                       : input == 'b' ? CAUSE_SERVICE_DOWN
+                       : input == 'd' ? CAUSE_HOSTS_DIFFER
                        : input == 's' ? CAUSE_NO_STANDBY
                                       : CAUSE_KEY_MISMATCH,
                        "text");
@@ -259,6 +293,21 @@ START_TEST(causes_count_after_a_delay)
     }
     ck_assert_str_eq(levels, series[_i].levels);
     ck_assert(begins == series[_i].begins && ends == series[_i].ends);
+}
+END_TEST
+
+START_TEST(a_transition_shows_its_time_but_is_published_once)
+{
+    struct verdict verdict = {0};
+    struct causes causes = {.is_in_transition = true};
+    int publications = 0;
+    causes_add(&causes, CAUSE_SERVICE_DOWN, "text");
+    for (int second = 1; second <= 21; second++) {
+        const struct verdict_timing timing = {second * NS_PER_S, 3 * NS_PER_S, 6 * NS_PER_S};
+        publications += verdict_update(&verdict, &causes, &timing).is_any;
+    }
+    ck_assert_str_eq(verdict_sentence(&verdict, CAUSE_SERVICE_DOWN), "text (20 s so far)");
+    ck_assert_int_eq(publications, 1);
 }
 END_TEST
 
@@ -300,6 +349,7 @@ int main(void)
     tcase_add_test(tests, each_cause_has_a_code_and_a_remedy_and_failures_come_first);
     tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
     tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);
+    tcase_add_test(tests, a_transition_shows_its_time_but_is_published_once);
     tcase_add_test(tests, a_burst_of_rejected_messages_is_no_recurrence);
     tcase_add_test(tests, summary_promises_no_takeover_while_a_vote_is_missing);
     suite_add_tcase(suite, tests);

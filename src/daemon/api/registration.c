@@ -5,8 +5,8 @@
 #include "event_stream.h"
 
 #include "daemon/base/log.h"
-#include "daemon/failover/abilities.h"
 #include "daemon/failover/runners.h"
+#include "daemon/failover/service_state.h"
 #include "daemon/order/holds.h"
 #include "util/time_units.h"
 
@@ -32,7 +32,7 @@ static const char *name_of(const struct request *request)
 {
     const char *name = request_query(request, "name");
     json_t *text = name != NULL ? json_string(name) : NULL;
-    bool is_valid = abilities_is_text(text, RUNNER_NAME_MAX);
+    bool is_valid = condition_is_text(text, RUNNER_NAME_MAX);
     json_decref(text);
     return is_valid ? name : "";
 }
@@ -117,12 +117,12 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
 
 void registration_obstacle(struct agent_group *group, const json_t *body, struct response *response)
 {
-    if (json_is_null(body) || abilities_is_text(body, CAUSE_MAX_BYTES)) {
+    if (json_is_null(body) || condition_is_text(body, CONDITION_TEXT_MAX)) {
         runners_set_obstacle(group, json_string_value(body));
         response->body = strdup("{}");
     } else {
         response_error(response, 400, "the body must be null, or one line of up to %d bytes",
-                       CAUSE_MAX_BYTES);
+                       CONDITION_TEXT_MAX);
     }
 }
 

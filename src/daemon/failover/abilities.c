@@ -2,35 +2,9 @@
 #include "abilities.h"
 
 #include "placement/runner_table.h"
+#include "service_state.h"
 
 #include <stdio.h>
-
-bool abilities_is_text(const json_t *text, size_t max_bytes)
-{
-    const unsigned char *bytes = (const unsigned char *)json_string_value(text);
-    size_t len = json_string_length(text);
-    for (size_t i = 0; i < len; i++) {
-        bool is_c1 = bytes[i] == 0xc2 && bytes[i + 1] < 0xa0;
-        if (bytes[i] < ' ' || bytes[i] == 0x7f || is_c1) {
-            return false;
-        }
-    }
-    return len > 0 && len <= max_bytes;
-}
-
-// Copies the valid ones of the keys that only the verdict needs.
-static void copy_condition(json_t *to, const json_t *announcement)
-{
-    static const char *const keys[] = {"lacks", "check", "failing", "starting", "stuck"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        json_t *value = json_object_get(announcement, keys[i]);
-        json_int_t number = json_integer_value(value);
-        if (json_is_true(value) || (number > 0 && number <= RUNNERS_MAX) ||
-            abilities_is_text(value, CAUSE_MAX_BYTES)) {
-            json_object_set(to, keys[i], value);
-        }
-    }
-}
 
 void abilities_update(json_t *abilities, const char *node, int runners, const json_t *announcement)
 {
@@ -38,16 +12,16 @@ void abilities_update(json_t *abilities, const char *node, int runners, const js
         return;
     }
     const json_t *given = json_object_get(announcement, "names");
-    json_t *names = json_array(), *cause = json_object_get(announcement, "cause");
+    json_t *names = json_array();
     for (size_t i = 0; i < json_array_size(given) && i < RUNNERS_MAX; i++) {
-        if (abilities_is_text(json_array_get(given, i), RUNNER_NAME_MAX)) {
+        if (condition_is_text(json_array_get(given, i), RUNNER_NAME_MAX)) {
             json_array_append(names, json_array_get(given, i));
         }
     }
+    const struct condition condition = condition_read(announcement);
     json_object_set_new(abilities, node,
-                        json_pack("{s:i, s:o, s:O?}", "runners", runners, "names", names, "cause",
-                                  abilities_is_text(cause, CAUSE_MAX_BYTES) ? cause : NULL));
-    copy_condition(json_object_get(abilities, node), announcement);
+                        json_pack("{s:i, s:o, s:n}", "runners", runners, "names", names, "cause"));
+    condition_write(&condition, json_object_get(abilities, node));
 }
 
 static size_t occurrences(const json_t *names, const json_t *name)

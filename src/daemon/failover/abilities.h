@@ -7,10 +7,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-enum { CAUSE_MAX_BYTES = 200, ABILITIES_MAX = 64 };
-
-// Whether `text` is a string of 1 to `max_bytes` bytes without control characters.
-bool abilities_is_text(const json_t *text, size_t max_bytes);
+enum { ABILITIES_MAX = 64 };
 
 // Records a member's announcement in the object `abilities`, which has a limited size.
 void abilities_update(json_t *abilities, const char *node, int runners, const json_t *announcement);

@@ -29,7 +29,7 @@ struct group_runners {
     struct placer placer;
     json_t *abilities;
     struct service_state service;
-    char obstacle[CAUSE_MAX_BYTES + 1];
+    char obstacle[CONDITION_TEXT_MAX + 1];
 };
 
 struct runners {
@@ -88,13 +88,15 @@ static const char *cause_of(const struct agent_group *group)
                                                                 : "its agent is stopping";
 }
 
-// What the other members' verdicts need to know about this node's service.
-struct condition {
-    int lacks; // missing runners
-    int check; // the number of a required health check that fails; 0: none
-    bool is_failing, is_starting;
-    const char *stuck; // NULL: all resources can be stopped
-};
+static bool has_server(const struct agent_group *group)
+{
+    const struct runners *runners = group->agent->runners;
+    bool has_any = false;
+    for (int i = -1; (i = runner_table_next(&runners->table, group->settings->name, i)) >= 0;) {
+        has_any |= strcmp(runners->clients[i].name, "serve") == 0;
+    }
+    return has_any;
+}
 
 static struct condition condition_of(const struct agent_group *group)
 {
@@ -102,50 +104,39 @@ static struct condition condition_of(const struct agent_group *group)
     if (state == NULL) {
         return (struct condition){0};
     }
-    const struct service_state *service = &state->service;
     const struct placement *placement = &state->placer.placement;
     const struct health_check *check = agent_group_failing_check(group);
-    int64_t now_ns = clock_boottime_ns();
-    bool is_reported = service_state_is_reported(service, now_ns);
-    bool fails_again = placement->failures > 1 && now_ns < placement->backoff_end_ns;
-    bool is_declared =
-        raw_values_service_of(group->agent->settings->raw_values, group->settings->name) != NULL;
-    return (struct condition){
-        .lacks = service_state_lacks(service, placement->runners, is_declared),
-        .check = placement->runners > 0 && check != NULL && !check->is_optional
-                     ? group->failing_check
-                     : 0,
-        .is_failing = fails_again || service_state_has_not_recovered(service, now_ns),
-        .is_starting = group->is_steady && is_reported && !service->is_up,
-        .stuck = is_reported && service->stuck[0] != '\0' ? service->stuck : NULL};
-}
-
-// Returns a hash of the texts and the condition that are announced, or 0 if there are none.
-static uint64_t news_of(const struct agent_group *group)
-{
-    const struct condition condition = condition_of(group);
+    const struct raw_values *raw_values = group->agent->settings->raw_values;
     const char *cause = cause_of(group);
-    uint64_t numbers = (uint64_t)condition.lacks << 32 | (uint64_t)condition.check << 2 |
-                       (uint64_t)condition.is_failing << 1 | (uint64_t)condition.is_starting;
-    return (cause != NULL ? fnv1a_text(cause) : 0) +
-           (condition.stuck != NULL ? fnv1a_text(condition.stuck) : 0) + numbers;
+    const struct service_context context = {
+        .now_ns = clock_boottime_ns(),
+        .runners = placement->runners,
+        .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL,
+        .has_server = has_server(group),
+        .is_leader = group->is_steady,
+        .is_stopping = group->is_stopping && placement->runners > 0};
+    struct condition condition = service_state_condition(&state->service, &context);
+    condition.is_failing |= placement->failures > 1 && context.now_ns < placement->backoff_end_ns;
+    if (placement->runners > 0 && check != NULL && !check->is_optional) {
+        condition.check = group->failing_check;
+    }
+    snprintf(condition.obstacle, sizeof condition.obstacle, "%s", cause != NULL ? cause : "");
+    return condition;
 }
 
 // Returns a new object with the part of an announcement that the placers ignore.
 static json_t *describe(const struct agent_group *group)
 {
     const struct condition condition = condition_of(group);
-    return json_pack("{s:s*, s:o, s:o*, s:o*, s:o*, s:o*, s:s*}", "cause", cause_of(group), "names",
-                     names_of(group), "lacks",
-                     condition.lacks > 0 ? json_integer(condition.lacks) : NULL, "check",
-                     condition.check > 0 ? json_integer(condition.check) : NULL, "failing",
-                     condition.is_failing ? json_true() : NULL, "starting",
-                     condition.is_starting ? json_true() : NULL, "stuck", condition.stuck);
+    json_t *object = json_pack("{s:o}", "names", names_of(group));
+    condition_write(&condition, object);
+    return object;
 }
 
 // The result points to `leader`, which receives the leader's name.
 static struct group_view view_of(const struct agent_group *group, char leader[static 65])
 {
+    const struct condition condition = condition_of(group);
     struct actor_params params = {0};
     actor_params(group->actor, &params);
     if (actor_steady_leader(group->actor, leader, 65) <= 0) {
@@ -165,7 +156,7 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .retains_lease = group->retains_lease,
         .prefer = actor_config_prefer(group->settings->config),
         .leader = leader,
-        .cause = news_of(group)};
+        .cause = condition_hash(&condition)};
 }
 
 // --- Steps and their effects ---------------------------------------------------------------------
@@ -189,8 +180,7 @@ static void announce(const struct agent_group *group, const struct announcement 
     }
     memcpy(text, message_prefix, skip);
     while ((len = json_dumpb(message, text + skip, room, JSON_COMPACT)) > room &&
-           (json_array_remove(names, 0) == 0 || json_object_del(message, "cause") == 0 ||
-            json_object_del(message, "stuck") == 0)) {
+           (json_array_remove(names, 0) == 0 || condition_shorten(message))) {
     }
     if (len > 0 && len <= room) {
         actor_tell(group->actor, text, skip + len);
@@ -325,18 +315,18 @@ void runners_ask(struct agent_group *group, const char *node)
     notify(group, (struct placer_input){PLACER_ASK, .node = node});
 }
 
-bool runners_set_resources(struct agent_group *group, const json_t *resources)
+bool runners_set_resources(struct agent_group *group, const json_t *report)
 {
-    bool is_valid = service_state_report(&state_of(group)->service, resources, clock_boottime_ns());
+    bool has_key = raw_values_text(group->agent->settings->raw_values, "key-file") != NULL;
+    bool is_valid =
+        service_state_report(&state_of(group)->service, report, has_key, clock_boottime_ns());
     runners_reconsider(group);
     return is_valid;
 }
 
-json_t *runners_resources(const struct agent_group *group)
+const struct service_state *runners_service(const struct agent_group *group)
 {
-    const struct service_state *service = &state_of(group)->service;
-    return service_state_is_reported(service, clock_boottime_ns()) ? json_incref(service->resources)
-                                                                   : json_array();
+    return &state_of(group)->service;
 }
 
 void runners_reconsider(struct agent_group *group)

@@ -57,11 +57,10 @@ json_t *runners_of_all(const struct agent_group *group);
 // Asks `node`, or with "" every member, to announce its runners again.
 void runners_ask(struct agent_group *group, const char *node);
 
-// Records the state of this host's resources (doc/api.md). Returns false if the list is invalid.
-bool runners_set_resources(struct agent_group *group, const json_t *resources);
+// Records the state of this host's resources (doc/api.md). Returns false if the report is invalid.
+bool runners_set_resources(struct agent_group *group, const json_t *report);
 
-// Returns a reference to the current list, which the caller must not change.
-json_t *runners_resources(const struct agent_group *group);
+const struct service_state *runners_service(const struct agent_group *group);
 
 // Whether a hand-over to `node`, or with "" to any candidate, could stop a command that works here
 // and cannot start there.

@@ -1,19 +1,26 @@
 // SPDX-License-Identifier: MIT
 #include "service_state.h"
 
+#include "placement/runner_table.h"
+#include "util/hash.h"
 #include "util/time_units.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define REPORT_LIFE_NS (25 * NS_PER_S)
+#define REPORT_LIFE_NS (10 * NS_PER_S)
+#define LIST_LIFE_NS (25 * NS_PER_S) // of a report that has only the list of resources
 #define FAILURE_LIFE_NS (10 * NS_PER_MINUTE)
 
-enum { RESOURCES_MAX = 64, KIND_MAX_BYTES = 16, NAME_MAX_BYTES = 128 };
+enum { RESOURCES_MAX = 64, KIND_MAX_BYTES = 16, NAME_MAX_BYTES = 128, DIGEST_DIGITS = 8 };
 
 void service_state_free(struct service_state *state)
 {
     json_decref(state->resources);
+    json_decref(state->digests);
 }
 
 void service_state_add_runner(struct service_state *state)
@@ -37,49 +44,98 @@ void service_state_forget(struct service_state *state)
     state->failed = 0;
 }
 
-int service_state_lacks(const struct service_state *state, int runners, bool is_declared)
+// --- Reports -------------------------------------------------------------------------------------
+
+static const char *text_of(const json_t *object, const char *key)
 {
-    return state->failed > 0 ? state->failed : runners == 0 && (is_declared || state->had_runner);
+    return json_string_value(json_object_get(object, key));
 }
 
-static const char *text_of(const json_t *resource, const char *key)
+static bool has_text(const json_t *object, const char *key, const char *wanted)
 {
-    return json_string_value(json_object_get(resource, key));
+    return strcmp(text_of(object, key), wanted) == 0;
 }
 
-static bool is_valid(const json_t *resource)
+static int number_of(const json_t *object, const char *key, int limit)
 {
-    return json_object_size(resource) == 3 &&
-           abilities_is_text(json_object_get(resource, "kind"), KIND_MAX_BYTES) &&
-           abilities_is_text(json_object_get(resource, "name"), NAME_MAX_BYTES) &&
-           abilities_is_text(json_object_get(resource, "state"), KIND_MAX_BYTES);
+    json_int_t number = json_integer_value(json_object_get(object, key));
+    return number > 0 && number <= limit ? (int)number : 0;
 }
 
-bool service_state_report(struct service_state *state, const json_t *resources, int64_t now_ns)
+static void read_text(const json_t *object, const char *key, char text[CONDITION_TEXT_MAX + 1])
 {
-    const json_t *resource;
+    if (condition_is_text(json_object_get(object, key), CONDITION_TEXT_MAX)) {
+        snprintf(text, CONDITION_TEXT_MAX + 1, "%s", text_of(object, key));
+    }
+}
+
+static bool is_valid(const json_t *resources, const json_t *digests)
+{
+    const json_t *item;
     size_t i;
-    if (!json_is_array(resources) || json_array_size(resources) > RESOURCES_MAX) {
+    bool is_list = json_is_array(resources) && json_array_size(resources) <= RESOURCES_MAX &&
+                   json_array_size(digests) <= CONDITION_DIGESTS_MAX;
+    json_array_foreach(resources, i, item)
+    {
+        is_list &= json_object_size(item) == 3 &&
+                   condition_is_text(json_object_get(item, "kind"), KIND_MAX_BYTES) &&
+                   condition_is_text(json_object_get(item, "name"), NAME_MAX_BYTES) &&
+                   condition_is_text(json_object_get(item, "state"), KIND_MAX_BYTES);
+    }
+    json_array_foreach(digests, i, item)
+    {
+        is_list &= condition_is_text(json_object_get(item, "name"), CONDITION_TEXT_MAX);
+    }
+    return is_list;
+}
+
+// Resources start from the first and stop from the last, so the service waits for the last one that
+// is stopping, or else for the first that does not run.
+static void note_resource(struct service_state *state, const json_t *resource)
+{
+    struct condition *reported = &state->reported;
+    const char *kind = text_of(resource, "kind"), *name = text_of(resource, "name");
+    bool is_running = has_text(resource, "state", "running");
+    bool is_stuck = has_text(resource, "state", "stuck");
+    if (is_stuck) {
+        snprintf(reported->stuck, sizeof reported->stuck, "%s %s", kind, name);
+    }
+    if (is_stuck || has_text(resource, "state", "stopping") || (state->is_up && !is_running)) {
+        snprintf(reported->pending, sizeof reported->pending, "%s %s is %s", kind, name,
+                 text_of(resource, "state"));
+    }
+    state->is_up &= is_running;
+    state->may_outlive |=
+        strcmp(kind, "vip") != 0 && strcmp(kind, "exec") != 0 && strcmp(kind, "check") != 0;
+}
+
+bool service_state_report(struct service_state *state, const json_t *report, bool has_key,
+                          int64_t now_ns)
+{
+    const json_t *resources = json_is_array(report) ? report : json_object_get(report, "resources");
+    bool may_compare = has_key || !json_is_true(json_object_get(report, "secret"));
+    const json_t *digests = may_compare ? json_object_get(report, "digests") : NULL, *item;
+    size_t i;
+    if (!is_valid(resources, digests)) {
         return false;
     }
-    json_array_foreach(resources, i, resource)
-    {
-        if (!is_valid(resource)) {
-            return false;
-        }
-    }
-    json_decref(state->resources);
+    service_state_free(state);
     state->resources = json_array_size(resources) > 0 ? json_deep_copy(resources) : NULL;
-    state->reported_ns = now_ns;
+    state->digests = json_deep_copy(digests);
+    state->expires_ns = now_ns + (resources == report ? LIST_LIFE_NS : REPORT_LIFE_NS);
+    state->generation = json_integer_value(json_object_get(report, "generation"));
     state->is_up = state->resources != NULL;
-    state->stuck[0] = '\0';
-    json_array_foreach(resources, i, resource)
+    state->may_outlive = false;
+    state->reported = (struct condition){.tests = number_of(report, "tests", INT32_MAX),
+                                         .digest_count = (int)json_array_size(digests)};
+    read_text(report, "unready", state->reported.unready);
+    json_array_foreach(digests, i, item)
     {
-        state->is_up &= strcmp(text_of(resource, "state"), "running") == 0;
-        if (strcmp(text_of(resource, "state"), "stuck") == 0) {
-            snprintf(state->stuck, sizeof state->stuck, "%s %s", text_of(resource, "kind"),
-                     text_of(resource, "name"));
-        }
+        state->reported.digests[i] = (uint32_t)json_integer_value(json_object_get(item, "digest"));
+    }
+    json_array_foreach(resources, i, item)
+    {
+        note_resource(state, item);
     }
     // A report that was under way when the service failed proves nothing.
     if (state->is_up && state->failed == 0) {
@@ -90,11 +146,124 @@ bool service_state_report(struct service_state *state, const json_t *resources, 
 
 bool service_state_is_reported(const struct service_state *state, int64_t now_ns)
 {
-    return state->resources != NULL && now_ns - state->reported_ns < REPORT_LIFE_NS;
+    return state->resources != NULL && now_ns < state->expires_ns;
 }
 
-bool service_state_has_not_recovered(const struct service_state *state, int64_t now_ns)
+const char *service_state_digest_name(const struct service_state *state, int index)
 {
-    return state->failed_ns != 0 && now_ns - state->failed_ns < FAILURE_LIFE_NS &&
-           service_state_is_reported(state, now_ns) && !state->is_up;
+    return text_of(json_array_get(state->digests, (size_t)index), "name");
+}
+
+struct condition service_state_condition(const struct service_state *state,
+                                         const struct service_context *context)
+{
+    bool is_reported = service_state_is_reported(state, context->now_ns);
+    bool is_down = is_reported && !state->is_up;
+    bool has_role = context->is_leader || context->is_stopping;
+    bool is_expected = context->is_declared || state->had_runner;
+    struct condition condition = is_reported ? state->reported : (struct condition){0};
+    condition.lacks = state->failed > 0 ? state->failed : context->runners == 0 && is_expected;
+    condition.is_starting = is_down && context->is_leader;
+    condition.is_failing =
+        is_down && state->failed_ns != 0 && context->now_ns - state->failed_ns < FAILURE_LIFE_NS;
+    if (!has_role) {
+        condition.pending[0] = '\0';
+    }
+    if (!is_reported && state->resources != NULL && context->has_server) {
+        snprintf(has_role ? condition.pending : condition.unready, CONDITION_TEXT_MAX,
+                 "`actorctl serve` does not respond");
+    } else if (context->is_stopping && condition.pending[0] == '\0') {
+        snprintf(condition.pending, CONDITION_TEXT_MAX, "a command or hook is stopping");
+    }
+    return condition;
+}
+
+// --- Conditions in announcements -----------------------------------------------------------------
+
+bool condition_is_text(const json_t *text, size_t max_bytes)
+{
+    const unsigned char *bytes = (const unsigned char *)json_string_value(text);
+    size_t len = json_string_length(text);
+    for (size_t i = 0; i < len; i++) {
+        bool is_c1 = bytes[i] == 0xc2 && bytes[i + 1] < 0xa0;
+        if (bytes[i] < ' ' || bytes[i] == 0x7f || is_c1) {
+            return false;
+        }
+    }
+    return len > 0 && len <= max_bytes;
+}
+
+void condition_write(const struct condition *condition, json_t *object)
+{
+    char digests[CONDITION_DIGESTS_MAX * DIGEST_DIGITS + 1] = "";
+    for (int i = 0; i < condition->digest_count; i++) {
+        snprintf(digests + i * DIGEST_DIGITS, DIGEST_DIGITS + 1, "%08" PRIx32,
+                 condition->digests[i]);
+    }
+    json_t *value,
+        *all = json_pack("{s:i, s:i, s:i, s:b, s:b, s:b, s:s, s:s, s:s, s:s, s:s}", "lacks",
+                         condition->lacks, "check", condition->check, "tests", condition->tests,
+                         "failing", condition->is_failing, "starting", condition->is_starting,
+                         "disabled", condition->is_disabled, "cause", condition->obstacle, "stuck",
+                         condition->stuck, "pending", condition->pending, "unready",
+                         condition->unready, "digests", digests);
+    const char *key;
+    json_object_foreach(all, key, value)
+    {
+        if (json_is_true(value) || json_integer_value(value) > 0 || json_string_length(value) > 0) {
+            json_object_set(object, key, value);
+        }
+    }
+    json_decref(all);
+}
+
+struct condition condition_read(const json_t *object)
+{
+    size_t count = json_string_length(json_object_get(object, "digests")) / DIGEST_DIGITS;
+    struct condition condition = {.lacks = number_of(object, "lacks", RUNNERS_MAX),
+                                  .check = number_of(object, "check", RUNNERS_MAX),
+                                  .tests = number_of(object, "tests", INT32_MAX),
+                                  .is_failing = json_is_true(json_object_get(object, "failing")),
+                                  .is_starting = json_is_true(json_object_get(object, "starting")),
+                                  .is_disabled = json_is_true(json_object_get(object, "disabled")),
+                                  .digest_count = (int)MIN(count, CONDITION_DIGESTS_MAX)};
+    read_text(object, "cause", condition.obstacle);
+    read_text(object, "stuck", condition.stuck);
+    read_text(object, "pending", condition.pending);
+    read_text(object, "unready", condition.unready);
+    for (int i = 0; i < condition.digest_count; i++) {
+        char digits[DIGEST_DIGITS + 1] = "";
+        memcpy(digits, text_of(object, "digests") + i * DIGEST_DIGITS, DIGEST_DIGITS);
+        condition.digests[i] = (uint32_t)strtoul(digits, NULL, 16);
+    }
+    return condition;
+}
+
+// A text is replaced and not removed, because its presence is a fact.
+bool condition_shorten(json_t *object)
+{
+    static const char *const keys[] = {"cause", "pending", "unready", "stuck"};
+    static const char ellipsis[] = "...";
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (json_string_length(json_object_get(object, keys[i])) >= sizeof ellipsis) {
+            return json_object_set_new(object, keys[i], json_string(ellipsis)) == 0;
+        }
+    }
+    return json_object_del(object, "digests") == 0;
+}
+
+uint64_t condition_hash(const struct condition *condition)
+{
+    const int numbers[] = {condition->lacks,      condition->check,       condition->tests,
+                           condition->is_failing, condition->is_starting, condition->is_disabled};
+    const char *const texts[] = {condition->obstacle, condition->stuck, condition->pending,
+                                 condition->unready};
+    uint64_t hash = 0; // both functions keep it 0 for an input of 0
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        hash = murmur_mix(hash + (uint64_t)numbers[i]);
+    }
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        hash = fnv1a(hash, texts[i], strlen(texts[i]) + 1);
+    }
+    return fnv1a(hash, condition->digests, (size_t)condition->digest_count * sizeof(uint32_t));
 }

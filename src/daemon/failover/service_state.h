@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: MIT
 // What this host knows about its own service beyond the placer's needs: which runners are missing,
-// and the state of the resources that `actorctl serve` reports. Reads no clock.
+// and what `actorctl serve` reports. Reads no clock.
 #ifndef DAEMON_FAILOVER_SERVICE_STATE_H
 #define DAEMON_FAILOVER_SERVICE_STATE_H
 
-#include "abilities.h"
-#include "placement/runner_table.h"
+#include "placement/condition.h"
+
+#include <jansson.h>
 
 // Zero-initialize before use.
 struct service_state {
     bool had_runner;   // and its command has not finished
     int failed;        // runners that have failed, and have not been replaced
     int64_t failed_ns; // when the last one failed; 0: never, or the service has run since
-    json_t *resources; // the last report; NULL: none
-    int64_t reported_ns;
-    bool is_up;                      // all reported resources run
-    char stuck[CAUSE_MAX_BYTES + 1]; // a resource that cannot be stopped; "": none
+    // From the last report:
+    json_t *resources, *digests; // NULL: none
+    int64_t expires_ns;
+    int64_t generation; // changes when `actorctl serve` restarts or reloads
+    bool is_up;         // all resources run
+    bool may_outlive;   // a resource would stay active although all processes of `serve` froze
+    struct condition reported;
 };
 
 void service_state_free(struct service_state *state);
@@ -26,16 +30,45 @@ void service_state_end_runner(struct service_state *state, bool has_failed, int6
 // Stops expecting the runners that are gone.
 void service_state_forget(struct service_state *state);
 
-// Returns how many runners this host lacks, given how many it has.
-int service_state_lacks(const struct service_state *state, int runners, bool is_declared);
-
-// Stores a report of the resources. Returns false if it is invalid.
-bool service_state_report(struct service_state *state, const json_t *resources, int64_t now_ns);
+// Stores a report (PROTOCOL.md, "The runner interface"). Returns false if it is invalid. Without
+// `has_key`, ignores digests that would allow guessing a secret.
+bool service_state_report(struct service_state *state, const json_t *report, bool has_key,
+                          int64_t now_ns);
 
 // Whether there is a report that `actorctl serve` has repeated in time.
 bool service_state_is_reported(const struct service_state *state, int64_t now_ns);
 
-// Whether the service has failed here lately, and has not come up since.
-bool service_state_has_not_recovered(const struct service_state *state, int64_t now_ns);
+// Returns the name of the resource or file that has the condition's digest of this index.
+const char *service_state_digest_name(const struct service_state *state, int index);
+
+struct service_context {
+    int64_t now_ns;
+    int runners;
+    bool is_declared; // the configuration has a `service` section
+    bool has_server;  // one of the runners is `actorctl serve`
+    bool is_leader;
+    bool is_stopping; // the lease is retained while the service stops
+};
+
+// Returns this host's condition, except for `check`, `is_disabled` and `obstacle`.
+struct condition service_state_condition(const struct service_state *state,
+                                         const struct service_context *context);
+
+// --- Conditions in announcements ---
+
+// Whether `text` is a string of 1 to `max_bytes` bytes without control characters.
+bool condition_is_text(const json_t *text, size_t max_bytes);
+
+// Adds the keys that apply to `object`.
+void condition_write(const struct condition *condition, json_t *object);
+
+// Ignores invalid keys.
+struct condition condition_read(const json_t *object);
+
+// Omits the least important part of a written condition. Returns false if none is left.
+bool condition_shorten(json_t *object);
+
+// Returns 0 if there is nothing to announce.
+uint64_t condition_hash(const struct condition *condition);
 
 #endif

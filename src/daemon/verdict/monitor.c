@@ -4,6 +4,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
+#include "daemon/failover/service_state.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
 #include "verdict_facts.h"
@@ -59,7 +60,7 @@ bool monitor_has_cause(const struct agent_group *group, enum cause cause)
 
 static const char *sentence_of(const struct agent_group *group, enum cause cause)
 {
-    return watched_of(group) != NULL ? watched_of(group)->verdict.causes.sentences[cause]
+    return watched_of(group) != NULL ? verdict_sentence(&watched_of(group)->verdict, cause)
                                      : drained_sentence;
 }
 
@@ -100,8 +101,10 @@ static json_t *hosts_json(const struct facts *facts, const struct service_facts 
     char reason[SENTENCE_BYTES];
     for (int i = 0; i < facts->host_count; i++) {
         bool is_able = verdict_is_able(service, &facts->hosts[i], reason);
-        json_array_append_new(hosts, json_pack("{s:s, s:b, s:s?}", "name", facts->hosts[i].name,
-                                               "able", is_able, "reason", is_able ? NULL : reason));
+        json_array_append_new(hosts,
+                              json_pack("{s:s, s:b, s:s?, s:b}", "name", facts->hosts[i].name,
+                                        "able", is_able, "reason", is_able ? NULL : reason,
+                                        "compared", verdict_is_compared(facts, &facts->hosts[i])));
     }
     return hosts;
 }
@@ -112,13 +115,16 @@ static json_t *service_json(const struct agent_group *group, const struct servic
     if (service->runners == 0) {
         return json_null();
     }
+    const struct service_state *own = runners_service(group);
     const char *node = service->is_running ? service->leader->name : NULL;
     json_t *names =
         node != NULL ? json_object_get(json_object_get(abilities, node), "names") : NULL;
     return json_pack("{s:s?, s:b, s:o, s:o}", "node", node, "starting",
-                     node != NULL && service->leader->is_starting, "runners",
+                     node != NULL && service->leader->condition.is_starting, "runners",
                      names != NULL ? json_incref(names) : json_array(), "resources",
-                     runners_resources(group));
+                     service_state_is_reported(own, clock_boottime_ns())
+                         ? json_incref(own->resources)
+                         : json_array());
 }
 
 void monitor_describe(const struct agent_group *group, json_t *state)
@@ -217,15 +223,13 @@ static void assess(struct monitor *monitor, struct agent_group *group)
 {
     struct watched *watched = watched_of(group);
     const struct facts *facts = &monitor->collected.facts;
-    struct verdict_timing timing = timing_of(group);
+    const struct verdict_timing timing = timing_of(group);
     struct causes causes;
     recollection_update(&watched->past, group, timing.now_ns);
     facts_collect(&monitor->collected, group, &watched->past, &monitor->findings);
     verdict_assess(facts, &causes);
     verdict_summarize(facts, watched->summary);
-    const struct service_facts service = verdict_service(facts);
-    watched->past.has_service = service.runners > 0;
-    timing.is_starting = service.is_running && service.leader->is_starting;
+    watched->past.has_service = verdict_service(facts).runners > 0;
     const struct verdict_changes changes = verdict_update(&watched->verdict, &causes, &timing);
     ask_for_runners(group, facts, timing.now_ns);
     facts_release(&monitor->collected);

@@ -14,6 +14,8 @@
 #define END_NS (2 * NS_PER_S)
 // A restarted voter takes about 12 s to restore the redundancy, which is this much above the delay.
 #define REDUNDANCY_NS (8 * NS_PER_S)
+// Time for an operator to make the same change on every host.
+#define EDITING_NS (30 * NS_PER_S)
 // After a longer pause between updates the process has stalled, and its facts are out of date.
 #define STALL_NS (2 * NS_PER_MS * VERDICT_IDLE_MS)
 
@@ -74,6 +76,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_NO_STANDBY] = {"no-standby", LEVEL_DEGRADED, false,
                           "repair the standby or start one, and compare its group, prefix and "
                           "transport; after removing a host for good, run `actorctl reload`"},
+    [CAUSE_HOSTS_DIFFER] = {"hosts-differ", LEVEL_DEGRADED, false,
+                            "make the hosts equal and run `actorctl reload`, or set "
+                            "`compare-hosts = false` if they differ on purpose"},
     [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
                               "bring the missing voters back, or add voters until there are three"},
     [CAUSE_VOTING_REDUCED] = {"voting-reduced", LEVEL_DEGRADED, false,
@@ -138,6 +143,9 @@ static int64_t delay_of(const struct verdict *verdict, enum cause cause,
     if (cause == CAUSE_VOTING_REDUCED) {
         return timing->delay_ns + REDUNDANCY_NS;
     }
+    if (cause == CAUSE_HOSTS_DIFFER) {
+        return EDITING_NS;
+    }
     return kinds[cause].is_proven                           ? 0
            : cause == CAUSE_NO_LEADER && !verdict->is_known ? timing->election_ns
                                                             : timing->delay_ns;
@@ -181,16 +189,31 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
         if (holds && is_due(state, causes->sentences[i], changes.begins[i], now_ns)) {
             changes.is_any |= strcmp(verdict->causes.sentences[i], causes->sentences[i]) != 0;
             memcpy(verdict->causes.sentences[i], causes->sentences[i], SENTENCE_BYTES);
+            if (i == CAUSE_SERVICE_DOWN) {
+                verdict->causes.is_in_transition = causes->is_in_transition;
+            }
         }
         changes.is_any |= changes.begins[i] || changes.ends[i];
-        holds_any |= holds;
+        holds_any |= holds && i != CAUSE_HOSTS_DIFFER; // its allowance postpones no first `ok`
         counts_any |= state->counts;
     }
-    if (!verdict->is_known && (counts_any || (!holds_any && !timing->is_starting))) {
+    if (!verdict->is_known && (counts_any || !holds_any)) {
         verdict->is_known = changes.is_any = true;
     }
     verdict->updated_ns = now_ns;
+    verdict->timed[0] = '\0';
+    if (verdict->states[CAUSE_SERVICE_DOWN].counts && verdict->causes.is_in_transition) {
+        sentence_add(verdict->timed, "", "%s (%d s so far)",
+                     verdict->causes.sentences[CAUSE_SERVICE_DOWN],
+                     (int)((now_ns - verdict->states[CAUSE_SERVICE_DOWN].since_ns) / NS_PER_S));
+    }
     return changes;
+}
+
+const char *verdict_sentence(const struct verdict *verdict, enum cause cause)
+{
+    bool is_timed = cause == CAUSE_SERVICE_DOWN && verdict->timed[0] != '\0';
+    return is_timed ? verdict->timed : verdict->causes.sentences[cause];
 }
 
 bool verdict_is_changing(const struct verdict *verdict)

@@ -36,6 +36,7 @@ enum cause {
     CAUSE_CHECK_FAILING,
     CAUSE_HOST_UNABLE,
     CAUSE_NO_STANDBY,
+    CAUSE_HOSTS_DIFFER,
     CAUSE_NO_SPARE_VOTER,
     CAUSE_VOTING_REDUCED,
     CAUSE_LINK_LOST,
@@ -59,6 +60,7 @@ enum { SENTENCE_BYTES = 400 };
 // The causes that hold at one moment. Zero-initialize before use.
 struct causes {
     char sentences[CAUSE_COUNT][SENTENCE_BYTES]; // "": the cause does not hold
+    bool is_in_transition; // the service is down because its leader starts, stops or doubts it
 };
 
 // Adds text to a sentence, after `separator` unless it is the first. Control characters and invalid
@@ -82,13 +84,13 @@ struct verdict {
         bool counts;
     } states[CAUSE_COUNT];
     struct causes causes; // the sentences of those that count; one that has ended keeps its last
+    char timed[SENTENCE_BYTES]; // that of a transition, with its time so far
 };
 
 struct verdict_timing {
     int64_t now_ns;
     int64_t delay_ns;    // longer than a hand-over, a failover and a restart
     int64_t election_ns; // replaces `delay_ns` for the first leader after this node has joined
-    bool is_starting;    // the service is not up yet, which postpones the first `ok`
 };
 
 struct verdict_changes {
@@ -105,5 +107,8 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
 bool verdict_is_changing(const struct verdict *verdict);
 
 enum level verdict_level(const struct verdict *verdict);
+
+// Returns the sentence of a cause that counts.
+const char *verdict_sentence(const struct verdict *verdict, enum cause cause);
 
 #endif

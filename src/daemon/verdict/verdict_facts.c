@@ -6,6 +6,7 @@
 #include "daemon/directory/directory.h"
 #include "daemon/failover/abilities.h"
 #include "daemon/failover/runners.h"
+#include "daemon/failover/service_state.h"
 #include "daemon/shards/shard_holder.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
@@ -14,16 +15,10 @@
 
 #include <jansson.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-enum { STRICT_STATUS_BYTES = 65536, VALUE_BYTES = 8 };
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    return json_string_value(json_object_get(object, key));
-}
+enum { VALUE_BYTES = 8 };
 
 static int number_of(const json_t *object, const char *key)
 {
@@ -136,28 +131,22 @@ static void collect_links(struct collected_facts *collected, const struct agent_
     }
 }
 
-// The library's names for the reasons are stable.
 static void collect_drops(struct facts *facts, const struct recollection *past)
 {
-    static const char *const key_texts[][2] = {
-        {"sealed, and this node has no key", "they are encrypted, and this node has no key"},
-        {"not sealed, and this group has a key", "their sender has no key, and this node has one"},
-        {"sealed with another key, or changed on its way", "they are encrypted with another key"},
+    static const char *const key_texts[DROP_REASONS_MAX] = {
+        [ACTOR_DROP_ENCRYPTED] = "they are encrypted, and this node has no key",
+        [ACTOR_DROP_UNENCRYPTED] = "their sender has no key, and this node has one",
+        [ACTOR_DROP_OTHER_KEY] = "they are encrypted with another key",
     };
     for (unsigned i = 0; i < MIN(actor_drop_reasons(), DROP_REASONS_MAX); i++) {
         if (!recurrence_persists(&past->drops[i].recurrence, clock_boottime_ns(),
                                  facts->quiet_ns)) {
             continue;
         }
-        const char *reason = actor_drop_reason(i);
-        enum cause cause = CAUSE_MESSAGES_REJECTED;
-        for (size_t k = 0; k < sizeof key_texts / sizeof *key_texts; k++) {
-            if (strcmp(reason, key_texts[k][0]) == 0) {
-                cause = CAUSE_KEY_MISMATCH;
-                reason = key_texts[k][1];
-            }
-        }
-        causes_add(&facts->reported, cause, "messages for this group are rejected: %s", reason);
+        bool is_key = key_texts[i] != NULL;
+        causes_add(&facts->reported, is_key ? CAUSE_KEY_MISMATCH : CAUSE_MESSAGES_REJECTED,
+                   "messages for this group are rejected: %s",
+                   is_key ? key_texts[i] : actor_drop_reason(i));
     }
 }
 
@@ -246,35 +235,16 @@ static void collect_absent(struct facts *facts, const struct recollection *past)
     }
 }
 
-static json_t *strict_status(const struct agent_group *group)
-{
-    char *text = group->strict != NULL ? malloc(STRICT_STATUS_BYTES) : NULL;
-    bool is_known =
-        text != NULL && actor_strict_status(group->strict, text, STRICT_STATUS_BYTES) > 0;
-    json_t *status = is_known ? json_loads(text, 0, NULL) : NULL;
-    free(text);
-    return status;
-}
-
 // In a strict group, the cluster's own list says who is a member and who is present.
-static void collect_cluster(struct facts *facts, const json_t *status)
+static void add_member(void *context, const struct actor_strict_member *member)
 {
-    const json_t *member;
-    size_t i;
-    facts->waits_for = text_of(status, "waits_for");
-    json_array_foreach(json_object_get(status, "members"), i, member)
-    {
-        const char *name = text_of(member, "name");
-        struct host_facts *host = name != NULL ? host_of(facts, name, true) : NULL;
-        bool votes = strcmp(text_of(member, "role"), "voter") == 0;
-        bool is_here = json_is_true(json_object_get(member, "here"));
-        facts->voters += votes;
-        facts->reachable_voters +=
-            votes && is_here && !json_is_true(json_object_get(member, "catching_up"));
-        if (host != NULL) {
-            host->presence = is_here ? HOST_PRESENT : HOST_SILENT;
-            host->is_observer |= !votes;
-        }
+    struct facts *facts = context;
+    struct host_facts *host = host_of(facts, member->name, true);
+    facts->voters += member->is_voter;
+    facts->reachable_voters += member->is_voter && member->is_reachable && !member->is_catching_up;
+    if (host != NULL) {
+        host->presence = member->is_reachable ? HOST_PRESENT : HOST_SILENT;
+        host->is_observer |= !member->is_voter;
     }
 }
 
@@ -286,14 +256,10 @@ static void collect_runners(struct facts *facts, const json_t *abilities)
         host->has_announced = entry != NULL;
         host->is_unknown = entry == NULL && json_object_size(abilities) > ABILITIES_MAX;
         host->runners = number_of(entry, "runners");
-        host->lacks = number_of(entry, "lacks");
-        host->failing_check = number_of(entry, "check");
-        host->is_failing = json_is_true(json_object_get(entry, "failing"));
-        host->is_starting = json_is_true(json_object_get(entry, "starting"));
-        host->obstacle = text_of(entry, "cause");
-        host->stuck = text_of(entry, "stuck");
+        host->condition = condition_read(entry);
         host->missing = abilities_first_missing(entry, json_object_get(leader, "names"));
-        host->wants_service |= host->runners > 0 || host->lacks > 0 || host->obstacle != NULL;
+        host->wants_service |=
+            host->runners > 0 || host->condition.lacks > 0 || host->condition.obstacle[0] != '\0';
     }
 }
 
@@ -351,10 +317,10 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_voting(facts, group);
     collect_others(facts, group);
     collect_shards(facts, group);
-    collected->strict = strict_status(group);
-    if (group->settings->is_strict) {
-        collect_cluster(facts, collected->strict);
-    } else {
+    if (group->strict != NULL) {
+        actor_strict_members(group->strict, add_member, facts, facts->waits_for,
+                             sizeof facts->waits_for);
+    } else if (!group->settings->is_strict) {
         collect_absent(facts, past);
     }
     if (facts->leader != NULL) {
@@ -362,10 +328,12 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     }
     collected->abilities = runners_of_all(group);
     collect_runners(facts, collected->abilities);
+    for (int i = 0; i < facts->hosts[0].condition.digest_count; i++) {
+        facts->compared[i] = service_state_digest_name(runners_service(group), i);
+    }
 }
 
 void facts_release(struct collected_facts *collected)
 {
     json_decref(collected->abilities);
-    json_decref(collected->strict);
 }

@@ -42,7 +42,7 @@ void facts_diagnose(struct actor_link *link, struct link_findings *findings);
 // The facts of one group, with the memory that they point to.
 struct collected_facts {
     struct facts facts;
-    struct json_t *abilities, *strict;
+    struct json_t *abilities;
     int64_t received_ns[FACTS_LINKS_MAX];
     struct host_facts hosts[HOSTS_MAX];
 };

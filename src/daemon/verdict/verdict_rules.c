@@ -33,24 +33,24 @@ struct service_facts verdict_service(const struct facts *facts)
     FOR_HOSTS(host, facts)
     {
         if (host->wants_service) {
-            service.runners = MAX(service.runners, MAX(host->runners + host->lacks, 1));
+            service.runners = MAX(service.runners, MAX(host->runners + host->condition.lacks, 1));
         }
         if (facts->leader != NULL && strcmp(host->name, facts->leader) == 0) {
             service.leader = host;
         }
     }
     const struct host_facts *leader = service.leader;
-    service.is_running = service.runners > 0 && leader != NULL && !leader->is_failing &&
+    service.is_running = service.runners > 0 && leader != NULL && !leader->condition.is_failing &&
                          (leader->is_unknown || leader->runners >= service.runners);
     return service;
 }
 
 static void explain_runners(const struct host_facts *host, char reason[SENTENCE_BYTES])
 {
-    if (host->failing_check > 0) {
-        sentence_add(reason, "", "health check number %d fails", host->failing_check);
-    } else if (host->obstacle != NULL) {
-        sentence_add(reason, "", "%s", host->obstacle);
+    if (host->condition.check > 0) {
+        sentence_add(reason, "", "health check number %d fails", host->condition.check);
+    } else if (host->condition.obstacle[0] != '\0') {
+        sentence_add(reason, "", "%s", host->condition.obstacle);
     } else if (host->missing != NULL) {
         sentence_add(reason, "", "the runner `%s` is missing", host->missing);
     } else {
@@ -76,7 +76,7 @@ bool verdict_is_able(const struct service_facts *service, const struct host_fact
         sentence_add(reason, "", "%s", absences[host->presence]);
     } else if (host->is_observer) {
         sentence_add(reason, "", "it is configured not to lead");
-    } else if (lacks_runners || host->failing_check > 0 || host->obstacle != NULL) {
+    } else if (lacks_runners || host->condition.check > 0 || host->condition.obstacle[0] != '\0') {
         explain_runners(host, reason);
     } else if (host->is_unready) {
         sentence_add(reason, "", "it is disabled, unhealthy or not ready");
@@ -86,23 +86,38 @@ bool verdict_is_able(const struct service_facts *service, const struct host_fact
     return reason[0] == '\0';
 }
 
+// Release 0.4.0 announces only `is_starting`.
+static bool is_in_transition(const struct host_facts *leader)
+{
+    return leader->condition.pending[0] != '\0' || leader->condition.is_starting;
+}
+
 static void assess_service(const struct facts *facts, const struct service_facts *service,
                            struct causes *causes)
 {
     const struct host_facts *leader = service->leader;
     char reason[SENTENCE_BYTES] = "";
-    if (service->runners == 0 || service->is_running) {
+    if (service->runners == 0 || (facts->leader != NULL && leader == NULL)) {
         return;
     }
-    if (facts->leader == NULL && may_be_outvoted(facts)) {
-        causes_add(causes, CAUSE_SERVICE_DOWN,
-                   "the service runs on no reachable host, but a silent voter may run it");
-    } else if (facts->leader == NULL) {
-        causes_add(causes, CAUSE_SERVICE_DOWN, "the service runs nowhere, because no host leads");
-    } else if (leader != NULL && leader->is_failing) {
+    if (leader == NULL) {
+        causes_add(causes, CAUSE_SERVICE_DOWN, "%s",
+                   may_be_outvoted(facts)
+                       ? "the service runs on no reachable host, but a silent voter may run it"
+                       : "the service runs nowhere, because no host leads");
+        return;
+    }
+    const struct condition *condition = &leader->condition;
+    if (condition->is_failing) {
         causes_add(causes, CAUSE_SERVICE_DOWN,
                    "the service keeps failing, and no host is known to do better");
-    } else if (leader != NULL) {
+    }
+    causes->is_in_transition = is_in_transition(leader);
+    if (causes->is_in_transition) {
+        causes_add(causes, CAUSE_SERVICE_DOWN, "the service is not up on %s, where %s",
+                   leader->name,
+                   condition->pending[0] != '\0' ? condition->pending : "a resource does not run");
+    } else if (!service->is_running && !condition->is_failing) {
         explain_runners(leader, reason);
         causes_add(causes, CAUSE_SERVICE_DOWN, "%sthe service runs nowhere; on the leader %s, %s",
                    leader->runners > 0 ? "a part of " : "", leader->name, reason);
@@ -162,7 +177,7 @@ static void assess_leader(const struct facts *facts, const struct service_facts 
     }
     causes_add(causes, CAUSE_NO_LEADER, "the group has no steady leader%s",
                may_be_outvoted(facts) ? " that this host reaches" : "");
-    if (facts->waits_for != NULL) {
+    if (facts->waits_for[0] != '\0') {
         causes_add(causes, CAUSE_NO_LEADER, "%s", facts->waits_for);
     } else if (list_obstacles(facts, &election, list) == 0) {
         causes_add(causes, CAUSE_NO_LEADER, "no member can lead: %s", list);
@@ -190,15 +205,62 @@ static void assess_standbys(const struct facts *facts, const struct service_fact
     }
 }
 
+// --- Differences ---------------------------------------------------------------------------------
+
+bool verdict_is_compared(const struct facts *facts, const struct host_facts *host)
+{
+    return facts->hosts[0].condition.digest_count > 0 && host->condition.digest_count > 0;
+}
+
+static bool has_digest(const struct condition *condition, uint32_t digest)
+{
+    bool has = false;
+    for (int i = 0; i < condition->digest_count; i++) {
+        has |= condition->digests[i] == digest;
+    }
+    return has;
+}
+
+// Only digests travel, so each host names the differences in terms of its own service.
+static void assess_differences(const struct facts *facts, struct causes *causes)
+{
+    const struct condition *own = &facts->hosts[0].condition;
+    for (int i = 0; i < own->digest_count; i++) {
+        if (own->digests[i] == 0) {
+            causes_add(causes, CAUSE_HOSTS_DIFFER, "this host cannot compare %s",
+                       facts->compared[i]);
+        }
+    }
+    FOR_HOSTS(host, facts)
+    {
+        char list[SENTENCE_BYTES] = "";
+        if (host->presence != HOST_PRESENT || !verdict_is_compared(facts, host)) {
+            continue;
+        }
+        for (int i = 0; i < own->digest_count; i++) {
+            if (own->digests[i] != 0 && !has_digest(&host->condition, own->digests[i])) {
+                sentence_add(list, ", ", "%s", facts->compared[i]);
+            }
+        }
+        if (host->condition.digest_count > own->digest_count) {
+            sentence_add(list, ", ", "a resource or file that this host lacks");
+        }
+        if (list[0] != '\0') {
+            causes_add(causes, CAUSE_HOSTS_DIFFER, "%s differs from %s in %s", host->name,
+                       facts->hosts[0].name, list);
+        }
+    }
+}
+
 // --- Members and links ---------------------------------------------------------------------------
 
 static void assess_hosts(const struct facts *facts, struct causes *causes)
 {
     FOR_HOSTS(host, facts)
     {
-        if (host->stuck != NULL) {
-            causes_add(causes, CAUSE_SERVICE_STUCK, "%s cannot be stopped on %s", host->stuck,
-                       host->name);
+        if (host->condition.stuck[0] != '\0') {
+            causes_add(causes, CAUSE_SERVICE_STUCK, "%s cannot be stopped on %s",
+                       host->condition.stuck, host->name);
         }
         if (host->presence == HOST_SILENT) {
             causes_add(causes, CAUSE_MEMBER_SILENT, "the member %s is silent", host->name);
@@ -271,6 +333,7 @@ void verdict_assess(const struct facts *facts, struct causes *causes)
     assess_service(facts, &service, causes);
     assess_shards(facts, causes);
     assess_standbys(facts, &service, causes);
+    assess_differences(facts, causes);
     assess_voters(facts, causes);
 }
 
@@ -286,7 +349,7 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
                          : "no steady leader is known at the moment");
         return;
     }
-    bool is_up = service.is_running && !service.leader->is_starting;
+    bool is_up = service.is_running && !is_in_transition(service.leader);
     int able = list_obstacles(facts, &service, list);
     sentence_add(sentence, "", "%s %s",
                  service.runners == 0 ? "the steady leader is"
@@ -300,5 +363,12 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
                      able > 1 ? "standbys" : "standby");
     } else if (facts->host_count == 1) {
         sentence_add(sentence, "; ", "it is the only member");
+    }
+    FOR_HOSTS(host, facts)
+    {
+        if (facts->hosts[0].condition.digest_count > 0 && host->runners > 0 &&
+            !verdict_is_compared(facts, host)) {
+            sentence_add(sentence, "; ", "%s is not compared", host->name);
+        }
     }
 }

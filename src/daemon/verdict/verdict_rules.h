@@ -3,6 +3,7 @@
 #ifndef DAEMON_VERDICT_VERDICT_RULES_H
 #define DAEMON_VERDICT_VERDICT_RULES_H
 
+#include "placement/condition.h"
 #include "verdict.h"
 
 enum host_presence {
@@ -17,19 +18,15 @@ enum host_presence {
 struct host_facts {
     char name[65];
     enum host_presence presence;
-    bool is_observer;     // it is configured never to lead
-    bool is_unready;      // it is disabled or unhealthy, or its value is null
-    bool is_unheard;      // the transport reports it as present, but it has sent nothing
-    bool is_unknown;      // its runners are not tracked, because the group is too large
-    bool has_announced;   // it has announced its runners
-    bool wants_service;   // it has, had or is configured to have a runner
-    bool is_failing;      // the service keeps failing there
-    bool is_starting;     // not all resources of its service run
-    int runners, lacks;   // runners that are able, and runners that are missing
-    int failing_check;    // the number of a required health check that fails; 0: none
-    const char *obstacle; // why it cannot run the service
-    const char *missing;  // the name of a runner that the leader has and this host lacks
-    const char *stuck;    // a resource that cannot be stopped
+    bool is_observer;    // it is configured never to lead
+    bool is_unready;     // it is disabled or unhealthy, or its value is null
+    bool is_unheard;     // the transport reports it as present, but it has sent nothing
+    bool is_unknown;     // its runners are not tracked, because the group is too large
+    bool has_announced;  // it has announced its runners
+    bool wants_service;  // it has, had or is configured to have a runner
+    int runners;         // that are able
+    const char *missing; // the name of a runner that the leader has and this host lacks
+    struct condition condition;
 };
 
 struct link_facts {
@@ -41,8 +38,8 @@ struct link_facts {
 enum { FACTS_LINKS_MAX = 4 };
 
 struct facts {
-    const char *leader;    // the steady leader; NULL: none
-    const char *waits_for; // why a strict group cannot elect one; NULL: unknown
+    const char *leader;             // the steady leader; NULL: none
+    char waits_for[SENTENCE_BYTES]; // why a strict group cannot elect one; "": unknown
     bool has_turn_holder;
     bool leads_by_votes; // this node leads under voting, which needs no link
     bool is_voting;      // the group has the setting `voters`
@@ -58,8 +55,9 @@ struct facts {
     int64_t quiet_ns;             // members send at least once in this time
     int link_count, host_count;
     struct link_facts links[FACTS_LINKS_MAX];
-    struct host_facts *hosts; // the first is this node
-    struct causes reported;   // causes that other parts have found, and that need no rule
+    struct host_facts *hosts;                    // the first is this node
+    const char *compared[CONDITION_DIGESTS_MAX]; // what each of this node's digests stands for
+    struct causes reported; // causes that other parts have found, and that need no rule
 };
 
 // Overwrites `causes`.
@@ -76,6 +74,9 @@ struct service_facts verdict_service(const struct facts *facts);
 // Returns whether the host could lead and run the service. Otherwise writes the reason.
 bool verdict_is_able(const struct service_facts *service, const struct host_facts *host,
                      char reason[SENTENCE_BYTES]);
+
+// Whether both that host and this node have announced digests.
+bool verdict_is_compared(const struct facts *facts, const struct host_facts *host);
 
 // Describes a group for which no cause counts.
 void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES]);

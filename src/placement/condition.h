@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: MIT
+// What a host announces about its service besides its runners (PROTOCOL.md L10). Each change is
+// announced at once, so nothing here is a time.
+#ifndef PLACEMENT_CONDITION_H
+#define PLACEMENT_CONDITION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { CONDITION_TEXT_MAX = 200, CONDITION_DIGESTS_MAX = 48 };
+
+// Texts are empty where they do not apply.
+struct condition {
+    int lacks;        // missing runners
+    int check;        // the number of a required health check that fails; 0: none
+    int tests;        // changes when a requested test of readiness has ended; 0: there is no test
+    bool is_failing;  // the service keeps failing there
+    bool is_starting; // the host leads, and not all resources of its service run
+    bool is_disabled; // by the operator
+    char obstacle[CONDITION_TEXT_MAX + 1];   // why it cannot run the service
+    char stuck[CONDITION_TEXT_MAX + 1];      // a resource that cannot be stopped
+    char pending[CONDITION_TEXT_MAX + 1];    // on the leader: why its service is not up
+    char unready[CONDITION_TEXT_MAX + 1];    // why the service would probably not start there
+    int digest_count;                        // 0: the host is not compared
+    uint32_t digests[CONDITION_DIGESTS_MAX]; // of resources and files; 0: it cannot be read
+};
+
+#endif
