@@ -5,17 +5,17 @@ import pathlib
 from cases import case
 from clock import check
 from programs import PYTHON
-from release import Release, execute, for_each_program
+from release import Release, execute, for_each_program, for_releases_with
 from world import World
 
 
 @case(seconds=1)
-def released_api(world: World) -> None:
+@for_releases_with("python.txt")
+def released_api(world: World, release: Release) -> None:
     """Every public name keeps its parameters, their order and their defaults, and requires no further one."""
     done = execute(PYTHON, pathlib.Path(__file__).with_name("print_api.py"), cwd=world.dir)
     check(done.returncode == 0, done.stderr)
     found = {name: set(uses) for name, *uses in map(str.split, done.stdout.splitlines())}
-    release = Release("0.3.0")
     frozen = {name: set(uses) for name, *uses in map(str.split, release.rows("python.txt"))}
     release.check_present("the package", frozen, found)
     for name, uses in frozen.items():
@@ -28,5 +28,5 @@ def released_api(world: World) -> None:
 def released_programs(world: World) -> None:
     """Each program has the same output and exit status as with its release."""
     def run(inner: World, release: Release, source: pathlib.Path) -> None:
-        release.check_program(inner, source, PYTHON, "-B", source, inner.url)
+        release.check_program(source, execute(PYTHON, "-B", source, inner.url, cwd=inner.dir))
     for_each_program(world, "*.py", run)

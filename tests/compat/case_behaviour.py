@@ -2,11 +2,12 @@
 """Programs in C, C++ and shell that were written for a release print what they printed with that release."""
 import os
 import pathlib
+import subprocess
 
 from cases import case
 from ctl import start_agent
 from processes import ACTORD
-from release import LINK_FLAGS, Release, compile_c, for_each_program
+from release import LINK_FLAGS, compile_c, execute, for_each_program
 from world import Timing, World
 
 AGENT_A = """
@@ -15,36 +16,44 @@ group s { strict = "DIR/s.db" strict-expect = 1 }
 """
 
 
+def run_c(world: World, source: pathlib.Path) -> subprocess.CompletedProcess:
+    compile_c(source, *LINK_FLAGS, "-o", world.dir / "program")
+    return execute(world.dir / "program", world.url, cwd=world.dir)
+
+
+def run_cpp(world: World, source: pathlib.Path) -> subprocess.CompletedProcess:
+    compile_c("-std=c++17", source, *LINK_FLAGS, "-o", world.dir / "program", compiler=os.environ.get("CXX", "g++"))
+    return execute(world.dir / "program", world.url, cwd=world.dir)
+
+
+def run_shell(world: World, source: pathlib.Path) -> subprocess.CompletedProcess:
+    world.timing = Timing(3.0, 0.75)
+    config = world.dir / "a.conf"
+    config.write_text(AGENT_A.replace("DIR", str(world.dir)))
+    a = start_agent(world, "a", "-c", str(config), groups=())
+    world.wait("leader of both groups", 20, lambda: all(world.events("steady", 0, a, name) for name in "gs"))
+    b = start_agent(world, "b")
+    world.await_event("steady-ping", 20, node=b)
+    world.wait("join of b, and the hook", 20, lambda: world.events("join", 0, a) and (world.dir / "hook").exists())
+    return execute("env", f"PATH={ACTORD.parent}:{os.environ['PATH']}", "sh", source, cwd=world.dir)
+
+
 @case(seconds=10)
 def programs_in_c(world: World) -> None:
     """Each C program compiles against these headers, and has the same output and exit status."""
-    def run(inner: World, release: Release, source: pathlib.Path) -> None:
-        compile_c(source, *LINK_FLAGS, "-o", inner.dir / "program")
-        release.check_program(inner, source, inner.dir / "program", inner.url)
-    for_each_program(world, "*.c", run)
+    for_each_program(world, "*.c", lambda inner, release, source: release.check_program(source, run_c(inner, source)))
 
 
 @case(seconds=10)
 def programs_in_cpp(world: World) -> None:
     """Each C++ program compiles against these headers, and has the same output and exit status."""
-    def run(inner: World, release: Release, source: pathlib.Path) -> None:
-        compile_c("-std=c++17", source, *LINK_FLAGS, "-o", inner.dir / "program", compiler=os.environ.get("CXX", "g++"))
-        release.check_program(inner, source, inner.dir / "program", inner.url)
-    for_each_program(world, "*.cpp", run)
+    for_each_program(world, "*.cpp",
+                     lambda inner, release, source: release.check_program(source, run_cpp(inner, source)))
 
 
 @case(seconds=10)
 def programs_in_shell(world: World) -> None:
     """Each script has the same output and exit status. It gets two agents at a.sock and b.sock, which share the
     group g. The agent a leads g, and is also the only member of the strict group s."""
-    def run(inner: World, release: Release, source: pathlib.Path) -> None:
-        config = inner.dir / "a.conf"
-        config.write_text(AGENT_A.replace("DIR", str(inner.dir)))
-        a = start_agent(inner, "a", "-c", str(config), groups=())
-        inner.wait("leader of both groups", 20, lambda: all(inner.events("steady", 0, a, name) for name in "gs"))
-        b = start_agent(inner, "b")
-        inner.await_event("steady-ping", 20, node=b)
-        inner.wait("join of b, and the hook", 20, lambda: inner.events("join", 0, a) and (inner.dir / "hook").exists())
-        release.check_program(inner, source, "env", f"PATH={ACTORD.parent}:{os.environ['PATH']}", "sh", source)
-    world.timing = Timing(3.0, 0.75)
-    for_each_program(world, "*.sh", run)
+    for_each_program(world, "*.sh",
+                     lambda inner, release, source: release.check_program(source, run_shell(inner, source)))

@@ -1,25 +1,46 @@
 # SPDX-License-Identifier: MIT
 """Configuration files mean what they meant to each release."""
 import os
+import pathlib
+import re
 
 from cases import case
 from clock import check
-from processes import ROOT
-from release import HERE, LINK_FLAGS, RELEASES, compile_c, execute
+from release import HERE, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute
 from world import World
+
+
+def build_reader(world: World) -> pathlib.Path:
+    program = world.dir / "print_settings"
+    sources = [path for path in (SOURCE / "src/daemon/config").glob("*.c") if path.name != "config_file_stub.c"]
+    compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{SOURCE}/src", HERE / "print_settings.c", *sources,
+              SOURCE / "src/format/duration.c", SOURCE / "src/format/url.c", SOURCE / "src/os/ip_prefix.c",
+              SOURCE / "src/format/shard_layout.c", *LINK_FLAGS,
+              "-lconfuse", "-ljansson", "-lm", "-o", program)
+    return program
+
+
+def without_internals(release: Release, line: str) -> str:
+    """A service is read into JSON of no fixed form. Its line keeps the texts that the file has as values."""
+    found = re.fullmatch(r"((\S+): \[.*?\] service) \[(.*)\]", line)
+    if found is None:
+        return line
+    written = re.findall(r'"([^"]*)"|= *([^\s"{}]+)', (release.dir / found[2]).read_text())
+    read = re.findall(r'"([^"]*)"', found[3])
+    return f"{found[1]} {[quoted or bare for quoted, bare in written if (quoted or bare) in read]}"
+
+
+def read_files(reader: pathlib.Path, release: Release) -> list[str]:
+    files = sorted(path.relative_to(release.dir) for name in ("syntax.conf", "manual/*.conf")
+                   for path in release.dir.glob(name))
+    done = execute(reader, *files, cwd=release.dir, env={**os.environ, "COMPAT_SET": "7 {x}"})
+    check(done.returncode == 0, done.stderr)
+    return [without_internals(release, line) for line in done.stdout.splitlines()]
 
 
 @case(seconds=5)
 def configuration_meaning(world: World) -> None:
     """Every key and every form of the syntax yields the values that the release read."""
-    program = world.dir / "print_settings"
-    daemon = ROOT / "src/daemon"
-    sources = [path for path in (daemon / "config").glob("*.c") if path.name != "config_file_stub.c"]
-    compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{ROOT}/src", HERE / "print_settings.c", *sources,
-              ROOT / "src/format/duration.c", ROOT / "src/format/url.c", ROOT / "src/os/ip_prefix.c",
-              ROOT / "src/format/shard_layout.c", *LINK_FLAGS,
-              "-lconfuse", "-ljansson", "-lm", "-o", program)
+    reader = build_reader(world)
     for release in RELEASES:
-        done = execute(program, "syntax.conf", cwd=release.dir, env={**os.environ, "COMPAT_SET": "7 {x}"})
-        check(done.returncode == 0, done.stderr)
-        release.check_lines("readings.txt", done.stdout.splitlines(), done.stderr)
+        release.check_lines("readings.txt", read_files(reader, release), "")

@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 from cases import case
 from clock import Skip, check
 from processes import ROOT
-from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, Release, compile_c, execute, for_each_release
+from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute, for_each_release
 from world import World
 
 ABI_ERROR, ABI_CHANGE, ABI_INCOMPATIBLE = 3, 4, 8  # bits of abidiff's status
@@ -20,9 +20,13 @@ def require_dumped_platform() -> None:
         raise Skip("the ABI dump describes x86-64 with glibc")
 
 
+def public_headers() -> list[str]:
+    return sorted(path.stem for path in (SOURCE / "include/asyncactor").glob("*.h"))
+
+
 def assert_in_c(world: World, release: Release, conditions: list[str]) -> None:
     source = world.dir / "assertions.c"
-    headers = ["stddef.h", *(f"asyncactor/{name}.h" for name in ("actor", "core", "strict", "transport"))]
+    headers = ["stddef.h", *(f"asyncactor/{name}.h" for name in public_headers())]
     source.write_text("".join([*(f"#include <{header}>\n" for header in headers),
                                *(f'_Static_assert({holds}, "in {release.version}, {holds}");\n'
                                  for holds in conditions)]))
@@ -31,7 +35,10 @@ def assert_in_c(world: World, release: Release, conditions: list[str]) -> None:
 
 def library_events(world: World) -> dict[str, set[str]]:
     """Each event's fields, as KEY:TYPE."""
-    compile_c(HERE / "print_events.c", *LINK_FLAGS, "-o", world.dir / "print")
+    header = (SOURCE / "include/asyncactor/actor.h").read_text()
+    last = re.findall(r"^ +(ACTOR_EVENT_\w+)", header.partition("enum actor_event_type {")[2].partition("};")[0],
+                      re.MULTILINE)[-1]
+    compile_c(f"-DLAST_EVENT={last}", HERE / "print_events.c", *LINK_FLAGS, "-o", world.dir / "print")
     events = map(json.loads, execute(world.dir / "print").stdout.splitlines())
     return {event["event"]: {f"{key}:{JSON_TYPES.get(type(value))}" for key, value in event.items()}
             for event in events}

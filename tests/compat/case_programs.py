@@ -13,7 +13,7 @@ from cases import case
 from clock import check
 from ctl import ACTORCTL, start_agent
 from processes import ACTORD, ROOT, Node
-from release import RELEASES, Release, execute, fields, for_each_release
+from release import RELEASES, Release, execute, fields, for_each_release, for_releases_with
 from world import TURN, Timing, World
 
 
@@ -25,7 +25,8 @@ def write_inputs(world: World, release: Release) -> None:
     made = execute("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a", "-keyout", "tls.key",
                    "-out", "tls.pem", cwd=world.dir)
     check(made.returncode == 0, made.stderr)
-    shutil.copy(release.dir / "all-keys.conf", world.dir)
+    if release.has("all-keys.conf"):
+        shutil.copy(release.dir / "all-keys.conf", world.dir)
     shutil.copy(min((ROOT / "tests/sim/scenarios").glob("*.scenario")), world.dir / "a.scenario")
 
 
@@ -70,6 +71,13 @@ def expected_fields(release: Release, source: str) -> dict[str, list[str]]:
                       if stream == source}
 
 
+def help_words(program: str) -> set[str]:
+    """The long flags in a program's help, and the commands of actorctl."""
+    text = execute(ACTORD.with_name(program), "--help").stdout
+    commands = re.findall(r"^  ([a-z][a-z-]+)", text, re.MULTILINE) if program == "actorctl" else []
+    return {*commands, *re.findall(r"--[a-z][a-z-]+", text)}
+
+
 def metric_names(socket: pathlib.Path) -> set[str]:
     """Each metric as NAME{LABEL,...}, and each type as NAME:TYPE."""
     text = api.ask(socket, "/metrics")[1]
@@ -84,6 +92,14 @@ def flags(world: World, release: Release) -> None:
     """Every flag of actord and actor-sim, and every configuration key, is accepted with a value of the release."""
     write_inputs(world, release)
     run_lines(world, release, "flags.txt")
+
+
+@case(seconds=1)
+@for_releases_with("help.txt")
+def help_names(_world: World, release: Release) -> None:
+    """Every command and flag that a program's help listed is still there."""
+    for program, *expected in map(str.split, release.rows("help.txt")):
+        release.check_present(f"{program} --help", expected, help_words(program))
 
 
 @case(seconds=14)
@@ -112,9 +128,8 @@ def routes(world: World, release: Release) -> None:
         release.check_present(request, expected[1:], found)
 
 
-@case(seconds=14)
-def event_streams(world: World) -> None:
-    """The events of running agents, printed or streamed over HTTP, have the fields of the release."""
+def streamed_events(world: World) -> dict[str, list[dict[str, Any]]]:
+    """The events of running agents, by their source."""
     a, b = start_agents(world)
     stream = api.Reader(a.socket, world.changed, "/v1/events?group=g&past=1")
     lock = api.Reader(a.socket, world.changed, "/v1/groups/s/lock?name=l&ttl=5&wait=1")
@@ -122,23 +137,35 @@ def event_streams(world: World) -> None:
     world.stack.callback(lock.close)
     api.ask(b.socket, "/v1/groups/g/tell", "POST", "hello")
     world.wait("state, told and lock", 10, lambda: {"state", "told"} <= set(stream.kinds()) and "lock" in lock.kinds())
+    return {"agent": [event.data for event in list(a.events)],
+            "events": [event for _, event in list(stream.events)],
+            "lock": [event for _, event in list(lock.events)]}
+
+
+@case(seconds=14)
+def event_streams(world: World) -> None:
+    """The events of running agents, printed or streamed over HTTP, have the fields of the release."""
+    streams = streamed_events(world)
     for release in RELEASES:
-        for source, events in (("agent", [event.data for event in list(a.events)]),
-                               ("events", [event for _, event in list(stream.events)]),
-                               ("lock", [event for _, event in list(lock.events)])):
+        for source, events in streams.items():
             expected = expected_fields(release, source)
             for event in events:
                 release.check_present(json.dumps(event), expected.get(event["event"], ()), event)
 
 
-@case(seconds=5)
-def metrics(world: World) -> None:
-    """Every metric keeps its name, its type and its labels."""
+def served_metrics(world: World) -> set[str]:
     world.start_broker()
     config = world.dir / "a.conf"
     config.write_text(f'group g {{ }}\ngroup s {{ strict = "{world.dir}/s.db" strict-expect = 1 }}\n')
     node = start_agent(world, "a", "-c", str(config), groups=())
     world.wait("two turns, and a strict leader", 20,
                lambda: len(world.events(TURN, group="g")) >= 2 and world.events("steady", group="s"))
+    return metric_names(node.socket)
+
+
+@case(seconds=5)
+def metrics(world: World) -> None:
+    """Every metric keeps its name, its type and its labels."""
+    found = served_metrics(world)
     for release in RELEASES:
-        release.check_present("/metrics", release.rows("metrics.txt"), metric_names(node.socket))
+        release.check_present("/metrics", release.rows("metrics.txt"), found)

@@ -12,7 +12,7 @@ from cases import case
 from clock import check
 from ctl import ask, ctl, start_agent
 from processes import ACTORD, Node
-from release import Release, execute
+from release import RELEASES, Release, execute
 from world import World
 
 RELEASE = Release("0.2.0")
@@ -59,7 +59,7 @@ def administer(node: Node, *words: str) -> None:
 def check_same(what: str, found: Any, expected: Any) -> None:
     """The order of a map's keys does not matter; 1, 1.0 and true differ."""
     check(json.dumps(found, sort_keys=True) == json.dumps(expected, sort_keys=True),
-          f"{what}: {found!r:.300}; 0.2.0 stored {expected!r:.300}")
+          f"{what}: {found!r:.300}; the release stored {expected!r:.300}")
 
 
 def check_values(node: Node) -> None:
@@ -159,8 +159,9 @@ def peers_file(world: World) -> None:
 @case(seconds=1)
 def record(world: World) -> None:
     """A record prints every input and decision as its release did, also if its state has another layout."""
-    for release, inputs in ((RELEASE, 50), (Release("0.3.0"), 68)):
+    for release in RELEASES:
         original = release.dir / "stored" / "gw-01.record"
+        inputs = len(original.read_text().splitlines()) - 1  # the first line is the state
         other_layout = world.dir / "other.record"
         other_layout.write_text(original.read_text().replace('"form": "', '"form": "0', 1))
         for path, statuses in ((original, (0, 1)), (other_layout, (1,))):

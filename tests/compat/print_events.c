@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MIT
-// Prints one event of each type that a release had as JSON, with every member set. Agents format
+// Prints one event of each type as JSON, with every member set. Agents format
 // their events with the same function, but many types are hard to provoke.
 #include <asyncactor/actor.h>
 
 #include <stdio.h>
 #include <stdlib.h>
+
+#ifndef LAST_EVENT // case_library.py finds it in the header
+#define LAST_EVENT ACTOR_EVENT_SHARDS
+#endif
 
 int main(void)
 {
@@ -39,8 +43,9 @@ int main(void)
         .entry = 1,
         .epoch = 1,
         .ends_ns = 1,
+        .shard = "s",
     };
-    for (int type = 0; type <= ACTOR_EVENT_TRANSPORT_DOWN; type++) {
+    for (int type = 0; type <= LAST_EVENT; type++) {
         event.type = (enum actor_event_type)type;
         if (actor_event_json(&event, json, sizeof json) < 0) {
             return EXIT_FAILURE;

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 static void print_file(const char *path)
 {
@@ -19,8 +20,9 @@ static void print_file(const char *path)
     }
     for (int i = 0; i < raw_values->count; i++) {
         const struct raw_value *raw = &raw_values->all[i];
+        bool is_long = strcmp(raw->setting->name, "service") == 0; // printable_text() would cut it
         printf("%s: [%s] %s [%s]\n", path, raw->group != NULL ? raw->group : "", raw->setting->name,
-               printable_text(raw->text).text);
+               is_long ? raw->text : printable_text(raw->text).text);
     }
     for (int i = 0; i < diagnostics.count && i < DIAGNOSTICS_MAX; i++) {
         printf("%s: refused: %s\n", path, diagnostics.lines[i]);

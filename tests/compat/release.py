@@ -13,6 +13,7 @@ from processes import ACTORD, ROOT
 from world import World, side_by_side
 
 HERE = pathlib.Path(__file__).resolve().parent
+SOURCE = pathlib.Path(os.environ.get("FREEZING", ROOT))  # the tree under test, which `freeze` sets to a release
 LIBRARY = ACTORD.parent / ".libs" / "libasyncactor.so"
 LINK_FLAGS = (LIBRARY, f"-Wl,-rpath,{LIBRARY.parent}")
 
@@ -24,6 +25,13 @@ class Release:
     @property
     def dir(self) -> pathlib.Path:
         return HERE / self.version
+
+    @property
+    def commit(self) -> str:
+        return self.rows("commit.txt")[0]
+
+    def has(self, name: str) -> bool:
+        return (self.dir / name).exists()
 
     def rows(self, name: str) -> list[str]:
         """The lines of a list, without comments."""
@@ -41,14 +49,14 @@ class Release:
                                             lineterm="", n=0))
         check(not changes, "\n".join([*changes, errors]))
 
-    def check_program(self, world: World, source: pathlib.Path, *command: Any) -> None:
-        """Runs a program in the case's directory. Its output and exit status must equal the file SOURCE.out."""
-        done = execute(*command, cwd=world.dir)
-        self.check_lines(f"programs/{source.name}.out", [*done.stdout.splitlines(), f"exit {done.returncode}"],
-                         done.stderr)
+    def check_program(self, source: pathlib.Path, done: subprocess.CompletedProcess) -> None:
+        """A program's output and exit status must equal the file SOURCE.out."""
+        self.check_lines(f"programs/{source.name}.out", outcome(done), done.stderr)
 
 
-RELEASES = (Release("0.2.0"), Release("0.3.0"))
+# Oldest first.
+RELEASES = sorted((Release(path.parent.name) for path in HERE.glob("*/commit.txt")),
+                  key=lambda release: [int(part) for part in release.version.split(".")])
 
 
 def for_each_release(part: Callable[[World, Release], None]) -> Callable[[World], None]:
@@ -58,6 +66,18 @@ def for_each_release(part: Callable[[World, Release], None]) -> Callable[[World]
     def run(world: World) -> None:
         side_by_side(world, len(RELEASES), lambda inner: part(inner, RELEASES[world.inners.index(inner)]))
     return run
+
+
+def for_releases_with(name: str) -> Callable[[Callable[[World, Release], None]], Callable[[World], None]]:
+    """Like for_each_release, for those that have the file."""
+    def decorate(part: Callable[[World, Release], None]) -> Callable[[World], None]:
+        @functools.wraps(part)
+        def run(world: World) -> None:
+            releases = [release for release in RELEASES if release.has(name)]
+            check(releases, f"no release has {name}")
+            side_by_side(world, len(releases), lambda inner: part(inner, releases[world.inners.index(inner)]))
+        return run
+    return decorate
 
 
 def for_each_program(world: World, pattern: str, part: Callable[[World, Release, pathlib.Path], None]) -> None:
@@ -72,9 +92,13 @@ def execute(*command: Any, **how: Any) -> subprocess.CompletedProcess:
                           timeout=deadline(60), **how)
 
 
+def outcome(done: subprocess.CompletedProcess) -> list[str]:
+    return [*done.stdout.splitlines(), f"exit {done.returncode}"]
+
+
 def compile_c(*arguments: Any, compiler: str = os.environ.get("CC", "gcc")) -> None:
-    """Compiles against the public headers of this tree."""
-    done = execute(compiler, *arguments, f"-I{ROOT}/include")
+    """Compiles against the public headers of the tree under test."""
+    done = execute(compiler, *arguments, f"-I{SOURCE}/include")
     check(done.returncode == 0, done.stderr)
 
 
