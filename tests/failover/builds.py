@@ -12,7 +12,9 @@ from clock import Failure, Skip
 from processes import ACTORD, ROOT, copy_program
 from relink import relink
 
-PREVIOUS_RELEASE = "cc6c0e12"  # 0.3.0
+# The newest release in tests/compat.
+NEWEST = max(ROOT.glob("tests/compat/*/commit.txt"), key=lambda path: [int(n) for n in path.parent.name.split(".")])
+PREVIOUS_RELEASE = NEWEST.read_text().split()[-1]
 PROGRAMS = ("actord", "actorctl")
 CONFIGURE = (
     "--quiet",

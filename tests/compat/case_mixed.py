@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: MIT
+"""Agents of this build and of the previous release share a group. The release is built from the history, so these
+cases exist only with MIXED=yes."""
+
+import os
+import pathlib
+import sys
+
+import api
+from cases import case
+from clock import check, now
+from ctl import ask, ctl, start_agent
+from processes import ROOT, Node, free_port
+from world import STEADY, World
+
+sys.path.append(str(ROOT / "tests/failover"))
+import builds
+
+
+def previous_actord() -> pathlib.Path:
+    return builds.release(builds.PREVIOUS_RELEASE) / "actord"
+
+
+def await_agreement(world: World, nodes: list[Node], leader: Node) -> None:
+    def agree() -> bool:
+        states = [api.ask(node.socket, "/v1/groups/g")[1] for node in nodes]
+        indexes = {state.get("index") for state in states}
+        return indexes == set(range(1, len(nodes) + 1)) and all(state["steady"] == leader.name for state in states)
+
+    world.wait(f"indexes, and agreement on the leader {leader.name}", 30, agree)
+
+
+def play_mixed(world: World) -> None:
+    old = previous_actord()
+    first = start_agent(world, "old1", program=old)
+    world.await_event("steady", 20, node=first)
+    nodes = [first, start_agent(world, "new1"), start_agent(world, "old2", program=old), start_agent(world, "new2")]
+    await_agreement(world, nodes, first)
+    world.await_all_tagged(nodes)
+    for leader, successor in ((first, nodes[1]), (nodes[1], nodes[2])):
+        done = ctl(leader, "handover", "--steady", successor.name)
+        check(done.returncode == 0, done.stderr)
+        await_agreement(world, nodes, successor)
+    for victim in (nodes[2], nodes[1]):
+        nodes.remove(victim)
+        killed = victim.kill()
+        world.wait(f"leave of {victim.name} on all nodes", 20, lambda v=victim, at=killed: all(
+            any(event["member"] == v.name for event in world.events("leave", at, node)) for node in nodes))
+    await_agreement(world, nodes, world.await_event("steady", 20, after=now()).node)
+
+
+def mixed_mqtt(world: World) -> None:
+    """On a broker, all take turns and agree on indexes, the steady role moves both ways, and all notice crashes."""
+    world.start_broker()
+    play_mixed(world)
+
+
+def mixed_unicast(world: World) -> None:
+    """The same over UDP, where members time each other out."""
+    port = free_port()
+    addresses = {name: f"127.0.0.{number}" for number, name in enumerate(("old1", "new1", "old2", "new2"), 2)}
+    peers = "&".join(f"peer={address}" for address in addresses.values())
+    world.urls = {name: f"udp://{address}:{port}?{peers}" for name, address in addresses.items()}
+    play_mixed(world)
+
+
+def mixed_strict(world: World) -> None:
+    """A strict group applies calls under a leader of either release."""
+    programs = {"a": {"program": previous_actord()}, "b": {}, "c": {"program": previous_actord()}}
+    nodes = [start_agent(world, name, "--strict", str(world.dir / f"{name}.db"), "--strict-expect", "3", **how)
+             for name, how in programs.items()]
+    for node in nodes:
+        world.await_event("strict-ready", 20, node=node)
+    total = 0
+    for leader in nodes:
+        ctl(world.await_event("steady", 20, after=now()).node, "strict", "handover", leader.name)
+        world.wait(f"leadership of {leader.name}", 20, lambda n=leader: ctl(n, "is-leader").returncode == 0)
+        for node in nodes:
+            total += 1
+            answer = ask(node, "call", "counter/c", "add", "1")
+            check(answer.get("answer") == total, f"call {total} on {node.name}: {answer}")
+
+
+if os.environ.get("MIXED") == "yes":
+    for function in (mixed_mqtt, mixed_unicast, mixed_strict):
+        case(seconds=40, timing=STEADY)(function)
