@@ -105,7 +105,6 @@ static int join_group(struct agent_group *group)
 {
     struct actor_config *config = group->settings->config;
     group->state = (struct group_state){.vacant_ns = GROUP_STATE_NEVER};
-    group->preempt_suspensions = 0;
     if (!modules_join(group)) {
         return ACTOR_ENOMEM;
     }

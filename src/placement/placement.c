@@ -21,103 +21,59 @@ enum { DOUBLINGS_MAX = 4 };
 
 // --- Other members -------------------------------------------------------------------------------
 
-static bool is_valid(const struct standby *standby, int64_t now_ns)
+struct host_record *placement_find(const struct placement *placement, const char *node)
 {
-    return standby->runners > 0 && now_ns < standby->expires_ns;
-}
-
-static bool precedes(const struct standby *a, const struct standby *b, int64_t now_ns)
-{
-    int64_t a_free_ns = MAX(a->backoff_end_ns, now_ns), b_free_ns = MAX(b->backoff_end_ns, now_ns);
-    if (a_free_ns != b_free_ns) {
-        return a_free_ns < b_free_ns;
-    }
-    return a->runners != b->runners ? a->runners > b->runners : a->prefer > b->prefer;
-}
-
-static const struct standby *find(const struct placement *placement, const char *node,
-                                  int64_t now_ns)
-{
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        const struct standby *standby = &placement->standbys[i];
-        if (is_valid(standby, now_ns) && strcmp(standby->node, node) == 0) {
-            return standby;
+    FOR_MEMBERS(member, placement)
+    {
+        if (strcmp(member->name, node) == 0) {
+            return member;
         }
     }
     return NULL;
 }
 
-bool placement_is_able(const struct placement *placement, const char *node, int64_t now_ns)
+static struct host_record *find_worst(const struct placement *placement, int64_t now_ns)
 {
-    const struct standby *standby = find(placement, node, now_ns);
-    return standby != NULL && now_ns >= standby->backoff_end_ns;
+    struct host_record *worst = placement->members;
+    FOR_MEMBERS(member, placement)
+    {
+        if (host_runners(member, now_ns) == 0) {
+            return member;
+        }
+        worst = host_compare(worst, member, now_ns).is_first_better ? member : worst;
+    }
+    return worst;
+}
+
+struct host_record *placement_add(struct placement *placement, const char *node, int64_t now_ns)
+{
+    struct host_record *member = placement_find(placement, node);
+    if (member == NULL) {
+        member = placement->count < placement->capacity ? &placement->members[placement->count++]
+                                                        : find_worst(placement, now_ns);
+        *member = (struct host_record){0};
+        memcpy(member->name, node, MIN(strlen(node), sizeof member->name - 1));
+    }
+    return member;
 }
 
 void placement_forget(struct placement *placement, const char *node)
 {
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        if (strcmp(placement->standbys[i].node, node) == 0) {
-            placement->standbys[i] = (struct standby){0};
-        }
+    struct host_record *member = placement_find(placement, node);
+    if (member != NULL) {
+        const struct host_record *last = &placement->members[--placement->count];
+        memmove(member, member + 1, (size_t)(last - member) * sizeof *member);
     }
 }
 
-void placement_mark_absent(struct placement *placement, const char *node)
+int placement_most_runners(const struct placement *placement, int64_t now_ns)
 {
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        placement->standbys[i].is_absent |= strcmp(placement->standbys[i].node, node) == 0;
+    int most = 0;
+    FOR_MEMBERS(member, placement)
+    {
+        most = MAX(most, host_runners(member, now_ns));
     }
-}
-
-void placement_mark_present(struct placement *placement, const char *node, int64_t now_ns)
-{
-    const struct standby *standby = find(placement, node, now_ns);
-    if (standby != NULL && standby->is_absent) {
-        placement_forget(placement, node);
-    }
-}
-
-// If the table is full, the member that is least suitable as a successor is dropped.
-void placement_update_standby(struct placement *placement, const struct standby *standby,
-                              int64_t now_ns)
-{
-    struct standby *worst = placement->standbys;
-    const struct standby *before = find(placement, standby->node, now_ns);
-    int64_t known_ns = before != NULL ? before->known_ns : now_ns;
-    int64_t raised_ns =
-        before != NULL && before->runners >= standby->runners ? before->raised_ns : now_ns;
-    // A member that has not confirmed may be asked again at once, but still after the others.
-    int64_t retry_ns = before != NULL ? MIN(before->retry_ns, now_ns) : 0;
-    placement_forget(placement, standby->node);
-    for (int i = 1; i < STANDBYS_MAX && is_valid(worst, now_ns); i++) {
-        struct standby *other = &placement->standbys[i];
-        if (!is_valid(other, now_ns) || precedes(worst, other, now_ns)) {
-            worst = other;
-        }
-    }
-    if (is_valid(standby, now_ns) &&
-        (!is_valid(worst, now_ns) || precedes(standby, worst, now_ns))) {
-        *worst = *standby;
-        worst->known_ns = known_ns;
-        worst->raised_ns = raised_ns;
-        worst->retry_ns = retry_ns;
-    }
-}
-
-static int most_runners(const struct placement *placement, int64_t now_ns)
-{
-    int limit = 0;
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        if (is_valid(&placement->standbys[i], now_ns)) {
-            limit = MAX(limit, placement->standbys[i].runners);
-        }
-    }
-    return limit;
-}
-
-bool placement_has_standbys(const struct placement *placement, int64_t now_ns)
-{
-    return most_runners(placement, now_ns) > 0;
+    return most;
 }
 
 // --- This node -----------------------------------------------------------------------------------
@@ -126,22 +82,23 @@ bool placement_has_standbys(const struct placement *placement, int64_t now_ns)
 // that has finished here is not missing.
 static bool lacks_runners(const struct placement *placement, int runners)
 {
-    return runners > placement->runners && (runners > placement->runners + placement->finished ||
-                                            placement->runners < placement->expected);
+    return runners > placement->self.runners &&
+           (runners > placement->self.runners + placement->finished ||
+            placement->self.runners < placement->expected);
 }
 
 // Whether this node runs the service. A missing runner counts against this node only while another
 // member has more of them; otherwise the operator has removed it on purpose.
 static bool is_serving(const struct placement *placement, int64_t now_ns)
 {
-    return !placement->has_failed &&
-           !lacks_runners(placement, MAX(most_runners(placement, now_ns), 1));
+    return !placement->is_broken &&
+           !lacks_runners(placement, MAX(placement_most_runners(placement, now_ns), 1));
 }
 
 static void reset_backoff(struct placement *placement)
 {
     placement->failures = 0;
-    placement->backoff_end_ns = 0;
+    placement->self.backoff_end_ns = 0;
     placement->has_counted = false;
 }
 
@@ -175,19 +132,22 @@ void placement_set_leader(struct placement *placement, bool is_leader, int64_t n
         return;
     }
     placement->is_leader = is_leader;
-    placement->has_failed = placement->has_counted = false;
+    placement->is_broken = placement->has_counted = false;
     placement->finished = 0;
-    placement_end_deferrals(placement);
+    FOR_MEMBERS(member, placement)
+    {
+        member->retry_ns = 0;
+    }
     update_times(placement, now_ns);
 }
 
 void placement_set_runners(struct placement *placement, int runners, int64_t now_ns)
 {
-    if (runners > placement->runners) {
-        placement->has_failed = false;
-        placement->finished = MAX(placement->finished - (runners - placement->runners), 0);
+    if (runners > placement->self.runners) {
+        placement->is_broken = false;
+        placement->finished = MAX(placement->finished - (runners - placement->self.runners), 0);
     }
-    placement->runners = runners;
+    placement->self.runners = runners;
     placement->expected = MAX(placement->expected, runners);
     update_times(placement, now_ns);
 }
@@ -198,142 +158,124 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
     if (!has_failed) {
         placement->finished += placement->is_leader;
         placement->expected = MAX(placement->expected - 1, 0);
-        if (!placement->has_failed) {
+        if (!placement->is_broken) {
             reset_backoff(placement);
         }
         return;
     }
     // End the period of service first: its length would otherwise reset the new backoff.
-    placement->has_failed = placement->is_leader;
+    placement->is_broken = placement->is_leader;
     update_times(placement, now_ns);
     if (!placement->has_counted) {
         placement->failures = MIN(placement->failures + 1, DOUBLINGS_MAX + 1);
     }
     placement->has_counted = true;
-    placement->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
+    placement->self.backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
 }
 
-void placement_depart(struct placement *placement)
-{
-    placement->is_departing = true;
-}
+// --- Decisions -----------------------------------------------------------------------------------
 
-// --- Verdicts ------------------------------------------------------------------------------------
-
-// Whether the member `standby` would be a better leader than this node. The member must have more
-// runners, or as many while this node is in backoff and the member not. The leadership therefore
-// cannot be passed around forever.
-static bool is_improvement(const struct placement *placement, const struct standby *standby,
-                           int64_t now_ns)
+// Whether the member's extra runner is so new that this node's own may be about to register.
+static bool awaits_own_runner(const struct placement *placement, const struct host_record *member,
+                              int64_t now_ns)
 {
-    bool is_healthy = now_ns >= standby->backoff_end_ns;
-    if (placement->is_departing) {
-        return true;
-    }
-    bool has_lost = placement->has_failed || placement->runners < placement->expected;
-    if (!has_lost && standby->runners > placement->runners && !standby->is_settled &&
-        now_ns - standby->raised_ns < RUNNER_START_NS && now_ns >= placement->backoff_end_ns) {
+    const struct host_record *self = &placement->self;
+    if (placement->is_broken || self->runners < placement->expected ||
+        now_ns < self->backoff_end_ns) {
         return false;
     }
-    if (lacks_runners(placement, standby->runners)) {
-        return is_healthy || now_ns >= placement->backoff_end_ns ||
-               now_ns - placement->degraded_ns >= LAST_RESORT_NS;
-    }
-    return is_healthy && !placement->has_failed && now_ns < placement->backoff_end_ns &&
-           standby->runners >= placement->runners;
+    return member->runners > self->runners && !member->is_settled &&
+           now_ns - member->raised_ns < RUNNER_START_NS;
 }
 
-// A member that has not confirmed a hand-over comes after those that were not asked since, so that
-// dead members cannot keep a live one from being asked. A newcomer cannot lead yet, so it comes
-// after the others with as many runners. Release 0.3.0 does not say that it is new, so of two equal
-// members the one that has been known longer comes first.
-static bool is_asked_before(const struct standby *a, const struct standby *b, int64_t now_ns)
+// Returns why the member would be a better leader than this node. It must have more runners, or as
+// many and fewer failures, so the role cannot be passed around forever.
+static enum motive motive_for(const struct placement *placement, const struct host_record *member,
+                              int64_t now_ns)
 {
-    bool is_new = now_ns < a->new_until_ns;
-    if (a->is_absent != b->is_absent) {
-        return b->is_absent;
+    int runners = host_runners(member, now_ns);
+    enum hindrance hindrance = host_hindrance(member, placement->self.runners, now_ns);
+    bool is_in_backoff = now_ns < placement->self.backoff_end_ns;
+    if (placement->is_departing) {
+        return runners > 0 ? MOTIVE_DEPARTURE : MOTIVE_NONE;
     }
-    if (a->retry_ns != b->retry_ns) {
-        return a->retry_ns < b->retry_ns;
+    if (lacks_runners(placement, runners)) {
+        bool is_last_resort = is_in_backoff && hindrance >= HINDRANCE_BACKOFF;
+        if (is_last_resort && now_ns - placement->degraded_ns < LAST_RESORT_NS) {
+            return MOTIVE_NONE;
+        }
+        return awaits_own_runner(placement, member, now_ns) ? MOTIVE_NONE : MOTIVE_RUNNERS;
     }
-    if (a->runners == b->runners && is_new != (now_ns < b->new_until_ns)) {
-        return !is_new;
+    if (is_in_backoff && !placement->is_broken && runners > 0 && hindrance == HINDRANCE_NONE) {
+        return MOTIVE_BACKOFF;
     }
-    return precedes(a, b, now_ns) || (!precedes(b, a, now_ns) && a->known_ns < b->known_ns);
+    if (placement->is_ranked && member->fewer_failures > 0 && hindrance < HINDRANCE_RUNNERS) {
+        return MOTIVE_OPTIONAL_CHECKS;
+    }
+    return MOTIVE_NONE;
 }
 
-struct standby *placement_successor(struct placement *placement, int64_t now_ns)
+struct choice placement_choose(struct placement *placement, int64_t now_ns)
 {
-    struct standby *best = NULL;
+    struct choice choice = {0};
     reset_backoff_if_stable(placement, now_ns);
-    for (int i = 0; i < STANDBYS_MAX && placement->is_leader; i++) {
-        struct standby *standby = &placement->standbys[i];
-        if (is_valid(standby, now_ns) && now_ns >= standby->retry_ns &&
-            is_improvement(placement, standby, now_ns) &&
-            (best == NULL || is_asked_before(standby, best, now_ns))) {
-            best = standby;
+    FOR_MEMBERS(member, placement)
+    {
+        enum motive motive = motive_for(placement, member, now_ns);
+        if (!placement->is_leader || motive == MOTIVE_NONE || now_ns < member->retry_ns) {
+            continue;
+        }
+        if (choice.successor == NULL ||
+            host_compare(member, choice.successor, now_ns).is_first_better) {
+            choice = (struct choice){member, motive};
         }
     }
-    return best;
+    return choice;
 }
 
-void placement_defer(struct placement *placement, const char *node, int64_t retry_ns)
+enum hindrance placement_refusal(const struct placement *placement, const char *node,
+                                 int64_t now_ns)
 {
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        if (strcmp(placement->standbys[i].node, node) == 0) {
-            placement->standbys[i].retry_ns = retry_ns;
-        }
+    const struct host_record *member = placement_find(placement, node);
+    if (!placement->is_leader || placement->self.runners == 0 || placement->is_broken) {
+        return HINDRANCE_NONE; // no working service is at stake
     }
+    if (member == NULL) { // a full table may have dropped the record of an able member
+        return placement->count < RECORDS_MAX || node[0] == '\0' ? HINDRANCE_RUNNERS
+                                                                 : HINDRANCE_NONE;
+    }
+    enum hindrance hindrance = host_hindrance(member, placement->self.runners, now_ns);
+    return hindrance >= HINDRANCE_RUNNERS ? hindrance : HINDRANCE_NONE;
 }
 
-void placement_end_deferrals(struct placement *placement)
-{
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        placement->standbys[i].retry_ns = 0;
-    }
-}
-
-// Returns false if the `standbys` array is full, because `node` may then be able to run the service
-// although it has no entry.
-bool placement_would_strand(const struct placement *placement, const char *node, int64_t now_ns)
-{
-    int others = 0;
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        others += is_valid(&placement->standbys[i], now_ns);
-    }
-    const struct standby *standby = find(placement, node, now_ns);
-    return placement->is_leader && placement->runners > 0 && !placement->has_failed &&
-           (standby != NULL ? standby->runners < placement->runners
-                            : others < STANDBYS_MAX || node[0] == '\0');
-}
-
-const char *placement_next_substitute(const struct placement *placement, uint32_t *tried,
+const char *placement_next_substitute(const struct placement *placement, uint64_t *tried,
                                       int64_t now_ns)
 {
-    _Static_assert(STANDBYS_MAX <= 32, "each standby needs a bit of `tried`");
-    const struct standby *best = NULL;
-    for (int i = 0; i < STANDBYS_MAX; i++) {
-        const struct standby *standby = &placement->standbys[i];
-        if ((*tried >> i & 1) == 0 && is_valid(standby, now_ns) &&
-            standby->runners >= placement->runners &&
-            (best == NULL || is_asked_before(standby, best, now_ns))) {
-            best = standby;
+    _Static_assert(RECORDS_MAX <= 64, "each member needs a bit of `tried`");
+    const struct host_record *best = NULL;
+    FOR_MEMBERS(member, placement)
+    {
+        if ((*tried >> (member - placement->members) & 1) == 0 &&
+            placement_refusal(placement, member->name, now_ns) == HINDRANCE_NONE &&
+            (best == NULL || host_compare(member, best, now_ns).is_first_better)) {
+            best = member;
         }
     }
     if (best == NULL) {
         return NULL;
     }
-    *tried |= UINT32_C(1) << (best - placement->standbys);
-    return best->node;
+    *tried |= UINT64_C(1) << (best - placement->members);
+    return best->name;
 }
 
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
 {
-    return placement->is_leader && placement_has_standbys(placement, now_ns) &&
-           (placement->serving_ns == 0 || now_ns < placement->backoff_end_ns);
+    return placement->is_leader && placement_most_runners(placement, now_ns) > 0 &&
+           (placement->serving_ns == 0 || now_ns < placement->self.backoff_end_ns);
 }
 
 bool placement_may_preempt(const struct placement *placement, int64_t now_ns)
 {
-    return placement->failures == 0 && !lacks_runners(placement, most_runners(placement, now_ns));
+    return placement->failures == 0 &&
+           !lacks_runners(placement, placement_most_runners(placement, now_ns));
 }

@@ -10,24 +10,41 @@
 #define POLL_NS \
     (100 * NS_PER_MS) // how often a leader that cannot run its service seeks a successor
 
+// The interval between queries for optional checks doubles while no member is better.
+#define QUERY_MIN_NS NS_PER_S
+#define QUERY_MAX_NS (8 * NS_PER_S)
+#define RESPONSE_NS (250 * NS_PER_MS) // the leader collects responses for this long
+#define QUIET_NS (60 * NS_PER_S)      // no query follows a hand-over for this long
+
 enum {
     MEMBERS_PER_CYCLE = 16, // the interval of announcements grows by one cycle per 16 members
     IDLE_PERIODS = 30,      // announcements are this much rarer while the service runs
+    RETRY_GAPS = 4,         // a member that has not confirmed a hand-over is left alone this long
+    PENDING_GAPS = 6,       // the library pursues a hand-over for less than this (rule L5)
 };
 
 void placer_init(struct placer *placer)
 {
-    *placer = (struct placer){.review_ns = PLACEMENT_NEVER, .announce_ns = PLACEMENT_NEVER};
+    *placer = (struct placer){.placement.self.expires_ns = PLACEMENT_NEVER,
+                              .review_ns = PLACEMENT_NEVER,
+                              .announce_ns = PLACEMENT_NEVER,
+                              .preempt_ns = PLACEMENT_NEVER};
 }
 
 static void count_runners(struct placer *placer, const struct runner_table *table,
                           const struct group_view *group)
 {
-    int count = runner_table_count(table, group->name, placer->placement.runners);
+    int count = runner_table_count(table, group->name, placer->placement.self.runners);
     placement_set_runners(&placer->placement, count, group->now_ns);
 }
 
 // --- Announcements -------------------------------------------------------------------------------
+
+// A node that has just connected cannot lead for this long (rule L1).
+static int64_t newcomer_ns(const struct group_view *group)
+{
+    return 3 * group->gap_ns;
+}
 
 static void announce_now(struct placer *placer)
 {
@@ -52,7 +69,9 @@ static void ask_member(struct placer *placer, const char *node)
 
 static bool leader_has_runners(const struct placer *placer, const struct group_view *group)
 {
-    return group->is_steady || placement_is_able(&placer->placement, group->leader, group->now_ns);
+    const struct host_record *leader = placement_find(&placer->placement, group->leader);
+    return group->is_steady ||
+           (leader != NULL && host_hindrance(leader, 1, group->now_ns) < HINDRANCE_BACKOFF);
 }
 
 // Announces the number of local runners, if that is due. A disabled node reports 0. Nothing is sent
@@ -61,7 +80,7 @@ static void announce(struct placer *placer, const struct group_view *group, uint
                      struct placer_effects *fx)
 {
     int64_t now_ns = group->now_ns;
-    int count = group->is_enabled ? placer->placement.runners : 0;
+    int count = group->is_enabled ? placer->placement.self.runners : 0;
     if (count != placer->announced || group->cause != placer->cause) {
         announce_now(placer);
     }
@@ -80,9 +99,9 @@ static void announce(struct placer *placer, const struct group_view *group, uint
     fx->announcement = (struct announcement){
         .count = count,
         .prefer = group->prefer,
-        .backoff_ms = (int)(MAX(placer->placement.backoff_end_ns - now_ns, 0) / NS_PER_MS),
+        .backoff_ms = (int)(MAX(placer->placement.self.backoff_end_ns - now_ns, 0) / NS_PER_MS),
         .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
-        .is_new = (now_ns < placer->linked_ns + 3 * group->gap_ns),
+        .is_new = (now_ns < placer->linked_ns + newcomer_ns(group)),
         .is_settled = now_ns - placer->raised_ns >= RUNNER_START_NS,
         .asks = placer->asks != 0};
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
@@ -96,29 +115,35 @@ static void announce(struct placer *placer, const struct group_view *group, uint
     placer->repeats = false;
 }
 
-// The next attempt waits until the library has given up on a hand-over, which it does if the
-// successor does not answer within 2.125 gap (rule L5), or in a strict group within an election
-// timeout (rule Q25).
-static int64_t hand_over_ns(const struct group_view *group)
+static void update_record(struct host_record *member, const struct announcement *heard,
+                          const struct group_view *group)
 {
-    return 9 * (group->election_ns != 0 ? group->election_ns : 2 * group->gap_ns) / 8;
+    int64_t now_ns = group->now_ns;
+    if (host_runners(member, now_ns) == 0) {
+        member->known_ns = now_ns;
+        member->retry_ns = 0;
+    }
+    if (heard->count > host_runners(member, now_ns)) {
+        member->raised_ns = now_ns;
+    }
+    // A member that has not confirmed may be asked again at once, but still after the others.
+    member->retry_ns = MIN(member->retry_ns, now_ns);
+    member->runners = heard->count;
+    member->prefer = heard->prefer;
+    member->is_settled = heard->is_settled;
+    member->is_off_transport = false;
+    member->backoff_end_ns = now_ns + heard->backoff_ms * NS_PER_MS;
+    member->expires_ns = now_ns + heard->for_ms * NS_PER_MS;
+    member->new_until_ns = heard->is_new ? now_ns + newcomer_ns(group) : 0;
 }
 
 static void receive_announcement(struct placer *placer, const struct group_view *group,
                                  const struct placer_input *input)
 {
     const struct announcement *heard = &input->announcement;
-    struct standby standby = {.runners = heard->count,
-                              .prefer = heard->prefer,
-                              .is_settled = heard->is_settled,
-                              .backoff_end_ns = group->now_ns + heard->backoff_ms * NS_PER_MS,
-                              .expires_ns = group->now_ns + heard->for_ms * NS_PER_MS,
-                              .new_until_ns =
-                                  heard->is_new ? group->now_ns + 3 * group->gap_ns : 0};
-    memcpy(standby.node, input->node, MIN(strlen(input->node), sizeof standby.node - 1));
     placer->is_elected = false;
     bool had_runners = leader_has_runners(placer, group);
-    placement_update_standby(&placer->placement, &standby, group->now_ns);
+    update_record(placement_add(&placer->placement, input->node, group->now_ns), heard, group);
     if (had_runners && !leader_has_runners(placer, group) && placer->announced > 0) {
         // The leader can no longer run the service. Tell it again that this node can, because it
         // may have missed or forgotten the last announcement.
@@ -130,13 +155,79 @@ static void receive_announcement(struct placer *placer, const struct group_view 
     }
 }
 
+// --- Optional checks and preemption --------------------------------------------------------------
+
+// Asks the members for their failing optional checks while some fail on this leader. Returns when
+// to call again.
+static int64_t query(struct placer *placer, const struct group_view *group,
+                     struct placer_effects *fx)
+{
+    struct placement *placement = &placer->placement;
+    int64_t now_ns = group->now_ns;
+    if (group->optional_failures != placer->optional_failures) {
+        placer->optional_failures = group->optional_failures;
+        placer->query_ns = placer->pause_ns = 0;
+    }
+    if (!group->is_steady || group->optional_failures <= 0) {
+        placer->pause_ns = 0;
+    } else if (now_ns >= placer->query_ns) {
+        placer->pause_ns = MIN(MAX(2 * placer->pause_ns, QUERY_MIN_NS), QUERY_MAX_NS);
+        placer->query_ns = now_ns + placer->pause_ns;
+        fx->queries = true;
+    }
+    FOR_MEMBERS(member, placement)
+    {
+        if (fx->queries || placer->pause_ns == 0) {
+            member->fewer_failures = 0;
+        }
+    }
+    int64_t ranked_ns = placer->query_ns - placer->pause_ns + RESPONSE_NS;
+    placement->is_ranked = now_ns >= ranked_ns;
+    if (!group->is_steady || group->optional_failures <= 0) {
+        return PLACEMENT_NEVER;
+    }
+    return placement->is_ranked ? placer->query_ns : MIN(ranked_ns, placer->query_ns);
+}
+
+static bool is_eligible(const struct group_view *group)
+{
+    return group->is_enabled && group->may_lead && group->optional_failures >= 0;
+}
+
+// Suspends or resumes preemption. Returns when to call again.
+static int64_t review_preemption(struct placer *placer, const struct group_view *group,
+                                 struct placer_effects *fx)
+{
+    if (!is_eligible(group) || group->optional_failures > 0) {
+        placer->preempt_ns = PLACEMENT_NEVER;
+    } else if (placer->preempt_ns == PLACEMENT_NEVER) {
+        placer->preempt_ns = group->now_ns;
+    }
+    bool is_delayed =
+        group->preempt_delay_ns > 0 && group->now_ns - group->preempt_delay_ns < placer->preempt_ns;
+    fx->is_suspended = is_delayed || group->optional_failures != 0 ||
+                       !placement_may_preempt(&placer->placement, group->now_ns);
+    fx->changes_preemption = fx->is_suspended != placer->is_suspended;
+    placer->is_suspended = fx->is_suspended;
+    return is_delayed && placer->preempt_ns != PLACEMENT_NEVER
+               ? placer->preempt_ns + group->preempt_delay_ns
+               : PLACEMENT_NEVER;
+}
+
 // --- Hand-over -----------------------------------------------------------------------------------
 
-static const char *hand_over_cause(const struct placement *placement, int64_t now_ns)
+static const char *hand_over_cause(const struct placer *placer, int64_t now_ns)
 {
-    return placement->is_departing              ? "this agent is stopping"
-           : now_ns < placement->backoff_end_ns ? "a command has failed on this node"
-           : placement->runners > 0
+    if (placer->motive == MOTIVE_DEPARTURE) {
+        return "this agent is stopping";
+    }
+    if (placer->motive == MOTIVE_OPTIONAL_CHECKS) {
+        return "an optional check fails on this node";
+    }
+    if (now_ns < placer->placement.self.backoff_end_ns) {
+        return "a command has failed on this node";
+    }
+    return placer->placement.self.runners > 0
                ? "another node has a runner that this node lacks"
                : "no runner (actorctl serve, run, vip or unit) is connected on this node";
 }
@@ -148,29 +239,48 @@ static void seek_successor(struct placer *placer, const struct group_view *group
     if (group->now_ns < placer->move_ns) {
         return;
     }
-    struct standby *successor = placement_successor(&placer->placement, group->now_ns);
-    fx->hands_over = successor != NULL || placer->may_ask_any;
-    fx->cause = hand_over_cause(&placer->placement, group->now_ns);
-    if (successor != NULL) {
-        successor->retry_ns = group->now_ns + group->gap_ns;
-        memcpy(fx->successor, successor->node, sizeof fx->successor);
-    } else {
+    const struct choice choice = placement_choose(&placer->placement, group->now_ns);
+    if (choice.successor == NULL) {
+        fx->hands_over = placer->may_ask_any;
         placer->may_ask_any = false;
+        return;
     }
+    placer->motive = choice.motive;
+    choice.successor->retry_ns = group->now_ns + group->gap_ns;
+    fx->hands_over = true;
+    fx->cause = hand_over_cause(placer, group->now_ns);
+    memcpy(fx->successor, choice.successor->name, sizeof fx->successor);
 }
 
-// The service may be down meanwhile, so the next member is asked after one round trip. The request
-// stands if there is none. A new leader waits even less, because its first choice may have failed
-// together with the previous leader.
+// Returns how long the leader waits for a confirmation before it asks the next member.
+static int64_t confirmation_ns(const struct placer *placer, const struct group_view *group)
+{
+    // The library gives up after an election timeout (rule Q25), or after 2.125 gap (rule L5).
+    if (group->election_ns != 0) {
+        return 9 * group->election_ns / 8;
+    }
+    if (placer->placement.is_departing) {
+        return 9 * group->gap_ns / 4;
+    }
+    // The service may be down, so one round trip must do. A new leader waits even less, because its
+    // first choice may have failed together with the previous leader.
+    return placer->is_elected ? group->gap_ns / 3 : group->gap_ns / 2;
+}
+
 static void await_hand_over(struct placer *placer, const struct group_view *group, const char *node)
 {
-    bool is_urgent = group->election_ns == 0 && !placer->placement.is_departing;
-    placer->move_ns = group->now_ns + (is_urgent ? group->gap_ns / (placer->is_elected ? 3 : 2)
-                                                 : hand_over_ns(group));
-    placer->pending_ns = group->now_ns + 6 * group->gap_ns;
-    placement_defer(&placer->placement, node,
-                    placer->placement.is_departing ? placer->move_ns
-                                                   : group->now_ns + 4 * group->gap_ns);
+    struct host_record *member = placement_find(&placer->placement, node);
+    placer->move_ns = group->now_ns + confirmation_ns(placer, group);
+    placer->pending_ns = group->now_ns + PENDING_GAPS * group->gap_ns;
+    if (member != NULL) {
+        member->retry_ns = placer->placement.is_departing
+                               ? placer->move_ns
+                               : group->now_ns + RETRY_GAPS * group->gap_ns;
+    }
+    if (placer->motive == MOTIVE_OPTIONAL_CHECKS) {
+        placer->query_ns = group->now_ns + QUIET_NS;
+        placer->pause_ns = placer->pending_ns = 0;
+    }
 }
 
 static bool has_service(const struct group_view *group)
@@ -184,13 +294,13 @@ static void depart(struct placer *placer, const struct group_view *group, struct
         return;
     }
     if (!placer->placement.is_departing) {
-        placement_depart(&placer->placement);
+        placer->placement.is_departing = true;
         placer->depart_ns =
             group->now_ns + 3 * group->gap_ns / 2 + MAX(3 * group->gap_ns, group->start_wait_ns);
     }
     if (group->now_ns < placer->depart_ns) {
         // Without a runner, hooks control the service, so any candidate can take it over.
-        placer->may_ask_any = placer->placement.runners == 0;
+        placer->may_ask_any = placer->placement.self.runners == 0;
         seek_successor(placer, group, fx);
     }
 }
@@ -198,7 +308,7 @@ static void depart(struct placer *placer, const struct group_view *group, struct
 bool placer_awaits_successor(const struct placer *placer, const struct group_view *group)
 {
     bool expects_runner =
-        placer->placement.runners > 0 && group->now_ns < placer->changed_ns + ANNOUNCE_NS;
+        placer->placement.self.runners > 0 && group->now_ns < placer->changed_ns + ANNOUNCE_NS;
     return has_service(group) && group->now_ns < placer->depart_ns &&
            (group->now_ns < placer->move_ns || expects_runner);
 }
@@ -211,11 +321,11 @@ static void review(struct placer *placer, struct runner_table *table,
     int64_t next_ns = runner_table_expire(table, group, fx->unresponsive);
     count_runners(placer, table, group);
     announce(placer, group, members, fx);
+    int64_t query_ns = query(placer, group, fx);
     placer->may_ask_any = false;
     seek_successor(placer, group, fx);
-    fx->is_suspended = !placement_may_preempt(&placer->placement, group->now_ns);
-    fx->changes_preemption = fx->is_suspended != placer->is_suspended;
-    placer->is_suspended = fx->is_suspended;
+    int64_t preempt_ns = review_preemption(placer, group, fx);
+    next_ns = MIN(next_ns, MIN(query_ns, preempt_ns));
     if (placement_is_unsettled(&placer->placement, group->now_ns)) {
         next_ns = MIN(next_ns, group->now_ns + POLL_NS);
     } else if (group->now_ns < placer->pending_ns && !placer->placement.is_departing) {
@@ -223,7 +333,7 @@ static void review(struct placer *placer, struct runner_table *table,
         fx->cancels = true;
         placer->move_ns = placer->pending_ns = 0;
     }
-    if (!group->is_enabled && placer->placement.runners > 0) {
+    if (!group->is_enabled && placer->placement.self.runners > 0) {
         // No event need follow when this node is enabled, but the leader must learn of its runners.
         next_ns = MIN(next_ns, group->now_ns + group->gap_ns / 2);
     }
@@ -246,8 +356,9 @@ static void follow_role(struct placer *placer, struct runner_table *table,
 // A stopping broker reports all members as gone, but those of a strict group can still lead.
 static void follow_leave(struct placer *placer, const struct group_view *group, const char *node)
 {
-    if (group->election_ns != 0) {
-        placement_mark_absent(&placer->placement, node);
+    struct host_record *member = placement_find(&placer->placement, node);
+    if (group->election_ns != 0 && member != NULL) {
+        member->is_off_transport = true;
     } else {
         placement_forget(&placer->placement, node);
     }
@@ -267,7 +378,7 @@ static void follow_event(struct placer *placer, struct runner_table *table,
     bool is_steady = event->type == PLACER_STEADY;
     bool is_new_leader =
         (is_steady || event->type == PLACER_OTHER_LEADER) && event->epoch != placer->epoch;
-    bool has_standbys = placement_has_standbys(&placer->placement, group->now_ns);
+    bool has_standbys = placement_most_runners(&placer->placement, group->now_ns) > 0;
     if (is_steady || event->type == PLACER_UNSTEADY) {
         follow_role(placer, table, group, event->until_ns);
     } else if (event->type == PLACER_LEAVE) {
@@ -276,9 +387,15 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         // The outage has ended any hand-over, and explains why members have not confirmed one.
         placer->linked_ns = group->now_ns;
         placer->move_ns = 0;
-        placement_end_deferrals(&placer->placement);
+        FOR_MEMBERS(member, &placer->placement)
+        {
+            member->retry_ns = 0;
+        }
     } else if (event->type == PLACER_JOIN) {
-        placement_mark_present(&placer->placement, event->node, group->now_ns);
+        const struct host_record *member = placement_find(&placer->placement, event->node);
+        if (member != NULL && member->is_off_transport) { // its agent may be a new one
+            placement_forget(&placer->placement, event->node);
+        }
         placer->changed_ns = group->now_ns;
         if (group->is_steady && placer->announced > 0) {
             ask_member(placer, event->node);
@@ -292,7 +409,7 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         announce_now(placer);
     }
     if (has_standbys || runner_table_next(table, group->name, -1) >= 0 || placer->is_suspended ||
-        placer->cause != 0) {
+        placer->cause != 0 || group->preempt_delay_ns > 0) {
         placer->review_ns = 0;
     }
 }
@@ -316,6 +433,16 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
         return;
     case PLACER_ANNOUNCEMENT:
         receive_announcement(placer, group, input);
+        break;
+    case PLACER_QUERY:
+        effects->responds =
+            is_eligible(group) && !group->is_steady && group->optional_failures < input->failures;
+        return;
+    case PLACER_RESPONSE:
+        if (group->is_steady && input->failures < group->optional_failures) {
+            placement_add(&placer->placement, input->node, group->now_ns)->fewer_failures =
+                group->optional_failures - input->failures;
+        }
         break;
     case PLACER_ASK:
         ask_member(placer, input->node);

@@ -35,11 +35,16 @@ struct placer {
     uint64_t cause;     // as in struct group_view, when it was last announced
     int asks;           // so many further announcements ask `asked`
     char asked[65];
-    int64_t announce_ns; // when the next announcement is due
-    int64_t sent_ns;     // when the last announcement was sent
-    bool repeats;        // a changed announcement is sent a second time, in case of loss
-    bool is_suspended;   // this node refrains from preempting a lower-priority leader
-    bool may_ask_any;    // if no member with a runner accepts, any candidate is asked
+    int64_t announce_ns;   // when the next announcement is due
+    int64_t sent_ns;       // when the last announcement was sent
+    bool repeats;          // a changed announcement is sent a second time, in case of loss
+    bool is_suspended;     // this node refrains from preempting a lower-priority leader
+    bool may_ask_any;      // if no member with a runner accepts, any candidate is asked
+    enum motive motive;    // of the last hand-over
+    int optional_failures; // as of the last review
+    int64_t query_ns;      // the earliest time of the next query for the members' optional checks
+    int64_t pause_ns;      // from the last query to that time; 0: responses do not count
+    int64_t preempt_ns;    // since when this node has been fit to preempt, or PLACEMENT_NEVER
 };
 
 enum placer_input_type {
@@ -49,7 +54,9 @@ enum placer_input_type {
     PLACER_ACCEPTED,
     PLACER_REFUSED,
     PLACER_ANNOUNCEMENT,    // fields: node, announcement
-    PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected, or `is_enabled`
+    PLACER_QUERY,           // a leader's failing optional checks; field: failures
+    PLACER_RESPONSE,        // a member's; fields: node, failures
+    PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected, or the view
                             // changed
     PLACER_ASK,             // request the announcement of a member; field: node ("": of all)
     PLACER_COMMAND_FINISHED,
@@ -68,6 +75,7 @@ struct placer_input {
     enum placer_input_type type;
     const char *node;
     uint32_t members;
+    int failures;
     uint64_t epoch;
     int64_t until_ns;
     struct announcement announcement;
@@ -77,6 +85,7 @@ struct placer_effects {
     bool unresponsive[RUNNERS_MAX]; // the entries of the runner table that have just become so
     bool announces;                 // broadcast `announcement`
     struct announcement announcement;
+    bool queries, responds;  // broadcast the view's `optional_failures` as a query or a response
     bool changes_preemption; // suspend or resume preemption, according to `is_suspended`
     bool is_suspended;
     // Request a hand-over to `successor` ("": any candidate), and answer with the next input.
@@ -86,10 +95,12 @@ struct placer_effects {
     bool cancels;      // withdraw the last hand-over, unless it has taken place
 };
 
+// Before an announcement or a response, `placement` needs the memory for at least one member.
 void placer_init(struct placer *placer);
 
 // Handles one input and overwrites `effects`. Only PLACER_REVIEW, PLACER_DEPART and PLACER_REFUSED
-// have effects, so the other inputs may be given from within a callback of the library.
+// request anything but a message, so the other inputs may be given from within a callback of the
+// library.
 void placer_step(struct placer *placer, struct runner_table *table, const struct group_view *group,
                  const struct placer_input *input, struct placer_effects *effects);
 

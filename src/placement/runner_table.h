@@ -20,8 +20,11 @@ struct group_view {
     int64_t start_wait_ns; // under voting, how long a new agent cannot lead (rule U2); otherwise 0
     bool is_steady;        // this node is the steady leader
     bool is_enabled;       // this node is neither disabled nor unhealthy
+    bool may_lead;         // this node is connected, and not configured never to lead
     bool retains_lease;    // a runner or hook depends on the role
     int prefer;
+    int optional_failures; // optional health checks that fail; -1: one has no result yet
+    int64_t preempt_delay_ns;
     const char *leader; // the steady leader's name, or ""
     uint64_t cause;     // a hash of the problems that this node announces; 0: none
 };

@@ -8,40 +8,67 @@
 
 #define S INT64_C(1000000000)
 
-static struct placement placement;
+static struct placer placer;
+static struct placement *const placement = &placer.placement;
+static struct runner_table table;
+static struct group_view group;
+static struct placer_effects effects;
 static int64_t now_ns;
+
+static void step(struct placer_input input)
+{
+    group.now_ns = now_ns;
+    placer_step(&placer, &table, &group, &input, &effects);
+}
+
+#define STEP(...) step((struct placer_input){.type = __VA_ARGS__})
 
 static void hear(const char *node, int runners, int prefer, int64_t backoff_ns)
 {
-    struct standby standby = {.runners = runners,
-                              .prefer = prefer,
-                              .backoff_end_ns = now_ns + backoff_ns,
-                              .expires_ns = now_ns + 1000 * S};
-    snprintf(standby.node, sizeof standby.node, "%s", node);
-    placement_update_standby(&placement, &standby, now_ns);
+    STEP(PLACER_ANNOUNCEMENT, .node = node,
+         .announcement = {.count = runners,
+                          .prefer = prefer,
+                          .backoff_ms = (int)(backoff_ns / NS_PER_MS),
+                          .for_ms = 1000000});
 }
 
 static const char *successor(void)
 {
-    const struct standby *standby = placement_successor(&placement, now_ns);
-    return standby != NULL ? standby->node : "";
+    const struct host_record *member = placement_choose(placement, now_ns).successor;
+    return member != NULL ? member->name : "";
+}
+
+static bool is_refused(const char *node)
+{
+    return placement_refusal(placement, node, now_ns) != HINDRANCE_NONE;
 }
 
 static void lead_with(int runners)
 {
-    placement_set_runners(&placement, runners, now_ns);
-    placement_set_leader(&placement, true, now_ns);
+    placement_set_runners(placement, runners, now_ns);
+    placement_set_leader(placement, true, now_ns);
 }
 
 static void end_command(bool has_failed)
 {
-    placement_command_ended(&placement, has_failed, now_ns);
-    placement_set_runners(&placement, placement.runners - 1, now_ns);
+    placement_command_ended(placement, has_failed, now_ns);
+    placement_set_runners(placement, placement->self.runners - 1, now_ns);
 }
 
 static void reset(void)
 {
-    placement = (struct placement){0};
+    static struct host_record members[RECORDS_MAX];
+    placer_init(&placer);
+    placement->members = members;
+    placement->capacity = RECORDS_MAX;
+    table = (struct runner_table){0};
+    group = (struct group_view){.name = "g",
+                                .node = "m",
+                                .gap_ns = S,
+                                .cycle_ns = 10 * S,
+                                .is_enabled = true,
+                                .may_lead = true,
+                                .leader = ""};
     now_ns = 100 * S;
 }
 
@@ -66,10 +93,9 @@ END_TEST
 
 START_TEST(leader_does_not_wait_if_the_standby_has_long_had_its_runner)
 {
-    const struct standby standby = {
-        .node = "b", .runners = 1, .is_settled = true, .expires_ns = now_ns + 1000 * S};
     lead_with(0);
-    placement_update_standby(&placement, &standby, now_ns);
+    STEP(PLACER_ANNOUNCEMENT, .node = "b",
+         .announcement = {.count = 1, .for_ms = 1000, .is_settled = true});
     ck_assert_str_eq(successor(), "b");
 }
 END_TEST
@@ -79,10 +105,10 @@ START_TEST(crash_after_a_long_run_starts_the_backoff)
     lead_with(1);
     now_ns += 12 * S;
     end_command(true);
-    placement_set_leader(&placement, false, now_ns);
-    placement_set_runners(&placement, 1, now_ns);
-    ck_assert_int_eq(placement.backoff_end_ns, now_ns + 10 * S);
-    ck_assert(!placement_may_preempt(&placement, now_ns));
+    placement_set_leader(placement, false, now_ns);
+    placement_set_runners(placement, 1, now_ns);
+    ck_assert_int_eq(placement->self.backoff_end_ns, now_ns + 10 * S);
+    ck_assert(!placement_may_preempt(placement, now_ns));
 }
 END_TEST
 
@@ -92,7 +118,7 @@ START_TEST(stopping_leader_chooses_a_standby_with_a_runner)
     hear("idle", 0, 9, 0);
     hear("b", 1, 0, 0);
     ck_assert_str_eq(successor(), "");
-    placement_depart(&placement);
+    placement->is_departing = true;
     ck_assert_str_eq(successor(), "b");
 }
 END_TEST
@@ -107,7 +133,7 @@ START_TEST(dead_standbys_do_not_hide_a_live_one)
     end_command(true);
     for (int i = 0; i < 4; i++) {
         ck_assert_str_eq(successor(), order[i]);
-        placement_successor(&placement, now_ns)->retry_ns = now_ns + 6 * S;
+        placement_find(placement, order[i])->retry_ns = now_ns + 6 * S;
         now_ns += 4 * S;
     }
 }
@@ -119,11 +145,12 @@ START_TEST(absent_standby_is_the_last_choice_until_it_returns)
     hear("present", 1, 0, 0);
     lead_with(1);
     end_command(true);
-    placement_mark_absent(&placement, "absent");
+    group.election_ns = S;
+    STEP(PLACER_LEAVE, .node = "absent");
     ck_assert_str_eq(successor(), "present");
-    placement_forget(&placement, "present");
+    placement_forget(placement, "present");
     ck_assert_str_eq(successor(), "absent");
-    placement_mark_present(&placement, "absent", now_ns);
+    STEP(PLACER_JOIN, .node = "absent");
     ck_assert_str_eq(successor(), "");
 }
 END_TEST
@@ -133,9 +160,10 @@ START_TEST(announcement_that_precedes_the_join_is_kept)
     hear("b", 1, 0, 0);
     lead_with(1);
     end_command(true);
-    placement_mark_absent(&placement, "b");
+    group.election_ns = S;
+    STEP(PLACER_LEAVE, .node = "b");
     hear("b", 1, 0, 0);
-    placement_mark_present(&placement, "b", now_ns);
+    STEP(PLACER_JOIN, .node = "b");
     ck_assert_str_eq(successor(), "b");
 }
 END_TEST
@@ -144,16 +172,16 @@ START_TEST(newcomer_and_unconfirmed_standby_are_asked_last)
 {
     hear("b", 1, 0, 0);
     hear("c", 1, 0, 0);
-    placement_forget(&placement, "b");
+    placement_forget(placement, "b");
     now_ns += S;
     hear("b", 1, 0, 0);
     lead_with(1);
-    placement_depart(&placement);
+    placement->is_departing = true;
     ck_assert_str_eq(successor(), "c");
-    placement_defer(&placement, "c", now_ns + 6 * S);
+    placement_find(placement, "c")->retry_ns = now_ns + 6 * S;
     hear("c", 1, 0, 0);
     ck_assert_str_eq(successor(), "b");
-    placement_forget(&placement, "b");
+    placement_forget(placement, "b");
     ck_assert_str_eq(successor(), "c");
 }
 END_TEST
@@ -165,12 +193,12 @@ START_TEST(leader_leaves_for_a_member_with_a_runner_that_it_never_had)
     now_ns += 10 * S;
     hear("b", 2, 0, 0);
     now_ns += 2 * S - 1;
-    placement_set_runners(&placement, 1, now_ns);
+    placement_set_runners(placement, 1, now_ns);
     ck_assert_str_eq(successor(), "");
-    ck_assert(placement_is_unsettled(&placement, now_ns));
+    ck_assert(placement_is_unsettled(placement, now_ns));
     now_ns++;
     ck_assert_str_eq(successor(), "b");
-    ck_assert(!placement_may_preempt(&placement, now_ns));
+    ck_assert(!placement_may_preempt(placement, now_ns));
 }
 END_TEST
 
@@ -188,17 +216,17 @@ END_TEST
 
 START_TEST(hand_over_on_request_needs_all_runners)
 {
-    uint32_t tried = 0;
+    uint64_t tried = 0;
     hear("part", 1, 9, 0);
     hear("whole", 2, 0, 0);
     hear("preferred", 2, 5, 0);
     lead_with(2);
-    ck_assert(placement_would_strand(&placement, "part", now_ns));
-    ck_assert(placement_would_strand(&placement, "", now_ns));
-    ck_assert(!placement_would_strand(&placement, "whole", now_ns));
-    ck_assert_str_eq(placement_next_substitute(&placement, &tried, now_ns), "preferred");
-    ck_assert_str_eq(placement_next_substitute(&placement, &tried, now_ns), "whole");
-    ck_assert_ptr_null(placement_next_substitute(&placement, &tried, now_ns));
+    ck_assert(is_refused("part"));
+    ck_assert(is_refused(""));
+    ck_assert(!is_refused("whole"));
+    ck_assert_str_eq(placement_next_substitute(placement, &tried, now_ns), "preferred");
+    ck_assert_str_eq(placement_next_substitute(placement, &tried, now_ns), "whole");
+    ck_assert_ptr_null(placement_next_substitute(placement, &tried, now_ns));
 }
 END_TEST
 
@@ -207,13 +235,13 @@ START_TEST(lost_runner_moves_the_role_at_once)
     hear("b", 2, 0, 0);
     lead_with(1);
     ck_assert_str_eq(successor(), "");
-    placement_set_runners(&placement, 2, now_ns);
-    placement_set_runners(&placement, 1, now_ns);
+    placement_set_runners(placement, 2, now_ns);
+    placement_set_runners(placement, 1, now_ns);
     ck_assert_str_eq(successor(), "b");
     hear("b", 1, 0, 0);
-    placement_set_runners(&placement, 1, now_ns);
+    placement_set_runners(placement, 1, now_ns);
     ck_assert_str_eq(successor(), "");
-    ck_assert(!placement_is_unsettled(&placement, now_ns));
+    ck_assert(!placement_is_unsettled(placement, now_ns));
 }
 END_TEST
 
@@ -243,7 +271,7 @@ START_TEST(quick_restarts_do_not_postpone_the_last_resort)
     for (int i = 0; i < 4; i++) {
         end_command(true);
         ck_assert_str_eq(successor(), "");
-        placement_set_runners(&placement, 1, now_ns);
+        placement_set_runners(placement, 1, now_ns);
         now_ns += S / 4;
     }
     end_command(true);
@@ -257,33 +285,33 @@ START_TEST(the_backoff_doubles_until_the_command_succeeds)
     for (size_t i = 0; i < sizeof seconds / sizeof *seconds; i++) {
         lead_with(1);
         end_command(true);
-        ck_assert_int_eq(placement.backoff_end_ns - now_ns, seconds[i] * S);
-        placement_set_leader(&placement, false, now_ns);
+        ck_assert_int_eq(placement->self.backoff_end_ns - now_ns, seconds[i] * S);
+        placement_set_leader(placement, false, now_ns);
     }
     lead_with(1);
     hear("b", 1, 0, 0);
     ck_assert_str_eq(successor(), "b");
-    ck_assert(!placement_may_preempt(&placement, now_ns));
+    ck_assert(!placement_may_preempt(placement, now_ns));
     now_ns += 10 * S;
     ck_assert_str_eq(successor(), "");
-    ck_assert(placement_may_preempt(&placement, now_ns));
+    ck_assert(placement_may_preempt(placement, now_ns));
 }
 END_TEST
 
 START_TEST(a_node_without_a_runner_does_not_preempt_one_with)
 {
-    ck_assert(placement_may_preempt(&placement, now_ns));
+    ck_assert(placement_may_preempt(placement, now_ns));
     hear("b", 1, 0, 0);
-    ck_assert(!placement_may_preempt(&placement, now_ns));
-    placement_set_runners(&placement, 1, now_ns);
-    ck_assert(placement_may_preempt(&placement, now_ns));
+    ck_assert(!placement_may_preempt(placement, now_ns));
+    placement_set_runners(placement, 1, now_ns);
+    ck_assert(placement_may_preempt(placement, now_ns));
 }
 END_TEST
 
 START_TEST(a_full_table_keeps_the_best)
 {
     lead_with(0);
-    for (int i = 0; i < 3 * STANDBYS_MAX; i++) {
+    for (int i = 0; i < 3 * RECORDS_MAX; i++) {
         char node[16];
         snprintf(node, sizeof node, "n%d", i);
         hear(node, 1, i == 50 ? 9 : i % 5, 0);
@@ -296,52 +324,41 @@ END_TEST
 START_TEST(only_a_working_leader_refuses_a_node_without_a_runner)
 {
     lead_with(0);
-    ck_assert(!placement_would_strand(&placement, "b", now_ns));
+    ck_assert(!is_refused("b"));
     lead_with(2);
     hear("c", 2, 0, 0);
-    ck_assert(placement_would_strand(&placement, "b", now_ns));
-    ck_assert(!placement_would_strand(&placement, "c", now_ns));
+    ck_assert(is_refused("b"));
+    ck_assert(!is_refused("c"));
     end_command(true);
-    ck_assert(!placement_would_strand(&placement, "b", now_ns));
+    ck_assert(!is_refused("b"));
 }
 END_TEST
 
 START_TEST(a_full_table_refuses_no_node)
 {
     lead_with(1);
-    for (int i = 0; i < STANDBYS_MAX; i++) {
+    for (int i = 0; i < RECORDS_MAX; i++) {
         char node[16];
         snprintf(node, sizeof node, "n%d", i);
         hear(node, 1, 0, 0);
     }
-    ck_assert(!placement_would_strand(&placement, "b", now_ns));
+    ck_assert(!is_refused("b"));
 }
 END_TEST
 
 // Returns whether the review that follows the input requests a hand-over.
-static bool hands_over_after(struct placer *placer, struct placer_input input)
+static bool hands_over_after(struct placer_input input)
 {
-    static struct runner_table table;
-    struct placer_effects effects;
-    const struct group_view group = {.name = "g",
-                                     .node = "m",
-                                     .now_ns = now_ns,
-                                     .gap_ns = S,
-                                     .cycle_ns = 10 * S,
-                                     .is_steady = true,
-                                     .is_enabled = true,
-                                     .leader = "m"};
-    placer_step(placer, &table, &group, &input, &effects);
-    placer_step(placer, &table, &group, &(struct placer_input){.type = PLACER_REVIEW}, &effects);
+    step(input);
+    STEP(PLACER_REVIEW);
     return effects.hands_over;
 }
 
-#define HANDS_OVER_AFTER(...) hands_over_after(&placer, (struct placer_input){__VA_ARGS__})
+#define HANDS_OVER_AFTER(...) hands_over_after((struct placer_input){__VA_ARGS__})
 
 START_TEST(leader_asks_again_after_its_own_outage)
 {
-    static struct placer placer;
-    placer_init(&placer);
+    group.is_steady = true;
     ck_assert(!HANDS_OVER_AFTER(.type = PLACER_STEADY));
     ck_assert(HANDS_OVER_AFTER(.type = PLACER_ANNOUNCEMENT, .node = "b",
                                .announcement = {.count = 1, .for_ms = 60000, .is_settled = true}));
@@ -352,13 +369,81 @@ START_TEST(leader_asks_again_after_its_own_outage)
 }
 END_TEST
 
+static const struct placer_effects *review_at(int64_t seconds)
+{
+    now_ns = (100 + seconds) * S;
+    STEP(PLACER_REVIEW);
+    return &effects;
+}
+
+static void lead_with_optional_failures(int failures)
+{
+    group.is_steady = true;
+    group.optional_failures = failures;
+    STEP(PLACER_STEADY);
+}
+
+START_TEST(leader_hands_over_to_the_fewest_optional_failures)
+{
+    lead_with_optional_failures(2);
+    ck_assert(review_at(1)->queries);
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_RESPONSE, .node = "equal", .failures = 2));
+    ck_assert(!review_at(2)->hands_over);
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_RESPONSE, .node = "better", .failures = 1));
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_RESPONSE, .node = "best", .failures = 0));
+    ck_assert_str_eq(review_at(3)->successor, "best");
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_ACCEPTED, .node = "best") && !effects.cancels);
+    ck_assert(!review_at(62)->queries && !effects.hands_over);
+    ck_assert(review_at(63)->queries);
+}
+END_TEST
+
+START_TEST(queries_slow_down_and_end_with_the_failure)
+{
+    int queries = 0;
+    lead_with_optional_failures(2);
+    for (int seconds = 1; seconds <= 32; seconds++) {
+        queries += review_at(seconds)->queries;
+    }
+    ck_assert_int_eq(queries, 7);
+    STEP(PLACER_RESPONSE, .node = "late");
+    group.optional_failures = 0;
+    ck_assert(!review_at(50)->queries && !effects.hands_over);
+}
+END_TEST
+
+START_TEST(only_a_better_eligible_member_responds)
+{
+    static const int failures[] = {1, 2, -1, 0};
+    group.optional_failures = failures[_i];
+    group.is_enabled = _i != 3;
+    STEP(PLACER_QUERY, .failures = 2);
+    ck_assert(effects.responds == (_i == 0));
+}
+END_TEST
+
+START_TEST(preempt_delay_restarts_after_each_interruption)
+{
+    group.preempt_delay_ns = 10 * S;
+    ck_assert(review_at(1)->is_suspended && review_at(10)->is_suspended);
+    ck_assert_int_eq(placer.review_ns, now_ns + S);
+    ck_assert(!review_at(11)->is_suspended);
+    group.may_lead = false;
+    ck_assert(review_at(12)->is_suspended);
+    group.may_lead = true;
+    ck_assert(review_at(13)->is_suspended && review_at(22)->is_suspended);
+    ck_assert(!review_at(23)->is_suspended);
+    group.optional_failures = 1;
+    group.preempt_delay_ns = 0;
+    ck_assert(review_at(24)->is_suspended);
+}
+END_TEST
+
 // The role ends at once. The runner is frozen, or its report was still on its way.
 START_TEST(grace_period_needs_a_reported_start)
 {
-    static struct runner_table table;
-    struct group_view group = {.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
+    group = (struct group_view){.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
     const struct runner_entry runner = {.id = "r", .grace_ns = 60 * S, .connection = &table};
-    table = (struct runner_table){0};
     int index = runner_table_add(&table, &group, &runner);
     group.is_steady = false;
     runner_table_follow_role(&table, &group, 102 * S);
@@ -372,10 +457,8 @@ END_TEST
 // The agent extends the grace period of an address by registering its runner again.
 START_TEST(start_is_remembered_on_the_same_connection)
 {
-    static struct runner_table table;
-    struct group_view group = {.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
+    group = (struct group_view){.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
     struct runner_entry runner = {.id = "r", .connection = &table};
-    table = (struct runner_table){0};
     int index = runner_table_add(&table, &group, &runner);
     runner_table_report(&table.list[index], &group, RUNNER_STARTED);
     runner.grace_ns = 60 * S;
@@ -422,6 +505,10 @@ int main(void)
     tcase_add_test(tests, a_full_table_keeps_the_best);
     tcase_add_test(tests, only_a_working_leader_refuses_a_node_without_a_runner);
     tcase_add_test(tests, a_full_table_refuses_no_node);
+    tcase_add_test(tests, leader_hands_over_to_the_fewest_optional_failures);
+    tcase_add_test(tests, queries_slow_down_and_end_with_the_failure);
+    tcase_add_loop_test(tests, only_a_better_eligible_member_responds, 0, 4);
+    tcase_add_test(tests, preempt_delay_restarts_after_each_interruption);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

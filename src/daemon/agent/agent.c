@@ -85,16 +85,6 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
     }
 }
 
-void agent_group_suspend_preempt(struct agent_group *group, enum preempt_suspension reason,
-                                 bool is_set)
-{
-    unsigned before = group->preempt_suspensions;
-    group->preempt_suspensions = is_set ? before | reason : before & ~(unsigned)reason;
-    if ((before != 0) != (group->preempt_suspensions != 0)) {
-        actor_suspend_preempt(group->actor, is_set);
-    }
-}
-
 void agent_group_retain_lease(struct agent_group *group)
 {
     if (!group->retains_lease && group->actor != NULL) {

@@ -33,10 +33,6 @@ const char *agent_group_steady_leader(const struct agent_group *group);
 // need that, so the node stays a member.
 bool agent_group_only_listens(const struct agent_group *group);
 
-// Sets or clears one reason not to preempt. The group must be joined.
-void agent_group_suspend_preempt(struct agent_group *group, enum preempt_suspension reason,
-                                 bool is_set);
-
 // Returns whether the operator has enabled this node, disabled it, or taken it out of the group.
 // Health checks are not considered.
 enum participation agent_group_participation(const struct agent_group *group);

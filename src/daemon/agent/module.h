@@ -16,21 +16,17 @@ struct json_t;
 // Reasons for which a node is disabled in a group; see agent.h.
 enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED_BY_DEPARTURE = 4 };
 
-// Reasons for which a node does not preempt a leader with a lower priority.
-enum preempt_suspension { PREEMPT_PLACEMENT = 1, PREEMPT_RANKING = 2 };
-
 // A group of this agent.
 struct agent_group {
     struct agent *agent;
     int number; // position in the agent's `groups` array
     const struct group_settings *settings;
-    struct actor *actor;          // the library's handle for the group; NULL while not joined
-    struct actor_strict *strict;  // this node's Raft member; NULL: the group does not use Raft
-    bool drained;                 // the operator has taken this node out of the group
-    bool rejoins;                 // a reload is leaving the group, and will join it again
-    unsigned disable_reasons;     // a bit mask of enum disable_reason
-    unsigned preempt_suspensions; // a bit mask of enum preempt_suspension
-    int optional_failures;        // optional health checks that fail; -1: one has no result yet
+    struct actor *actor;         // the library's handle for the group; NULL while not joined
+    struct actor_strict *strict; // this node's Raft member; NULL: the group does not use Raft
+    bool drained;                // the operator has taken this node out of the group
+    bool rejoins;                // a reload is leaving the group, and will join it again
+    unsigned disable_reasons;    // a bit mask of enum disable_reason
+    int optional_failures;       // optional health checks that fail; -1: one has no result yet
     int failing_check; // the number of a failing check, from 1, preferably a required one; 0: none
     struct directory *directory; // members and their addresses; NULL while not joined
     struct group_state state;    // all zero while not joined
@@ -159,7 +155,6 @@ extern const struct module holds_module;           // orders addresses, runners 
 extern const struct module hooks_module;           // hook programs and HTTP receivers
 extern const struct module shard_holder_module;    // releases shards once their work has stopped
 extern const struct module health_module;          // health checks
-extern const struct module ranking_module;         // optional health checks, and --preempt-delay
 extern const struct module runners_module;         // follows commands that run on the leader
 extern const struct module monitor_module;         // keeps each group's verdict current
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic

@@ -24,6 +24,8 @@
 // Prefix of the messages in which a node announces its runners. It distinguishes them from messages
 // that other programs send through actor_tell().
 static const char message_prefix[] = "runners:";
+// Each of these is followed by the sender's number of failing optional checks.
+static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 
 struct group_runners {
     struct placer placer;
@@ -79,13 +81,13 @@ static const char *cause_of(const struct agent_group *group)
     if (state->obstacle[0] != '\0') {
         return state->obstacle;
     }
-    if (state->placer.placement.runners > 0 && group->settings->never_leads) {
+    if (state->placer.placement.self.runners > 0 && group->settings->never_leads) {
         return "it is configured not to lead";
     }
-    return state->placer.placement.runners == 0 || agent_group_is_enabled(group) ? NULL
-           : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0                ? "it is disabled"
-           : (group->disable_reasons & DISABLED_BY_HEALTH) != 0 ? "a health check fails there"
-                                                                : "its agent is stopping";
+    return state->placer.placement.self.runners == 0 || agent_group_is_enabled(group) ? NULL
+           : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? "it is disabled"
+           : (group->disable_reasons & DISABLED_BY_HEALTH) != 0   ? "a health check fails there"
+                                                                  : "its agent is stopping";
 }
 
 static bool has_server(const struct agent_group *group)
@@ -110,14 +112,15 @@ static struct condition condition_of(const struct agent_group *group)
     const char *cause = cause_of(group);
     const struct service_context context = {
         .now_ns = clock_boottime_ns(),
-        .runners = placement->runners,
+        .runners = placement->self.runners,
         .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL,
         .has_server = has_server(group),
         .is_leader = group->is_steady,
-        .is_stopping = group->is_stopping && placement->runners > 0};
+        .is_stopping = group->is_stopping && placement->self.runners > 0};
     struct condition condition = service_state_condition(&state->service, &context);
-    condition.is_failing |= placement->failures > 1 && context.now_ns < placement->backoff_end_ns;
-    if (placement->runners > 0 && check != NULL && !check->is_optional) {
+    condition.is_failing |=
+        placement->failures > 1 && context.now_ns < placement->self.backoff_end_ns;
+    if (placement->self.runners > 0 && check != NULL && !check->is_optional) {
         condition.check = group->failing_check;
     }
     snprintf(condition.obstacle, sizeof condition.obstacle, "%s", cause != NULL ? cause : "");
@@ -153,7 +156,10 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
             actor_config_voters(group->settings->config) > 0 ? ACTOR_VOTING_WAIT_NS : 0,
         .is_steady = group->is_steady,
         .is_enabled = agent_group_is_enabled(group),
+        .may_lead = actor_link_is_up(group->agent->link) && !group->settings->never_leads,
         .retains_lease = group->retains_lease,
+        .optional_failures = group->optional_failures,
+        .preempt_delay_ns = group->settings->preempt_delay_ns,
         .prefer = actor_config_prefer(group->settings->config),
         .leader = leader,
         .cause = condition_hash(&condition)};
@@ -219,8 +225,15 @@ static void step(struct agent_group *group, struct placer_input input)
     if (effects.announces) {
         announce(group, &effects.announcement);
     }
+    if (effects.queries || effects.responds) {
+        char text[32];
+        int len =
+            snprintf(text, sizeof text, "%s%d", effects.queries ? query_prefix : response_prefix,
+                     view.optional_failures);
+        actor_tell(group->actor, text, (size_t)len);
+    }
     if (effects.changes_preemption) {
-        agent_group_suspend_preempt(group, PREEMPT_PLACEMENT, effects.is_suspended);
+        actor_suspend_preempt(group->actor, effects.is_suspended);
     }
     if (effects.cancels) {
         actor_cancel_hand_over(group->actor);
@@ -266,13 +279,14 @@ int runners_count(const struct agent_group *group)
 {
     const struct placer *placer = placer_of(group);
     return runner_table_count(&group->agent->runners->table, group->settings->name,
-                              placer != NULL ? placer->placement.runners : 0);
+                              placer != NULL ? placer->placement.self.runners : 0);
 }
 
 bool runners_would_strand(const struct agent_group *group, const char *node)
 {
     const struct placer *placer = placer_of(group);
-    return placer != NULL && placement_would_strand(&placer->placement, node, clock_boottime_ns());
+    return placer != NULL &&
+           placement_refusal(&placer->placement, node, clock_boottime_ns()) != HINDRANCE_NONE;
 }
 
 void runners_explain(const struct agent_group *group, const char *node, char *text, size_t size)
@@ -285,7 +299,7 @@ void runners_explain(const struct agent_group *group, const char *node, char *te
 bool runners_hand_over(const struct agent_group *group)
 {
     const char *node = NULL;
-    uint32_t tried = 0;
+    uint64_t tried = 0;
     while ((node = placement_next_substitute(&placer_of(group)->placement, &tried,
                                              clock_boottime_ns())) != NULL &&
            actor_hand_over_steady(group->actor, node) != ACTOR_OK) {
@@ -303,7 +317,7 @@ json_t *runners_of_all(const struct agent_group *group)
     json_t *all = json_copy(state_of(group)->abilities), *own = json_object();
     json_t *description = describe(group);
     abilities_update(own, actor_link_name(group->agent->link),
-                     agent_group_is_enabled(group) ? placer_of(group)->placement.runners : 0,
+                     agent_group_is_enabled(group) ? placer_of(group)->placement.self.runners : 0,
                      description);
     json_decref(description);
     json_object_update_new(all, own);
@@ -447,15 +461,63 @@ static int number_of(const json_t *object, const char *key)
     return (int)MIN(MAX(number, 0), ANNOUNCEMENT_NUMBER_MAX);
 }
 
+// Returns the JSON value that follows the prefix, or NULL for any other message.
+static json_t *parse(const void *payload, size_t len, const char *prefix)
+{
+    size_t skip = strlen(prefix);
+    if (len <= skip || memcmp(payload, prefix, skip) != 0) {
+        return NULL;
+    }
+    return json_loadb((const char *)payload + skip, len - skip, JSON_DECODE_ANY, NULL);
+}
+
+// Returns the number that follows the prefix, or -1 for any other message.
+static int parse_failures(const void *payload, size_t len, const char *prefix)
+{
+    json_t *json = parse(payload, len, prefix);
+    json_int_t failures = json_is_integer(json) ? json_integer_value(json) : -1;
+    json_decref(json);
+    return failures >= 0 && failures <= ANNOUNCEMENT_NUMBER_MAX ? (int)failures : -1;
+}
+
+// Makes room for one more record. Without memory, the placer replaces one.
+static bool reserve_record(struct placement *placement)
+{
+    if (placement->count < placement->capacity || placement->capacity == RECORDS_MAX) {
+        return true;
+    }
+    struct host_record *members =
+        reallocarray(placement->members, (size_t)placement->capacity + 1, sizeof *members);
+    if (members != NULL) {
+        placement->members = members;
+        placement->capacity++;
+    }
+    return placement->capacity > 0;
+}
+
+static void receive(struct agent_group *group, struct placer_input input)
+{
+    if (placer_of(group) != NULL && reserve_record(&placer_of(group)->placement)) {
+        notify(group, input);
+    }
+}
+
 static void on_message(void *self, struct agent_group *group, const char *sender,
                        const void *payload, size_t len)
 {
-    size_t skip = sizeof message_prefix - 1;
+    int queried = parse_failures(payload, len, query_prefix);
+    int responded = parse_failures(payload, len, response_prefix);
+    json_t *json = parse(payload, len, message_prefix);
     (void)self;
-    if (len <= skip || memcmp(payload, message_prefix, skip) != 0) {
+    if (queried >= 0) {
+        notify(group, (struct placer_input){PLACER_QUERY, .failures = queried});
+    } else if (responded >= 0) {
+        receive(group,
+                (struct placer_input){PLACER_RESPONSE, .node = sender, .failures = responded});
+    }
+    if (json == NULL) {
         return;
     }
-    json_t *json = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
     const char *asked = json_string_value(json_object_get(json, "ask"));
     struct announcement status = {.count = number_of(json, "count"),
                                   .prefer = number_of(json, "prefer"),
@@ -469,8 +531,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
         abilities_update(state_of(group)->abilities, sender, status.count, json);
     }
     json_decref(json);
-    notify(group,
-           (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
+    receive(group,
+            (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
 }
 
 // Sends each runner a `stopping` event with the deadline for stopping its command.
@@ -516,6 +578,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group);
     }
+    runners_reconsider(group); // preemption may have to wait
 }
 
 // After a reload, this node expects only the runners that it has.
@@ -538,6 +601,7 @@ static void on_part(void *self, struct agent_group *group)
     struct runners *runners = self;
     if (state_of(group) != NULL) {
         json_decref(state_of(group)->abilities);
+        free(placer_of(group)->placement.members);
         service_state_free(&state_of(group)->service);
     }
     free(state_of(group));

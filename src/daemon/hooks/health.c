@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Runs health checks of a local service. While any check of a group fails, this node cannot lead
-// that group. Optional checks are only counted, for order/ranking.h.
+// that group. Optional checks are only counted, for the placer.
 #include "health.h"
 #include "hook_event.h"
 

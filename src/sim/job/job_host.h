@@ -51,6 +51,7 @@ struct sim_agent {
     uint32_t members;
     uint32_t connection; // the runner's event stream; 0: none
     struct placer placer;
+    struct host_record records[JOB_HOSTS_MAX]; // the placer's memory
     struct runner_table table;
 };
 

@@ -23,6 +23,7 @@ static struct group_view view_of(const struct host *host)
                                .start_wait_ns = fleet->config.start_wait_ns,
                                .is_steady = agent->is_steady,
                                .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
+                               .may_lead = !agent->is_link_down,
                                .retains_lease = agent->retains_lease,
                                .prefer = fleet->config.prefer[host->number],
                                .leader = job_host_name(agent->leader)};
@@ -137,11 +138,11 @@ void sim_agent_hand_over(struct host *host, int successor)
     struct job_election *election = host->fleet->election;
     const struct placement *placement = &host->agent.placer.placement;
     int64_t now_ns = host->fleet->now_ns;
-    if (!placement_would_strand(placement, job_host_name(successor), now_ns)) {
+    if (placement_refusal(placement, job_host_name(successor), now_ns) == HINDRANCE_NONE) {
         election->hand_over(election, host->number, successor);
     } else if (successor == NO_HOST) {
         const char *node = NULL;
-        uint32_t tried = 0;
+        uint64_t tried = 0;
         while ((node = placement_next_substitute(placement, &tried, now_ns)) != NULL &&
                !election->hand_over(election, host->number, host_named(host->fleet, node))) {
         }
@@ -304,6 +305,8 @@ void sim_agent_start(struct host *host)
                                      .leader = NO_HOST,
                                      .members = 1};
     placer_init(&host->agent.placer);
+    host->agent.placer.placement.members = host->agent.records;
+    host->agent.placer.placement.capacity = JOB_HOSTS_MAX;
     host_emit(host, (struct job_event){.type = JOB_AGENT_STARTED});
     host_request(host, host->agent.is_disabled ? ELECTION_START_DISABLED : ELECTION_START);
 }
