@@ -53,10 +53,12 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     }
     memcpy(item->id, runner->id, sizeof item->id);
     memcpy(item->group, group->name, MIN(strlen(group->name), sizeof item->group - 1));
+    memcpy(item->name, runner->name, sizeof item->name);
+    item->order = runner->order;
     item->grace_ns = runner->grace_ns;
     item->is_once = runner->is_once;
     item->is_prompt = runner->is_prompt;
-    item->has_started &= item->connection == runner->connection; // it reports on each connection
+    item->has_started = item->is_held = false; // both hold for one connection
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
     item->is_unresponsive = false;
@@ -77,10 +79,9 @@ void runner_table_disconnect(struct runner_entry *runner, const struct group_vie
     }
 }
 
-static int64_t grace_end_ns(const struct runner_entry *runner, const struct group_view *group)
+static int64_t grace_ns(const struct runner_entry *runner, const struct group_view *group)
 {
-    int64_t grace_ns = runner->grace_ns >= 0 ? runner->grace_ns : group->gap_ns;
-    return group->now_ns + grace_ns + group->gap_ns;
+    return runner->grace_ns >= 0 ? runner->grace_ns : group->gap_ns;
 }
 
 bool runner_table_report(struct runner_entry *runner, const struct group_view *group,
@@ -88,7 +89,8 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
 {
     bool is_outcome = !runner->is_once && (report == RUNNER_FINISHED || report == RUNNER_FAILED);
     if (report == RUNNER_STARTED && !runner->has_started) { // the role may have ended meanwhile
-        runner->stop_by_ns = MAX(runner->stop_by_ns, grace_end_ns(runner, group));
+        runner->stop_by_ns =
+            MAX(runner->stop_by_ns, group->now_ns + grace_ns(runner, group) + group->gap_ns);
     }
     runner->is_unresponsive = false;
     runner->confirm_by_ns = 0;
@@ -101,6 +103,22 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
     return is_outcome;
 }
 
+// An address is removed last, so its grace period must outlast those of the other runners and
+// hooks.
+static int64_t address_grace_ns(const struct runner_table *table, const struct group_view *group,
+                                const struct runner_entry *address)
+{
+    int64_t longest_ns = group->hooks_stop_ns;
+    for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
+        const struct runner_entry *item = &table->list[i];
+        if (item->order != RUNNER_ADDRESS && item->is_engaged && item->connection != NULL) {
+            longest_ns = MAX(longest_ns, MAX(item->grace_ns, group->gap_ns) + group->gap_ns);
+        }
+    }
+    return longest_ns > MAX(address->grace_ns, 0) ? longest_ns + group->gap_ns
+                                                  : grace_ns(address, group);
+}
+
 // A deadline is never before the end of the last lease, because the command of a frozen runner may
 // run until then. Only a reported start earns the grace period, since a frozen runner would use it
 // up.
@@ -110,7 +128,12 @@ void runner_table_follow_role(struct runner_table *table, const struct group_vie
     for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
         struct runner_entry *item = &table->list[i];
         item->is_engaged |= group->is_steady;
-        item->stop_by_ns = MAX(until_ns, item->has_started ? grace_end_ns(item, group) : 0);
+        item->stop_by_ns = until_ns;
+        if (item->has_started) {
+            int64_t span_ns = item->order == RUNNER_ADDRESS ? address_grace_ns(table, group, item)
+                                                            : grace_ns(item, group);
+            item->stop_by_ns = MAX(until_ns, group->now_ns + span_ns + group->gap_ns);
+        }
     }
 }
 

@@ -25,8 +25,9 @@ struct group_view {
     int prefer;
     int optional_failures; // optional health checks that fail; -1: one has no result yet
     int64_t preempt_delay_ns;
-    const char *leader; // the steady leader's name, or ""
-    uint64_t cause;     // a hash of the problems that this node announces; 0: none
+    int64_t hooks_stop_ns; // how long the hooks may take to stop the service
+    const char *leader;    // the steady leader's name, or ""
+    uint64_t cause;        // a hash of the problems that this node announces; 0: none
 };
 
 enum runner_report {
@@ -38,15 +39,24 @@ enum runner_report {
     RUNNER_FAILED    // the command has ended by itself with an error or a signal
 };
 
+enum runner_order {
+    RUNNER_UNORDERED, // it knows no `hold` event, but addresses wait for its stop
+    RUNNER_SERVICE,
+    RUNNER_ADDRESS // it starts before the others, and stops after them
+};
+
 // An entry refers to its group by name, because a reload may leave and rejoin the group.
 struct runner_entry {
-    char id[RUNNER_ID_MAX + 1]; // "": unused entry
+    char id[RUNNER_ID_MAX + 1];     // "": unused entry; unchanged when the runner reconnects
+    char name[RUNNER_NAME_MAX + 1]; // UTF-8; "": none
     char group[65];
     int64_t grace_ns; // time for the command to stop; negative: the gap
     bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
     bool is_prompt;   // it reports its start within one gap instead of two
+    enum runner_order order;
     void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
     int64_t expires_ns;
+    bool is_held;          // the last `hold` event that it was sent
     bool is_engaged;       // the runner was told that this node leads; its command may be running
     bool has_started;      // the runner has reported that it started its command
     bool is_unresponsive;  // the runner did not report the start of its command in time
@@ -63,8 +73,8 @@ struct runner_table {
 // Returns the index of the group's first runner after index `after` (-1 to begin), or -1.
 int runner_table_next(const struct runner_table *table, const char *group, int after);
 
-// Registers a runner with the `id`, `grace_ns`, `is_once`, `is_prompt` and `connection` of
-// `runner`. A known ID is a runner that has reconnected. Returns the index, or -1 if the table is
+// Registers a runner with the members of `runner` up to `connection`, except `group`.
+// A known ID is a runner that has reconnected. Returns the index, or -1 if the table is
 // full.
 int runner_table_add(struct runner_table *table, const struct group_view *group,
                      const struct runner_entry *runner);

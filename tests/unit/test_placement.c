@@ -454,19 +454,21 @@ START_TEST(grace_period_needs_a_reported_start)
 }
 END_TEST
 
-// The agent extends the grace period of an address by registering its runner again.
-START_TEST(start_is_remembered_on_the_same_connection)
+START_TEST(address_gets_more_time_than_the_other_runners)
 {
+    struct runner_entry runner = {.id = "job", .grace_ns = 60 * S, .connection = &table};
     group = (struct group_view){.name = "g", .now_ns = 100 * S, .gap_ns = S, .is_steady = true};
-    struct runner_entry runner = {.id = "r", .connection = &table};
+    runner_table_add(&table, &group, &runner);
+    runner = (struct runner_entry){.id = "vip", .order = RUNNER_ADDRESS, .connection = &table};
     int index = runner_table_add(&table, &group, &runner);
     runner_table_report(&table.list[index], &group, RUNNER_STARTED);
-    runner.grace_ns = 60 * S;
-    runner.connection = _i == 1 ? runner.connection : &group;
-    runner_table_add(&table, &group, &runner);
+    if (_i == 0) { // a start is reported on each connection
+        runner.connection = &group;
+        runner_table_add(&table, &group, &runner);
+    }
     group.is_steady = false;
     runner_table_follow_role(&table, &group, 102 * S);
-    ck_assert_int_eq(runner_table_busy_until_ns(&table, "g"), (_i == 1 ? 161 : 102) * S);
+    ck_assert_int_eq(runner_table_stop_ns(&table.list[index], 1000 * S), (_i == 1 ? 163 : 102) * S);
 }
 END_TEST
 
@@ -489,7 +491,7 @@ int main(void)
     tcase_add_test(tests, hand_over_on_request_needs_all_runners);
     tcase_add_test(tests, leader_asks_again_after_its_own_outage);
     tcase_add_loop_test(tests, grace_period_needs_a_reported_start, 0, 2);
-    tcase_add_loop_test(tests, start_is_remembered_on_the_same_connection, 0, 2);
+    tcase_add_loop_test(tests, address_gets_more_time_than_the_other_runners, 0, 2);
     tcase_add_test(tests, lost_runner_moves_the_role_at_once);
     tcase_add_test(tests, crash_after_a_long_run_starts_the_backoff);
     tcase_add_test(tests, stopping_leader_chooses_a_standby_with_a_runner);

@@ -18,7 +18,6 @@
 #include "daemon/failover/runners.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
-#include "daemon/order/holds.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
@@ -223,7 +222,7 @@ static void get_events(void *context, const struct request *request, struct resp
         }
         json_object_set_new(state, "event", json_string("state"));
         char *text = exact_json_dumps(state, 0);
-        event_stream_send_to(stream, text != NULL ? text : "{}");
+        stream_send_event(stream, text != NULL ? text : "{}");
         free(text);
         json_decref(state);
     }
@@ -240,7 +239,7 @@ static void announce_reload(struct api *api, struct stream *reader)
     json_t *event = json_pack("{s:s}", "event", "reloaded");
     char *text = json_dumps(event, 0);
     if (text != NULL && reader != NULL) {
-        event_stream_send_to(reader, text);
+        stream_send_event(reader, text);
     } else if (text != NULL) {
         event_stream_publish_only(api->events, reloads_group, text);
     }
@@ -744,7 +743,6 @@ static void on_reloaded(void *self, const struct reload_report *report)
 static void on_reader_left(void *agent, const struct stream *stream)
 {
     runners_disconnect(agent, stream);
-    holds_disconnect(agent, stream);
 }
 
 static enum status open_api(struct agent *agent, void **self)

@@ -126,19 +126,12 @@ void event_stream_publish_in_burst(struct event_stream *events, const char *grou
     publish_to(events, EVENT_STREAM_READERS_MAX, group, json);
 }
 
-void event_stream_send_to(struct stream *stream, const char *json)
-{
-    stream_write(stream, "data: ", 6);
-    stream_write(stream, json, strlen(json));
-    stream_write(stream, "\n\n", 2);
-}
-
 void event_stream_publish_transient(struct event_stream *events, const char *group,
                                     const char *json)
 {
     for (int i = 0; i < PLACES; i++) {
         if (wants(&events->readers[i], group)) {
-            event_stream_send_to(events->readers[i].stream, json);
+            stream_send_event(events->readers[i].stream, json);
         }
     }
 }
@@ -147,7 +140,7 @@ void event_stream_publish_only(struct event_stream *events, const char *group, c
 {
     for (int i = 0; i < PLACES; i++) {
         if (wants(&events->readers[i], group) && events->readers[i].group[0] != '\0') {
-            event_stream_send_to(events->readers[i].stream, json);
+            stream_send_event(events->readers[i].stream, json);
         }
     }
 }

@@ -53,7 +53,4 @@ void event_stream_publish_only(struct event_stream *events, const char *group, c
 struct stream *event_stream_subscribe(struct event_stream *events,
                                       const struct reader_options *options, bool *has_missed);
 
-// Sends a message to a single reader, without an ID and without storing it.
-void event_stream_send_to(struct stream *stream, const char *json);
-
 #endif

@@ -2,7 +2,6 @@
 #include "registration.h"
 
 #include "auth.h"
-#include "event_stream.h"
 
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
@@ -11,15 +10,11 @@
 #include "util/time_units.h"
 
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { GRACE_MAX_MS = 86400000 };
-
-static void send_event(void *stream, const char *json)
-{
-    event_stream_send_to(stream, json);
-}
 
 static bool is_id(const char *id)
 {
@@ -48,27 +43,26 @@ static const char *add(struct agent_group *group, const struct request *request,
         (end == grace || *end != '\0' || grace_ms < 0 || grace_ms > GRACE_MAX_MS)) {
         return "grace must be 0 to 86400000 ms";
     }
-    const struct runner_options options = {.name = name_of(request),
-                                           .id = request_query(request, "runner"),
-                                           .grace_ns = grace_ms * NS_PER_MS,
-                                           .is_once = request_query(request, "once") != NULL,
-                                           .is_prompt = request_query(request, "prompt") != NULL,
-                                           .connection = stream,
-                                           .send = send_event};
-    if (!is_id(options.id)) {
+    const char *id = request_query(request, "runner"), *order = request_query(request, "order");
+    if (!is_id(id)) {
         return "the runner's id must be 1 to 32 letters, digits, dots or hyphens";
     }
     if (!auth_may_change(group->agent, request)) {
         return "registration over TCP needs --token-file";
     }
-    if (!runners_add(group, &options)) {
+    struct runner_entry runner = {.grace_ns = grace_ms * NS_PER_MS,
+                                  .is_once = request_query(request, "once") != NULL,
+                                  .is_prompt = request_query(request, "prompt") != NULL,
+                                  .connection = stream};
+    snprintf(runner.id, sizeof runner.id, "%s", id);
+    snprintf(runner.name, sizeof runner.name, "%s", name_of(request));
+    if (order != NULL) {
+        runner.order = strcmp(order, "address") == 0 ? RUNNER_ADDRESS : RUNNER_SERVICE;
+    }
+    if (!runners_add(group, &runner)) {
         return "too many runners; stop some, or use another agent";
     }
-    const char *order = request_query(request, "order");
-    holds_add(group, &options,
-              order == NULL                   ? RUNNER_UNORDERED
-              : strcmp(order, "address") == 0 ? RUNNER_ADDRESS
-                                              : RUNNER_SERVICE);
+    holds_review(group);
     return NULL;
 }
 
@@ -98,7 +92,7 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
             continue;
         }
         if (runners_report(group, id, (enum runner_report)i)) {
-            holds_report(group, id, (enum runner_report)i);
+            holds_review(group);
             if (group->agent->publish != NULL) {
                 group->agent->publish(group,
                                       json_pack("{s:s, s:s, s:s, s:s}", "event", "runner", "group",

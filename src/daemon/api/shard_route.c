@@ -18,7 +18,7 @@ enum { BACKLOG_MAX_BYTES = 2 << 20 }; // room for the start and the end of every
 
 static void send_event(void *stream, const char *json)
 {
-    event_stream_send_to(stream, json);
+    stream_send_event(stream, json);
 }
 
 static void close_stream(void *stream)

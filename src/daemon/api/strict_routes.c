@@ -610,7 +610,7 @@ static void send_lock_event(const struct lock_client *lock_client, const char *e
                              (double)until_ns / 1e9, "token", (json_int_t)token, "reason", reason);
     char *text = exact_json_dumps(json, 0);
     if (text != NULL && lock_client->stream != NULL) {
-        event_stream_send_to(lock_client->stream, text);
+        stream_send_event(lock_client->stream, text);
     }
     free(text);
     json_decref(json);

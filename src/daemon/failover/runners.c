@@ -7,6 +7,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
+#include "daemon/http/stream.h"
 #include "os/clock.h"
 #include "placement/placer.h"
 #include "service_state.h"
@@ -37,10 +38,6 @@ struct group_runners {
 struct runners {
     struct agent *agent;
     struct runner_table table;
-    struct {
-        void (*send)(void *connection, const char *json);
-        char name[RUNNER_NAME_MAX + 1];
-    } clients[RUNNERS_MAX];                   // for each entry of the table
     struct group_runners *groups[GROUPS_MAX]; // NULL while not in the group
     uv_timer_t timer;
 };
@@ -55,16 +52,35 @@ static struct placer *placer_of(const struct agent_group *group)
     return state_of(group) != NULL ? &state_of(group)->placer : NULL;
 }
 
+struct runner_entry *runners_next(const struct agent_group *group, const struct runner_entry *after)
+{
+    struct runner_table *table = &group->agent->runners->table;
+    int i = after != NULL ? (int)(after - table->list) : -1;
+    while ((i = runner_table_next(table, group->settings->name, i)) >= 0) {
+        if (table->list[i].connection != NULL) {
+            return &table->list[i];
+        }
+    }
+    return NULL;
+}
+
+void runners_send(const struct runner_entry *runner, json_t *event)
+{
+    char *text = json_dumps(event, 0);
+    if (text != NULL) {
+        stream_send_event(runner->connection, text);
+    }
+    free(text);
+    json_decref(event);
+}
+
 // Returns a new array with the names of the group's connected runners.
 static json_t *names_of(const struct agent_group *group)
 {
-    const struct runners *runners = group->agent->runners;
     json_t *names = json_array();
-    for (int i = -1; (i = runner_table_next(&runners->table, group->settings->name, i)) >= 0;) {
-        const struct runner_entry *item = &runners->table.list[i];
-        if (item->connection != NULL && !item->is_once && !item->is_unresponsive &&
-            runners->clients[i].name[0] != '\0') {
-            json_array_append_new(names, json_string(runners->clients[i].name));
+    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
+        if (!item->is_once && !item->is_unresponsive && item->name[0] != '\0') {
+            json_array_append_new(names, json_string(item->name));
         }
     }
     return names;
@@ -159,6 +175,7 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .may_lead = actor_link_is_up(group->agent->link) && !group->settings->never_leads,
         .retains_lease = group->retains_lease,
         .optional_failures = group->optional_failures,
+        .hooks_stop_ns = group->hooks_stop_ns,
         .preempt_delay_ns = group->settings->preempt_delay_ns,
         .prefer = actor_config_prefer(group->settings->config),
         .leader = leader,
@@ -365,24 +382,14 @@ bool runners_await_successor(struct agent_group *group)
     return placer_awaits_successor(placer_of(group), &view);
 }
 
-bool runners_add(struct agent_group *group, const struct runner_options *options)
+bool runners_add(struct agent_group *group, const struct runner_entry *runner)
 {
-    struct runners *runners = group->agent->runners;
-    struct runner_entry runner = {.grace_ns = options->grace_ns,
-                                  .is_once = options->is_once,
-                                  .is_prompt = options->is_prompt,
-                                  .connection = options->connection};
     char leader[65];
     const struct group_view view = view_of(group, leader);
-    snprintf(runner.id, sizeof runner.id, "%s", options->id);
-    int index = runner_table_add(&runners->table, &view, &runner);
-    if (index < 0) {
+    if (runner_table_add(&group->agent->runners->table, &view, runner) < 0) {
         return false;
     }
-    runners->clients[index].send = options->send;
-    snprintf(runners->clients[index].name, sizeof runners->clients[index].name, "%s",
-             options->name);
-    if (state_of(group) != NULL && !options->is_once) {
+    if (state_of(group) != NULL && !runner->is_once) {
         service_state_add_runner(&state_of(group)->service);
     }
     agent_group_retain_lease(group);
@@ -538,22 +545,13 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 // Sends each runner a `stopping` event with the deadline for stopping its command.
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
-    struct runners *runners = self;
-    const char *name = group->settings->name;
-    for (int i = -1; (i = runner_table_next(&runners->table, name, i)) >= 0;) {
-        const struct runner_entry *item = &runners->table.list[i];
+    (void)self;
+    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
         int64_t stop_ns = runner_table_stop_ns(item, until_ns);
-        if (stop_ns == 0) {
-            continue;
+        if (stop_ns != 0) {
+            runners_send(item, json_pack("{s:s, s:s, s:f}", "event", "stopping", "group",
+                                         item->group, "until", (double)stop_ns / 1e9));
         }
-        json_t *event = json_pack("{s:s, s:s, s:f}", "event", "stopping", "group", name, "until",
-                                  (double)stop_ns / 1e9);
-        char *text = json_dumps(event, 0);
-        if (text != NULL) {
-            runners->clients[i].send(item->connection, text);
-        }
-        free(text);
-        json_decref(event);
     }
 }
 

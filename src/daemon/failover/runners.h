@@ -10,19 +10,16 @@
 
 #include <jansson.h>
 
-struct runner_options {
-    const char *name; // up to RUNNER_NAME_MAX bytes of UTF-8; "": none
-    const char *id;   // 1 to RUNNER_ID_MAX bytes; unchanged when the runner reconnects
-    int64_t grace_ns; // time for the command to stop; negative: the maximum latency (--gap)
-    bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
-    bool is_prompt;   // it reports its start within one gap instead of two
-    void *connection;
-    void (*send)(void *connection, const char *json);
-};
+// Registers a runner for the lifetime of its connection, which is a struct stream; see
+// runner_table_add(). Returns false if too many are registered.
+bool runners_add(struct agent_group *group, const struct runner_entry *runner);
 
-// Registers an `actorctl run` process for the lifetime of its connection. Returns false if too many
-// are registered.
-bool runners_add(struct agent_group *group, const struct runner_options *options);
+// Returns the group's next connected runner after `after` (NULL to begin), or NULL.
+struct runner_entry *runners_next(const struct agent_group *group,
+                                  const struct runner_entry *after);
+
+// Sends an event to one connected runner. Takes `event`.
+void runners_send(const struct runner_entry *runner, json_t *event);
 
 // Call when a client's connection has closed. Does nothing unless an `actorctl run` process has
 // registered over that connection.

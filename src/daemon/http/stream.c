@@ -98,6 +98,13 @@ void stream_write(struct stream *stream, const char *text, size_t len)
     }
 }
 
+void stream_send_event(struct stream *stream, const char *json)
+{
+    stream_write(stream, "data: ", 6);
+    stream_write(stream, json, strlen(json));
+    stream_write(stream, "\n\n", 2);
+}
+
 void stream_withhold(struct stream *stream)
 {
     stream->is_withheld = true;

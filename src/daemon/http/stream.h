@@ -22,6 +22,9 @@ struct stream *stream_new(stream_ended_fn *ended, void *context);
 
 void stream_write(struct stream *stream, const char *text, size_t len);
 
+// Writes a server-sent event without an ID.
+void stream_send_event(struct stream *stream, const char *json);
+
 // Limits the buffer to its current length plus `bytes`. An overflow disconnects the reader.
 void stream_limit(struct stream *stream, size_t bytes);
 
