@@ -23,8 +23,7 @@ enum { DOUBLINGS_MAX = 4 };
 
 struct host_record *placement_find(const struct placement *placement, const char *node)
 {
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         if (strcmp(member->name, node) == 0) {
             return member;
         }
@@ -35,8 +34,7 @@ struct host_record *placement_find(const struct placement *placement, const char
 static struct host_record *find_worst(const struct placement *placement, int64_t now_ns)
 {
     struct host_record *worst = placement->members;
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         if (host_runners(member, now_ns) == 0) {
             return member;
         }
@@ -69,8 +67,7 @@ void placement_forget(struct placement *placement, const char *node)
 int placement_most_runners(const struct placement *placement, int64_t now_ns)
 {
     int most = 0;
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         most = MAX(most, host_runners(member, now_ns));
     }
     return most;
@@ -134,8 +131,7 @@ void placement_set_leader(struct placement *placement, bool is_leader, int64_t n
     placement->is_leader = is_leader;
     placement->is_broken = placement->has_counted = false;
     placement->finished = 0;
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         member->retry_ns = 0;
     }
     update_times(placement, now_ns);
@@ -219,8 +215,7 @@ struct choice placement_choose(struct placement *placement, int64_t now_ns)
 {
     struct choice choice = {0};
     reset_backoff_if_stable(placement, now_ns);
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         enum motive motive = motive_for(placement, member, now_ns);
         if (!placement->is_leader || motive == MOTIVE_NONE || now_ns < member->retry_ns) {
             continue;
@@ -253,8 +248,7 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
 {
     _Static_assert(RECORDS_MAX <= 64, "each member needs a bit of `tried`");
     const struct host_record *best = NULL;
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         if ((*tried >> (member - placement->members) & 1) == 0 &&
             placement_refusal(placement, member->name, now_ns) == HINDRANCE_NONE &&
             (best == NULL || host_compare(member, best, now_ns).is_first_better)) {

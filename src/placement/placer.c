@@ -175,8 +175,7 @@ static int64_t query(struct placer *placer, const struct group_view *group,
         placer->query_ns = now_ns + placer->pause_ns;
         fx->queries = true;
     }
-    FOR_MEMBERS(member, placement)
-    {
+    FOR_MEMBERS (member, placement) {
         if (fx->queries || placer->pause_ns == 0) {
             member->fewer_failures = 0;
         }
@@ -387,8 +386,7 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         // The outage has ended any hand-over, and explains why members have not confirmed one.
         placer->linked_ns = group->now_ns;
         placer->move_ns = 0;
-        FOR_MEMBERS(member, &placer->placement)
-        {
+        FOR_MEMBERS (member, &placer->placement) {
             member->retry_ns = 0;
         }
     } else if (event->type == PLACER_JOIN) {

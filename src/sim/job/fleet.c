@@ -20,6 +20,9 @@ struct fleet *fleet_new(const struct fleet_config *config, struct job_election *
         fleet->hosts[i].fleet = fleet;
         fleet->hosts[i].number = i;
         fleet->hosts[i].wake_ns = fleet->now_ns;
+        for (int part = 0; part < PARTS_MAX; part++) {
+            fleet->hosts[i].parts[part] = (struct part){.host = &fleet->hosts[i], .number = part};
+        }
     }
     return fleet;
 }
@@ -29,7 +32,9 @@ void fleet_free(struct fleet *fleet)
     fleet->election->free(fleet->election);
     for (int i = 0; i < fleet->config.hosts; i++) {
         xfree(fleet->hosts[i].agent_mail.items);
-        xfree(fleet->hosts[i].runner_mail.items);
+        FOR_PARTS (part, &fleet->hosts[i]) {
+            xfree(part->mail.items);
+        }
     }
     xfree(fleet);
 }
@@ -52,9 +57,12 @@ static void update_abilities(struct fleet *fleet)
     bool has_quorum = !fleet->election->is_strict || 2 * connected > fleet->config.hosts;
     for (int i = 0; i < fleet->config.hosts; i++) {
         struct host *host = &fleet->hosts[i];
-        bool is_able = has_quorum && is_connected(host) && host->runner.is_running &&
-                       !host->runner.control.is_leaving && !host_has(host, FAULT_SUSPEND) &&
-                       !host_has(host, FAULT_DISABLE) && !host_has(host, FAULT_UNHEALTHY);
+        bool is_able = has_quorum && is_connected(host) && !host_has(host, FAULT_DISABLE) &&
+                       !host_has(host, FAULT_UNHEALTHY);
+        FOR_PARTS (part, host) {
+            is_able &= part->runner.is_running && !part->runner.control.is_leaving &&
+                       !part_has(part, FAULT_SUSPEND);
+        }
         if (is_able != host->is_able) {
             host->is_able = is_able;
             host_emit(host, (struct job_event){.type = is_able ? JOB_HOST_ABLE : JOB_HOST_UNABLE});
@@ -77,9 +85,8 @@ static void follow_cut_and_freeze(struct host *host)
     }
 }
 
-// An agent that cannot connect does nothing, so it is started only when it can. Like systemd, the
-// manager restarts a runner only when all processes of the previous one have ended.
-static void restart_processes(struct host *host)
+// An agent that cannot connect does nothing, so it is started only when it can.
+static void restart_agent(struct host *host)
 {
     bool may_connect = !host_has(host, FAULT_LINK_DOWN) &&
                        !(host->is_cut && host->fleet->election->needs_connection);
@@ -89,30 +96,41 @@ static void restart_processes(struct host *host)
             host->is_off = false;
             host_request(host, ELECTION_KILL);
         }
-        host->fault_until_ns[FAULT_STALL] = 0;
+        host->fault_until_ns[0][FAULT_STALL] = 0;
         sim_agent_start(host);
     }
-    if (!host->runner.is_running && !host->supervisor.is_busy &&
-        !host_has(host, FAULT_KILL_RUNNER) && !host_has(host, FAULT_STOP_RUNNER) &&
-        host_is_due(host, host->runner_due_ns)) {
-        sim_runner_start(host);
+}
+
+// Like systemd, the manager restarts a runner only when all processes of the previous one have
+// ended.
+static void supervise(struct part *part)
+{
+    if (!part->runner.is_running && !part->supervisor.is_busy &&
+        !part_has(part, FAULT_KILL_RUNNER) && !part_has(part, FAULT_STOP_RUNNER) &&
+        host_is_due(part->host, part->due_ns)) {
+        sim_runner_start(part);
+    }
+    sim_supervisor_run(part);
+    if (part->is_paused) {
+        part->is_paused = false; // an overdue command has been killed instead
+        host_emit(part->host, (struct job_event){JOB_RESUMED, .part = part->number});
     }
 }
 
 static void run_processes(struct host *host)
 {
-    restart_processes(host);
-    sim_supervisor_run(host);
-    if (host->is_paused) {
-        host->is_paused = false; // an overdue command has been killed instead
-        host_emit(host, (struct job_event){.type = JOB_RESUMED});
+    restart_agent(host);
+    FOR_PARTS (part, host) {
+        supervise(part);
     }
     if (host->agent.is_running && !host->agent.is_frozen) {
         sim_agent_run(host);
     }
-    if (host->runner.is_running && !host_has(host, FAULT_SUSPEND)) {
-        sim_runner_run(host);
-        sim_supervisor_run(host);
+    FOR_PARTS (part, host) {
+        if (part->runner.is_running && !part_has(part, FAULT_SUSPEND)) {
+            sim_runner_run(part);
+            sim_supervisor_run(part);
+        }
     }
 }
 
@@ -124,7 +142,9 @@ static void run_host(struct host *host)
         run_processes(host);
     }
     for (int fault = 0; fault < FAULTS; fault++) {
-        host_is_due(host, host->fault_until_ns[fault]);
+        FOR_PARTS (part, host) {
+            host_is_due(host, host->fault_until_ns[part->number][fault]);
+        }
     }
 }
 
@@ -164,8 +184,9 @@ void fleet_run(struct fleet *fleet, int64_t until_ns)
 
 // --- Faults --------------------------------------------------------------------------------------
 
-static bool has_target(const struct host *host, enum fault fault)
+static bool has_target(const struct part *part, enum fault fault)
 {
+    const struct host *host = part->host;
     bool is_awake = !host_has(host, FAULT_PAUSE);
     switch (fault) {
     case FAULT_KILL_AGENT:
@@ -177,9 +198,9 @@ static bool has_target(const struct host *host, enum fault fault)
     case FAULT_KILL_RUNNER:
     case FAULT_STOP_RUNNER:
     case FAULT_SUSPEND:
-        return is_awake && host->runner.is_running;
+        return is_awake && part->runner.is_running;
     case FAULT_CRASH:
-        return is_awake && host->task.runs_job;
+        return is_awake && part->task.is_running;
     case FAULT_POWER:
     case FAULT_PAUSE:
     case FAULT_DISABLE:
@@ -198,51 +219,70 @@ static void cut_power(struct host *host)
         host->is_off = true;
         sim_agent_end(host, ELECTION_POWER_OFF);
     }
-    if (host->supervisor.is_busy) {
-        sim_supervisor_end_task(host);
+    FOR_PARTS (part, host) {
+        if (part->supervisor.is_busy) {
+            sim_supervisor_end_task(part);
+        }
+        sim_runner_kill(part);
+        part->due_ns = 0;
     }
-    sim_runner_kill(host);
-    host->fault_until_ns[FAULT_PAUSE] = host->runner_due_ns = 0;
+    host->fault_until_ns[0][FAULT_PAUSE] = 0;
 }
 
-static void begin_fault(struct host *host, enum fault fault)
+static void pause_command(struct part *part)
 {
+    if (part->task.is_running && !part->is_paused) {
+        part->is_paused = true;
+        host_emit(part->host, (struct job_event){JOB_PAUSED, .part = part->number});
+    }
+}
+
+static void begin_fault(struct part *part, enum fault fault)
+{
+    struct host *host = part->host;
     if (fault == FAULT_POWER) {
         cut_power(host);
-    } else if (fault == FAULT_PAUSE && host->task.runs_job && !host->is_paused) {
-        host->is_paused = true;
-        host_emit(host, (struct job_event){.type = JOB_PAUSED});
+    } else if (fault == FAULT_PAUSE) {
+        FOR_PARTS (each, host) {
+            pause_command(each);
+        }
     } else if (fault == FAULT_KILL_AGENT) {
         sim_agent_end(host, ELECTION_KILL);
     } else if (fault == FAULT_STOP_AGENT) {
         host->agent.is_leaving = true;
     } else if (fault == FAULT_KILL_RUNNER) {
-        sim_runner_kill(host);
+        sim_runner_kill(part);
     } else if (fault == FAULT_STOP_RUNNER) {
-        host->runner.control.is_leaving = true;
+        part->runner.control.is_leaving = true;
     } else if (fault == FAULT_CRASH) {
-        sim_task_kill_job(host);
+        sim_task_kill(part);
     }
 }
 
-void fleet_inject(struct fleet *fleet, enum fault fault, int number, int64_t span_ns)
+void fleet_inject_part(struct fleet *fleet, enum fault fault, int number, int part, int64_t span_ns)
 {
     struct host *host = &fleet->hosts[number];
-    if (!has_target(host, fault)) {
+    if (!has_target(&host->parts[part], fault)) {
         return;
     }
     int64_t until_ns = fleet->now_ns + (fault == FAULT_CRASH ? 0 : span_ns);
-    host->fault_until_ns[fault] = MAX(host->fault_until_ns[fault], until_ns);
-    host_emit(host, (struct job_event){JOB_FAULT, .fault = fault, .until_ns = until_ns});
-    begin_fault(host, fault);
+    host->fault_until_ns[part][fault] = MAX(host->fault_until_ns[part][fault], until_ns);
+    host_emit(host,
+              (struct job_event){JOB_FAULT, .part = part, .fault = fault, .until_ns = until_ns});
+    begin_fault(&host->parts[part], fault);
     host_wake_at(host, fleet->now_ns);
     run_hosts(fleet);
+}
+
+void fleet_inject(struct fleet *fleet, enum fault fault, int host, int64_t span_ns)
+{
+    fleet_inject_part(fleet, fault, host, PART_JOB, span_ns);
 }
 
 void fleet_hand_over(struct fleet *fleet, int number, int successor)
 {
     struct host *host = &fleet->hosts[number];
-    if (has_target(host, FAULT_HAND_OVER) && successor != number) {
+    if (has_target(host->parts, FAULT_HAND_OVER) && successor != number) {
         host_emit(host, (struct job_event){JOB_FAULT, .fault = FAULT_HAND_OVER,
                                            .until_ns = fleet->now_ns, .successor = successor});
         host_trace(host, "the operator names the successor ", job_host_name(successor));
@@ -265,7 +305,8 @@ bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host)
 
 bool fleet_runs_job(const struct fleet *fleet, int host)
 {
-    return fleet->hosts[host].task.runs_job && !fleet->hosts[host].is_paused;
+    const struct part *job = &fleet->hosts[host].parts[PART_JOB];
+    return job->task.is_running && !job->is_paused;
 }
 
 int fleet_job_host(const struct fleet *fleet)

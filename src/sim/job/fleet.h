@@ -11,6 +11,9 @@
 
 enum { NO_HOST = -1 };
 
+// The runners of a host. The companion is a second command, which stops at once when asked to.
+enum { PART_JOB, PART_COMPANION, PARTS_MAX };
+
 enum fault {
     FAULT_POWER,       // the host loses power, and no peer is notified
     FAULT_PAUSE,       // the whole host is frozen, like a paused virtual machine
@@ -47,7 +50,7 @@ enum job_event_type {
 struct job_event {
     enum job_event_type type;
     int64_t now_ns;
-    int host;
+    int host, part;
     enum fault fault;
     int64_t until_ns;
     int successor;
@@ -59,7 +62,8 @@ struct fleet_config {
     int64_t election_ns;   // of a strict group; otherwise 0
     int64_t start_wait_ns; // as in struct group_view
     int prefer[JOB_HOSTS_MAX];
-    bool is_declared;   // the job is part of a service under `actorctl serve`
+    bool is_declared; // the job is part of a service under `actorctl serve`
+    bool has_companion;
     int64_t grace_ns;   // `actorctl run --grace`, or the service's; negative: the gap
     int64_t stop_ns;    // from SIGTERM to the command's exit
     int64_t restart_ns; // the service manager's delay before it restarts a runner
@@ -75,6 +79,8 @@ void fleet_free(struct fleet *fleet);
 // Injects a fault that lasts for `span_ns`; a process that it ends is restarted only after that.
 // Does nothing if the fault has no target, such as a crash on a host without a command.
 void fleet_inject(struct fleet *fleet, enum fault fault, int host, int64_t span_ns);
+// The same for a fault of one runner.
+void fleet_inject_part(struct fleet *fleet, enum fault fault, int host, int part, int64_t span_ns);
 // Asks `host` to hand the role to `successor`, or to any candidate if that is NO_HOST.
 void fleet_hand_over(struct fleet *fleet, int host, int successor);
 

@@ -67,23 +67,23 @@ void host_mail_agent(struct host *host, struct mail mail)
     }
 }
 
-void host_mail_runner(struct host *host, struct mail mail)
+void part_mail_runner(struct part *part, struct mail mail)
 {
-    if (host->runner.is_running && mail.connection != 0 &&
-        mail.connection == host->open_connection) {
-        mailbox_put(&host->runner_mail, mail);
-        host_wake_at(host, host->fleet->now_ns);
+    if (part->runner.is_running && mail.connection != 0 &&
+        mail.connection == part->open_connection) {
+        mailbox_put(&part->mail, mail);
+        host_wake_at(part->host, part_now_ns(part));
     }
 }
 
-void host_close(struct host *host, uint32_t connection)
+void part_close(struct part *part, uint32_t connection)
 {
-    if (connection != 0 && connection == host->open_connection) {
-        const struct mail closed = {MAIL_CLOSED, .connection = connection};
-        host_mail_agent(host, closed);
-        host_mail_runner(host, closed);
-        host->open_connection = 0;
-        host_wake_at(host, host->fleet->now_ns);
+    if (connection != 0 && connection == part->open_connection) {
+        const struct mail closed = {MAIL_CLOSED, .part = part->number, .connection = connection};
+        host_mail_agent(part->host, closed);
+        part_mail_runner(part, closed);
+        part->open_connection = 0;
+        host_wake_at(part->host, part_now_ns(part));
     }
 }
 
@@ -96,7 +96,22 @@ void fleet_post(struct fleet *fleet, int host, struct agent_event event)
 
 bool host_has(const struct host *host, enum fault fault)
 {
-    return host->fleet->now_ns < host->fault_until_ns[fault];
+    return host->fleet->now_ns < host->fault_until_ns[0][fault];
+}
+
+bool part_has(const struct part *part, enum fault fault)
+{
+    return part_now_ns(part) < part->host->fault_until_ns[part->number][fault];
+}
+
+int64_t part_now_ns(const struct part *part)
+{
+    return part->host->fleet->now_ns;
+}
+
+bool part_is_declared(const struct part *part)
+{
+    return part->number == PART_JOB && part->host->fleet->config.is_declared;
 }
 
 void host_wake_at(struct host *host, int64_t at_ns)
@@ -142,6 +157,9 @@ void host_emit(const struct host *host, struct job_event event)
     const struct fleet_config *config = &host->fleet->config;
     event.now_ns = host->fleet->now_ns;
     event.host = host->number;
+    if (event.part == PART_COMPANION) {
+        host_trace(host, "the next line is about the companion", "");
+    }
     host_trace(host, texts[event.type], event.type == JOB_FAULT ? fault_name(event.fault) : "");
     config->watch(config->watch_context, &event);
 }

@@ -22,6 +22,7 @@ struct mail {
         MAIL_STREAM,  // to the runner; fields: connection, name, until_ns, epoch
     } type;
     struct agent_event event;
+    int part;
     uint32_t connection, runner;
     enum runner_report report;
     const char *name;
@@ -49,7 +50,7 @@ struct sim_agent {
     uint64_t epoch;
     int leader;
     uint32_t members;
-    uint32_t connection; // the runner's event stream; 0: none
+    uint32_t connections[PARTS_MAX]; // the runners' event streams; 0: none
     struct placer placer;
     struct host_record records[JOB_HOSTS_MAX]; // the placer's memory
     struct runner_table table;
@@ -78,29 +79,43 @@ struct sim_supervisor {
 };
 
 struct sim_task {
-    bool runs_job;
+    bool is_running;
     int64_t exit_ns;          // when the job exits after its SIGTERM, or JOB_NEVER
     struct sequence sequence; // of a declared service
     int64_t disk_ns;          // when the action on its OCF resource ends
 };
 
-struct host {
-    struct fleet *fleet;
+// A runner with its processes.
+struct part {
+    struct host *host;
     int number;
-    int64_t fault_until_ns[FAULTS];
-    bool is_off; // the power has failed, and the election model awaits ELECTION_KILL
-    bool is_cut, is_able;
-    bool is_paused; // the referee was told that the command is paused
-    int64_t wake_ns;
-    int64_t agent_due_ns, runner_due_ns; // the earliest restarts
-    uint32_t runners, connections;       // counters that yield IDs
-    uint32_t open_connection;            // the connection that neither side has closed, or 0
-    struct sim_agent agent;
+    int64_t due_ns;           // the earliest restart
+    uint32_t id;              // of the runner
+    uint32_t open_connection; // the connection that neither side has closed, or 0
+    bool is_paused;           // the referee was told that the command is paused
     struct sim_runner runner;
     struct sim_supervisor supervisor;
     struct sim_task task;
-    struct mailbox agent_mail, runner_mail;
+    struct mailbox mail;
 };
+
+struct host {
+    struct fleet *fleet;
+    int number;
+    int64_t fault_until_ns[PARTS_MAX][FAULTS]; // faults of the whole host are in the first row
+    bool is_off; // the power has failed, and the election model awaits ELECTION_KILL
+    bool is_cut, is_able;
+    int64_t wake_ns;
+    int64_t agent_due_ns; // the earliest restart
+    uint32_t serial;      // yields the IDs of runners and connections
+    struct sim_agent agent;
+    struct mailbox agent_mail;
+    struct part parts[PARTS_MAX];
+};
+
+#define FOR_PARTS(item, host)                  \
+    for (struct part * (item) = (host)->parts; \
+         (item) <= (host)->parts + (host)->fleet->config.has_companion; (item)++)
 
 struct fleet {
     struct fleet_config config;
@@ -111,6 +126,9 @@ struct fleet {
 
 // Defined in job_host.c.
 bool host_has(const struct host *host, enum fault fault);
+bool part_has(const struct part *part, enum fault fault);
+int64_t part_now_ns(const struct part *part);
+bool part_is_declared(const struct part *part);
 void host_wake_at(struct host *host, int64_t at_ns);
 // Returns whether `due_ns` has come. If not, the host wakes then.
 bool host_is_due(struct host *host, int64_t due_ns);
@@ -118,9 +136,9 @@ void host_emit(const struct host *host, struct job_event event);
 void host_trace(const struct host *host, const char *text, const char *detail);
 void host_request(const struct host *host, enum election_request request);
 void host_mail_agent(struct host *host, struct mail mail);
-void host_mail_runner(struct host *host, struct mail mail);
+void part_mail_runner(struct part *part, struct mail mail);
 // Closes the connection between runner and agent, if it is open, and lets both sides notice.
-void host_close(struct host *host, uint32_t connection);
+void part_close(struct part *part, uint32_t connection);
 
 // Defined in sim_agent.c.
 void sim_agent_start(struct host *host);
@@ -129,17 +147,17 @@ void sim_agent_run(struct host *host);
 void sim_agent_hand_over(struct host *host, int successor);
 
 // Defined in sim_runner.c.
-int64_t sim_runner_grace_ns(const struct fleet_config *config);
-void sim_runner_start(struct host *host);
-void sim_runner_kill(struct host *host);
-void sim_runner_run(struct host *host);
-void sim_supervisor_run(struct host *host);
-void sim_supervisor_end_task(struct host *host);
+int64_t sim_runner_grace_ns(const struct part *part);
+void sim_runner_start(struct part *part);
+void sim_runner_kill(struct part *part);
+void sim_runner_run(struct part *part);
+void sim_supervisor_run(struct part *part);
+void sim_supervisor_end_task(struct part *part);
 
 // Defined in sim_task.c.
-void sim_task_start(struct host *host);
-void sim_task_stop(struct host *host);
-bool sim_task_run(struct host *host); // returns whether the task has ended
-void sim_task_kill_job(struct host *host);
+void sim_task_start(struct part *part);
+void sim_task_stop(struct part *part);
+bool sim_task_run(struct part *part); // returns whether the task has ended
+void sim_task_kill(struct part *part);
 
 #endif

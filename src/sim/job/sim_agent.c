@@ -71,11 +71,19 @@ static void step(struct host *host, struct placer_input input)
 
 // --- The runner's requests -----------------------------------------------------------------------
 
-static void stream(struct host *host, const char *name, int64_t until_ns)
+static void stream(struct part *part, const char *name, int64_t until_ns)
 {
-    host_mail_runner(host,
-                     (struct mail){MAIL_STREAM, .connection = host->agent.connection, .name = name,
-                                   .until_ns = until_ns, .epoch = host->agent.epoch});
+    const struct sim_agent *agent = &part->host->agent;
+    part_mail_runner(part,
+                     (struct mail){MAIL_STREAM, .connection = agent->connections[part->number],
+                                   .name = name, .until_ns = until_ns, .epoch = agent->epoch});
+}
+
+static void stream_to_all(struct host *host, const char *name, int64_t until_ns)
+{
+    FOR_PARTS (part, host) {
+        stream(part, name, until_ns);
+    }
 }
 
 static struct runner_entry entry_of(const struct mail *mail)
@@ -90,27 +98,28 @@ static void add_runner(struct host *host, const struct mail *mail)
     struct sim_agent *agent = &host->agent;
     const struct group_view view = view_of(host);
     struct runner_entry runner = entry_of(mail);
-    runner.grace_ns = sim_runner_grace_ns(&host->fleet->config);
-    runner.is_prompt = !host->fleet->config.is_declared;
-    runner.connection = host;
-    agent->connection = mail->connection;
+    struct part *part = &host->parts[mail->part];
+    runner.grace_ns = sim_runner_grace_ns(part);
+    runner.is_prompt = !part_is_declared(part);
+    runner.connection = part;
+    agent->connections[mail->part] = mail->connection;
     runner_table_add(&agent->table, &view, &runner);
     if (!agent->retains_lease) {
         agent->retains_lease = true;
         host_request(host, ELECTION_RETAIN);
     }
-    stream(host, "state", agent->is_steady && view.now_ns < agent->until_ns ? agent->until_ns : 0);
+    stream(part, "state", agent->is_steady && view.now_ns < agent->until_ns ? agent->until_ns : 0);
     step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
 }
 
-// A host has one connection at a time.
-static void disconnect_runner(struct host *host)
+// A runner has one connection at a time.
+static void disconnect_runner(struct host *host, int part)
 {
     struct runner_table *table = &host->agent.table;
     const struct group_view view = view_of(host);
-    host->agent.connection = 0;
+    host->agent.connections[part] = 0;
     for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
-        if (table->list[i].connection != NULL) {
+        if (table->list[i].connection == &host->parts[part]) {
             runner_table_disconnect(&table->list[i], &view);
             step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
         }
@@ -127,7 +136,7 @@ static void take_report(struct host *host, const struct mail *mail)
     }
     bool has_failed = runner_table_report(runner, &view, mail->report);
     if (has_failed) {
-        host_emit(host, (struct job_event){.type = JOB_FAILURE_KNOWN});
+        host_emit(host, (struct job_event){JOB_FAILURE_KNOWN, .part = mail->part});
     }
     step(host, (struct placer_input){.type = has_failed ? PLACER_COMMAND_FAILED
                                                         : PLACER_RUNNERS_CHANGED});
@@ -159,12 +168,12 @@ static void follow_group(struct host *host, struct placer_input input, int peer)
         agent->leader = host->number;
         agent->until_ns = input.until_ns;
         agent->epoch = input.epoch;
-        stream(host, "steady", input.until_ns);
+        stream_to_all(host, "steady", input.until_ns);
     } else if (input.type == PLACER_UNSTEADY) {
         agent->is_steady = false;
         agent->leader = NO_HOST;
         agent->has_departed |= agent->is_departing;
-        stream(host, "unsteady", 0);
+        stream_to_all(host, "unsteady", 0);
     } else if (input.type == PLACER_OTHER_LEADER) {
         agent->leader = peer;
     } else if (input.type == PLACER_JOIN) {
@@ -184,7 +193,7 @@ static void follow_stopping(struct host *host, int64_t until_ns)
     for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
         int64_t stop_ns = runner_table_stop_ns(&table->list[i], until_ns);
         if (stop_ns != 0) {
-            stream(host, "stopping", stop_ns);
+            stream(table->list[i].connection, "stopping", stop_ns);
         }
     }
 }
@@ -200,7 +209,7 @@ static void follow_event(struct host *host, const struct agent_event *event)
         return;
     case AGENT_LINK_DOWN:
         host->agent.leader = NO_HOST;
-        stream(host, "link-down", 0);
+        stream_to_all(host, "link-down", 0);
         step(host, (struct placer_input){.type = PLACER_OTHER_EVENT});
         return;
     }
@@ -220,7 +229,7 @@ static void read_mail(struct host *host)
             take_report(host, &mail);
             break;
         case MAIL_CLOSED:
-            disconnect_runner(host);
+            disconnect_runner(host, mail.part);
             break;
         case MAIL_STREAM:
             break;
@@ -317,7 +326,9 @@ void sim_agent_end(struct host *host, enum election_request how)
     host->agent.is_running = false;
     host->agent_due_ns = host->fleet->now_ns + 50 * NS_PER_MS;
     mailbox_clear(&host->agent_mail);
-    host_close(host, host->open_connection);
+    FOR_PARTS (part, host) {
+        part_close(part, part->open_connection);
+    }
     host_request(host, how);
     host_wake_at(host, host->fleet->now_ns);
 }

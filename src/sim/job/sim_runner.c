@@ -15,52 +15,52 @@
 #define ACKNOWLEDGE_NS NS_PER_S      // as in ctl/run/supervisor.c
 #define RETAIN_NS (86400 * NS_PER_S) // as in ctl/service/cmd_serve.c
 
-int64_t sim_runner_grace_ns(const struct fleet_config *config)
+int64_t sim_runner_grace_ns(const struct part *part)
 {
-    return config->is_declared ? RETAIN_NS : config->grace_ns;
+    return part_is_declared(part) ? RETAIN_NS : part->host->fleet->config.grace_ns;
 }
 
 // --- The supervisor ------------------------------------------------------------------------------
 
-static void terminate(struct host *host)
+static void terminate(struct part *part)
 {
-    struct sim_supervisor *watch = &host->supervisor;
+    struct sim_supervisor *watch = &part->supervisor;
     if (watch->deadline.term_sent_ns == 0) {
-        watch->deadline.term_sent_ns = host->fleet->now_ns;
+        watch->deadline.term_sent_ns = part_now_ns(part);
         watch->was_terminated = true;
-        sim_task_stop(host);
+        sim_task_stop(part);
     }
 }
 
-static void limit_deadline(struct host *host)
+static void limit_deadline(struct part *part)
 {
-    struct sim_supervisor *watch = &host->supervisor;
-    watch->limit_ns = MIN(watch->limit_ns, host->fleet->now_ns + watch->deadline.gap_ns / 2);
+    struct sim_supervisor *watch = &part->supervisor;
+    watch->limit_ns = MIN(watch->limit_ns, part_now_ns(part) + watch->deadline.gap_ns / 2);
     watch->deadline.until_ns = MIN(watch->deadline.until_ns, watch->limit_ns);
 }
 
-void sim_supervisor_end_task(struct host *host)
+void sim_supervisor_end_task(struct part *part)
 {
-    struct sim_supervisor *watch = &host->supervisor;
+    struct sim_supervisor *watch = &part->supervisor;
     watch->is_busy = false;
     watch->has_report = true;
-    if (watch->is_overdue || !host->runner.is_running) {
-        host_close(host, watch->held);
+    if (watch->is_overdue || !part->runner.is_running) {
+        part_close(part, watch->held);
     }
-    watch->exit_ns = host->fleet->now_ns;
-    sim_task_kill_job(host);
-    host_wake_at(host, host->fleet->now_ns);
+    watch->exit_ns = part_now_ns(part);
+    sim_task_kill(part);
+    host_wake_at(part->host, part_now_ns(part));
 }
 
-static void execute_order(struct host *host, const struct order *order, uint32_t connection)
+static void execute_order(struct part *part, const struct order *order, uint32_t connection)
 {
-    struct sim_supervisor *watch = &host->supervisor;
+    struct sim_supervisor *watch = &part->supervisor;
     if (order->kind == ORDER_START) {
         *watch = (struct sim_supervisor){.is_busy = true,
                                          .deadline = order->deadline,
                                          .limit_ns = JOB_NEVER,
                                          .held = connection};
-        sim_task_start(host);
+        sim_task_start(part);
         return;
     }
     if (!watch->is_busy) {
@@ -68,63 +68,64 @@ static void execute_order(struct host *host, const struct order *order, uint32_t
     }
     if (connection != 0) {
         watch->held = connection;
-        watch->limit_ns = connection == host->open_connection ? JOB_NEVER : watch->limit_ns;
+        watch->limit_ns = connection == part->open_connection ? JOB_NEVER : watch->limit_ns;
     }
     watch->deadline.until_ns = MIN(order->deadline.until_ns, watch->limit_ns);
     watch->deadline.gap_ns = order->deadline.gap_ns;
     if (order->kind == ORDER_STOP) {
-        terminate(host);
+        terminate(part);
     }
 }
 
-void sim_supervisor_run(struct host *host)
+void sim_supervisor_run(struct part *part)
 {
-    struct sim_supervisor *watch = &host->supervisor;
-    int64_t now_ns = host->fleet->now_ns, next_ns = 0;
+    struct sim_supervisor *watch = &part->supervisor;
+    int64_t now_ns = part_now_ns(part), next_ns = 0;
     if (!watch->is_busy) {
-        if (watch->has_report && host_is_due(host, watch->exit_ns + ACKNOWLEDGE_NS)) {
-            host_close(host, watch->held);
+        if (watch->has_report && host_is_due(part->host, watch->exit_ns + ACKNOWLEDGE_NS)) {
+            part_close(part, watch->held);
         }
         return;
     }
-    if (watch->held != 0 && watch->held != host->open_connection) {
+    if (watch->held != 0 && watch->held != part->open_connection) {
         watch->held = 0;
-        limit_deadline(host);
+        limit_deadline(part);
     }
     enum deadline_action action = deadline_next_action(&watch->deadline, now_ns, &next_ns);
     if (action != DEADLINE_WAIT) {
         watch->is_overdue |= watch->deadline.term_sent_ns == 0;
-        terminate(host);
+        terminate(part);
     }
-    if (action == DEADLINE_KILL || sim_task_run(host)) {
-        sim_supervisor_end_task(host);
+    if (action == DEADLINE_KILL || sim_task_run(part)) {
+        sim_supervisor_end_task(part);
     } else {
-        host_wake_at(host, next_ns);
+        host_wake_at(part->host, next_ns);
     }
 }
 
 // --- The runner ----------------------------------------------------------------------------------
 
-static void send_orders(struct host *host)
+static void send_orders(struct part *part)
 {
-    struct sim_runner *runner = &host->runner;
+    struct sim_runner *runner = &part->runner;
     struct order order;
-    if (host->fleet->config.is_declared) {
+    if (part_is_declared(part)) {
         runner->control.epoch = runner->role.epoch; // the keeper outlasts a new epoch
     }
-    while ((order = role_control_next(&runner->control, &runner->role, host->fleet->now_ns)).kind !=
+    while ((order = role_control_next(&runner->control, &runner->role, part_now_ns(part))).kind !=
            ORDER_NONE) {
-        execute_order(host, &order, runner->has_response ? runner->connection : 0);
+        execute_order(part, &order, runner->has_response ? runner->connection : 0);
     }
 }
 
-static void report(struct host *host, enum runner_report state)
+static void report(struct part *part, enum runner_report state)
 {
-    host_mail_agent(host, (struct mail){MAIL_REPORT, .runner = host->runners, .report = state});
+    host_mail_agent(part->host, (struct mail){MAIL_REPORT, .part = part->number, .runner = part->id,
+                                              .report = state});
 }
 
 // Returns the event as the agent's API sends it (doc/api.md).
-static json_t *event_of(const struct host *host, const struct mail *mail)
+static json_t *event_of(const struct part *part, const struct mail *mail)
 {
     double until = (double)mail->until_ns / 1e9;
     json_int_t epoch = (json_int_t)mail->epoch;
@@ -133,139 +134,140 @@ static json_t *event_of(const struct host *host, const struct mail *mail)
     }
     return json_pack("{s:s, s:[{s:s, s:f, s:I, s:{s:f}, s:o*}]}", "event", "state", "groups",
                      "group", JOB_GROUP, "steady_until", until, "epoch", epoch, "parameters", "gap",
-                     (double)host->fleet->config.gap_ns / 1e9, "strict",
-                     host->fleet->election->is_strict ? json_object() : NULL);
+                     (double)part->host->fleet->config.gap_ns / 1e9, "strict",
+                     part->host->fleet->election->is_strict ? json_object() : NULL);
 }
 
-static void read_event(struct host *host, const struct mail *mail)
+static void read_event(struct part *part, const struct mail *mail)
 {
-    struct sim_runner *runner = &host->runner;
-    json_t *event = event_of(host, mail);
+    struct sim_runner *runner = &part->runner;
+    json_t *event = event_of(part, mail);
     runner->has_response = true;
     runner->backoff_ns = BACKOFF_MIN_NS;
-    role_event(&runner->role, event, host->fleet->now_ns);
+    role_event(&runner->role, event, part_now_ns(part));
     json_decref(event);
     runner->owes_stop |= strcmp(mail->name, "unsteady") == 0;
     if (!runner->role.is_held) {
-        send_orders(host);
+        send_orders(part);
     }
 }
 
-static void connect_later(struct host *host)
+static void connect_later(struct part *part)
 {
-    struct sim_runner *runner = &host->runner;
+    struct sim_runner *runner = &part->runner;
     runner->connection = 0;
-    runner->connect_ns = host->fleet->now_ns + runner->backoff_ns;
+    runner->connect_ns = part_now_ns(part) + runner->backoff_ns;
     runner->backoff_ns = MIN(2 * runner->backoff_ns, BACKOFF_MAX_NS);
 }
 
-static void handle_disconnect(struct host *host)
+static void handle_disconnect(struct part *part)
 {
-    struct sim_runner *runner = &host->runner;
+    struct sim_runner *runner = &part->runner;
     if (runner->has_response) {
         runner->has_response = runner->has_started = false;
-        role_disconnect(&runner->role, host->fleet->now_ns);
+        role_disconnect(&runner->role, part_now_ns(part));
         runner->role.is_held &= runner->control.is_running;
     }
-    connect_later(host);
+    connect_later(part);
 }
 
-static void connect_if_due(struct host *host)
+static void connect_if_due(struct part *part)
 {
-    struct sim_runner *runner = &host->runner;
-    if (runner->connection == 0 && host->fleet->now_ns >= runner->connect_ns) {
-        if (host->agent.is_running) {
-            runner->connection = host->open_connection = ++host->connections;
-            host_mail_agent(host, (struct mail){MAIL_CONNECT, .connection = runner->connection,
-                                                .runner = host->runners});
+    struct sim_runner *runner = &part->runner;
+    if (runner->connection == 0 && part_now_ns(part) >= runner->connect_ns) {
+        if (part->host->agent.is_running) {
+            runner->connection = part->open_connection = ++part->host->serial;
+            host_mail_agent(part->host,
+                            (struct mail){MAIL_CONNECT, .part = part->number,
+                                          .connection = runner->connection, .runner = part->id});
         } else {
             runner->role.is_held = false;
-            connect_later(host);
+            connect_later(part);
         }
     }
     if (runner->connection == 0) {
-        host_wake_at(host, runner->connect_ns);
+        host_wake_at(part->host, runner->connect_ns);
     }
 }
 
-static void update_registration(struct host *host)
+static void update_registration(struct part *part)
 {
-    struct sim_runner *runner = &host->runner;
+    struct sim_runner *runner = &part->runner;
     bool has_role = runner->role.is_held &&
-                    !role_control_has_lapsed(&runner->control, &runner->role, host->fleet->now_ns);
+                    !role_control_has_lapsed(&runner->control, &runner->role, part_now_ns(part));
     runner->owes_stop |= has_role;
     if (runner->has_response && has_role && !runner->has_started) {
         runner->has_started = true;
-        report(host, RUNNER_STARTED);
+        report(part, RUNNER_STARTED);
     } else if (runner->has_response && !has_role && !runner->control.is_running &&
                runner->owes_stop) {
         runner->has_started = runner->owes_stop = false;
-        report(host, RUNNER_STOPPED);
+        report(part, RUNNER_STOPPED);
     }
 }
 
-static void exit_with(struct host *host, enum runner_report outcome)
+static void exit_with(struct part *part, enum runner_report outcome)
 {
-    if (host->runner.has_response && host->runner.owes_stop) {
-        report(host, outcome);
+    if (part->runner.has_response && part->runner.owes_stop) {
+        report(part, outcome);
     }
-    sim_runner_kill(host);
+    sim_runner_kill(part);
 }
 
-void sim_runner_run(struct host *host)
+void sim_runner_run(struct part *part)
 {
-    struct sim_runner *runner = &host->runner;
-    for (struct mail mail; mailbox_take(&host->runner_mail, &mail);) {
+    struct sim_runner *runner = &part->runner;
+    for (struct mail mail; mailbox_take(&part->mail, &mail);) {
         if (mail.type == MAIL_CLOSED) {
-            handle_disconnect(host);
+            handle_disconnect(part);
         } else {
-            read_event(host, &mail);
+            read_event(part, &mail);
         }
     }
-    connect_if_due(host);
-    if (host->supervisor.has_report) {
-        bool was_stopped = host->supervisor.was_terminated || runner->control.is_ending;
-        host->supervisor.has_report = false;
+    connect_if_due(part);
+    if (part->supervisor.has_report) {
+        bool was_stopped = part->supervisor.was_terminated || runner->control.is_ending;
+        part->supervisor.has_report = false;
         role_control_ended(&runner->control);
         runner->role.is_held &= runner->has_response;
         if (!was_stopped && !runner->control.is_leaving) {
-            exit_with(host, RUNNER_FAILED);
+            exit_with(part, RUNNER_FAILED);
             return;
         }
     }
     if (!runner->control.is_leaving) {
-        update_registration(host);
+        update_registration(part);
     }
-    send_orders(host);
+    send_orders(part);
     if (runner->control.is_leaving && !runner->control.is_running) {
-        exit_with(host, RUNNER_LEFT);
+        exit_with(part, RUNNER_LEFT);
     }
 }
 
-void sim_runner_start(struct host *host)
+void sim_runner_start(struct part *part)
 {
-    host->runners++;
-    host->runner = (struct sim_runner){
+    part->id = ++part->host->serial;
+    part->runner = (struct sim_runner){
         .is_running = true,
         .role = {.kind = ROLE_STEADY},
-        .control = {.grace_ns = sim_runner_grace_ns(&host->fleet->config)},
+        .control = {.grace_ns = sim_runner_grace_ns(part)},
         .backoff_ns = BACKOFF_MIN_NS,
     };
-    host->supervisor = (struct sim_supervisor){0};
+    part->supervisor = (struct sim_supervisor){0};
 }
 
-void sim_runner_kill(struct host *host)
+void sim_runner_kill(struct part *part)
 {
-    host->runner.is_running = false;
-    host->runner_due_ns = host->fleet->now_ns + host->fleet->config.restart_ns;
-    host->fault_until_ns[FAULT_SUSPEND] = 0;
-    mailbox_clear(&host->runner_mail);
-    if (!host->supervisor.is_busy || host->supervisor.held != host->open_connection) {
-        host_close(host, host->open_connection);
+    part->runner.is_running = false;
+    part->due_ns = part_now_ns(part) + part->host->fleet->config.restart_ns;
+    part->host->fault_until_ns[part->number][FAULT_SUSPEND] = 0;
+    mailbox_clear(&part->mail);
+    if (!part->supervisor.is_busy || part->supervisor.held != part->open_connection) {
+        part_close(part, part->open_connection);
     }
-    if (host->supervisor.is_busy) {
-        limit_deadline(host);
-        terminate(host);
+    if (part->supervisor.is_busy) {
+        limit_deadline(part);
+        terminate(part);
     }
-    host_wake_at(host, host->fleet->now_ns);
+    host_wake_at(part->host, part_now_ns(part));
 }

@@ -15,96 +15,98 @@ enum { ADDRESSES, DISK, JOB };
 
 // --- The job -------------------------------------------------------------------------------------
 
-static void start_job(struct host *host)
+static void start_job(struct part *part)
 {
-    host->task.runs_job = true;
-    host->task.exit_ns = JOB_NEVER;
-    host_emit(host, (struct job_event){.type = JOB_STARTED});
+    part->task.is_running = true;
+    part->task.exit_ns = JOB_NEVER;
+    host_emit(part->host, (struct job_event){JOB_STARTED, .part = part->number});
 }
 
-static void signal_job(struct host *host)
+static void signal_job(struct part *part)
 {
-    if (host->task.runs_job && host->task.exit_ns == JOB_NEVER) {
-        host->task.exit_ns = host->fleet->now_ns + host->fleet->config.stop_ns;
-        host_emit(host, (struct job_event){.type = JOB_ENDING});
+    if (part->task.is_running && part->task.exit_ns == JOB_NEVER) {
+        part->task.exit_ns =
+            part_now_ns(part) + (part->number == PART_JOB ? part->host->fleet->config.stop_ns : 0);
+        host_emit(part->host, (struct job_event){JOB_ENDING, .part = part->number});
     }
 }
 
-void sim_task_kill_job(struct host *host)
+void sim_task_kill(struct part *part)
 {
-    if (host->task.runs_job) {
-        host->task.runs_job = host->is_paused = false;
-        host_emit(host, (struct job_event){.type = JOB_ENDED});
-        host_wake_at(host, host->fleet->now_ns);
+    if (part->task.is_running) {
+        part->task.is_running = part->is_paused = false;
+        host_emit(part->host, (struct job_event){JOB_ENDED, .part = part->number});
+        host_wake_at(part->host, part_now_ns(part));
     }
 }
 
 // --- The keeper ----------------------------------------------------------------------------------
 
-static enum resource_status act_on_job(struct host *host, enum action action)
+static enum resource_status act_on_job(struct part *part, enum action action)
 {
-    const struct item *items = host->task.sequence.items;
+    const struct item *items = part->task.sequence.items;
     assert(items[ADDRESSES].phase == PHASE_ACTIVE && items[DISK].phase == PHASE_ACTIVE);
     if (action == ACTION_START) {
-        start_job(host);
+        start_job(part);
     }
     if (action == ACTION_START || action == ACTION_MONITOR) {
-        return host->task.runs_job ? RESOURCE_RUNNING : RESOURCE_FAILED;
+        return part->task.is_running ? RESOURCE_RUNNING : RESOURCE_FAILED;
     }
-    signal_job(host);
+    signal_job(part);
     if (action == ACTION_KILL) {
-        sim_task_kill_job(host);
+        sim_task_kill(part);
     }
-    return host->task.runs_job ? RESOURCE_CHANGING : RESOURCE_STOPPED;
+    return part->task.is_running ? RESOURCE_CHANGING : RESOURCE_STOPPED;
 }
 
-static void finish_action(struct host *host, int index)
+static void finish_action(struct part *part, int index)
 {
-    struct sequence *sequence = &host->task.sequence;
+    struct sequence *sequence = &part->task.sequence;
     enum action action = sequence->items[index].action;
-    assert(index == JOB || action != ACTION_STOP || !host->task.runs_job);
-    enum resource_status status = index == JOB            ? act_on_job(host, action)
+    assert(index == JOB || action != ACTION_STOP || !part->task.is_running);
+    enum resource_status status = index == JOB            ? act_on_job(part, action)
                                   : action == ACTION_STOP ? RESOURCE_STOPPED
                                                           : RESOURCE_RUNNING;
-    sequence_result(sequence, index, status, 0, host->fleet->now_ns);
+    sequence_result(sequence, index, status, 0, part_now_ns(part));
 }
 
 // Returns whether the keeper has ended.
-static bool run_keeper(struct host *host)
+static bool run_keeper(struct part *part)
 {
-    struct sim_task *task = &host->task;
-    int64_t now_ns = host->fleet->now_ns;
-    if (task->sequence.items[DISK].action != ACTION_NONE && host_is_due(host, task->disk_ns)) {
-        finish_action(host, DISK);
+    struct sim_task *task = &part->task;
+    int64_t now_ns = part_now_ns(part);
+    if (task->sequence.items[DISK].action != ACTION_NONE &&
+        host_is_due(part->host, task->disk_ns)) {
+        finish_action(part, DISK);
     }
     struct step step;
     while ((step = sequence_next(&task->sequence, now_ns)).action != ACTION_NONE) {
         if (step.index == DISK && step.action != ACTION_CANCEL) {
             task->disk_ns = now_ns + DISK_NS;
-            host_wake_at(host, task->disk_ns);
+            host_wake_at(part->host, task->disk_ns);
         } else if (step.action != ACTION_CANCEL) {
-            finish_action(host, step.index);
+            finish_action(part, step.index);
         }
     }
-    host_wake_at(host, step.next_ns);
+    host_wake_at(part->host, step.next_ns);
     return task->sequence.mode == SEQUENCE_STOPPING && sequence_is_idle(&task->sequence);
 }
 
 // --- Either --------------------------------------------------------------------------------------
 
-void sim_task_start(struct host *host)
+void sim_task_start(struct part *part)
 {
     static const enum item_type types[] = {ITEM_ADDRESSES, ITEM_EXTERNAL, ITEM_PROCESS};
-    const struct fleet_config *config = &host->fleet->config;
-    if (!config->is_declared) {
-        start_job(host);
+    const struct fleet_config *config = &part->host->fleet->config;
+    if (!part_is_declared(part)) {
+        start_job(part);
         return;
     }
-    host->task.sequence =
+    part->task.sequence =
         (struct sequence){.mode = SEQUENCE_LEADING,
                           .grace_ns = config->grace_ns >= 0 ? config->grace_ns : config->gap_ns};
     for (int i = ADDRESSES; i <= JOB; i++) {
-        host->task.sequence.items[i] =
+        part->task.sequence.items[i] =
             (struct item){.type = types[i],
                           .is_wanted = true,
                           .rank = i + 1,
@@ -113,16 +115,16 @@ void sim_task_start(struct host *host)
     }
 }
 
-void sim_task_stop(struct host *host)
+void sim_task_stop(struct part *part)
 {
-    host->task.sequence.mode = SEQUENCE_STOPPING;
-    signal_job(host);
+    part->task.sequence.mode = SEQUENCE_STOPPING;
+    signal_job(part);
 }
 
-bool sim_task_run(struct host *host)
+bool sim_task_run(struct part *part)
 {
-    if (host->task.runs_job && host_is_due(host, host->task.exit_ns)) {
-        sim_task_kill_job(host);
+    if (part->task.is_running && host_is_due(part->host, part->task.exit_ns)) {
+        sim_task_kill(part);
     }
-    return host->fleet->config.is_declared ? run_keeper(host) : !host->task.runs_job;
+    return part_is_declared(part) ? run_keeper(part) : !part->task.is_running;
 }
