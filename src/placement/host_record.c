@@ -1,19 +1,65 @@
 // SPDX-License-Identifier: MIT
 #include "host_record.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 int host_runners(const struct host_record *host, int64_t now_ns)
 {
-    return now_ns < host->expires_ns ? host->runners : 0;
+    return host->expires_ns == 0 || now_ns < host->expires_ns ? host->runners : 0;
+}
+
+void host_add_name(char names[HOST_NAMES_BYTES], const char *name)
+{
+    size_t used = strlen(names), len = strlen(name);
+    if (len > 0 && used + len + 2 <= HOST_NAMES_BYTES) {
+        memcpy(names + used, name, len + 1);
+        memcpy(names + used + len, "\n", 2);
+    }
+}
+
+// Counts the names that begin with the first `len` bytes of `wanted`.
+static int count_names(const char *names, const char *wanted, size_t len)
+{
+    int count = 0;
+    for (const char *name = names; *name != '\0'; name += strcspn(name, "\n") + 1) {
+        count += strncmp(name, wanted, len) == 0;
+    }
+    return count;
+}
+
+const char *host_missing_runner(const struct host_record *host, const struct host_record *leader)
+{
+    if (host->runners > count_names(host->names, "", 0)) {
+        return NULL;
+    }
+    for (const char *name = leader->names; *name != '\0'; name += strcspn(name, "\n") + 1) {
+        size_t len = strcspn(name, "\n") + 1;
+        if (count_names(host->names, name, len) < count_names(leader->names, name, len)) {
+            return name;
+        }
+    }
+    return NULL;
 }
 
 enum hindrance host_hindrance(const struct host_record *host, int runners, int64_t now_ns)
 {
-    if (host_runners(host, now_ns) < runners) {
-        return HINDRANCE_RUNNERS;
+    const bool applies[] = {
+        [HINDRANCE_NONE] = true,
+        [HINDRANCE_BACKOFF] = (now_ns < host->backoff_end_ns),
+        [HINDRANCE_UNHEARD] = host->is_unheard && !host->has_announced,
+        [HINDRANCE_DISABLED] = host->is_unready,
+        [HINDRANCE_RUNNERS] = !host->is_unknown && host_runners(host, now_ns) < runners,
+        [HINDRANCE_OBSTACLE] = host->condition.obstacle[0] != '\0',
+        [HINDRANCE_CHECK] = host->condition.check > 0,
+        [HINDRANCE_OBSERVER] = host->is_observer,
+        [HINDRANCE_ABSENT] = host->presence != HOST_PRESENT,
+    };
+    enum hindrance hindrance = HINDRANCE_ABSENT;
+    while (!applies[hindrance]) {
+        hindrance--;
     }
-    return now_ns < host->backoff_end_ns ? HINDRANCE_BACKOFF : HINDRANCE_NONE;
+    return hindrance;
 }
 
 // A lower value is better.

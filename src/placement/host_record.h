@@ -4,32 +4,66 @@
 #ifndef PLACEMENT_HOST_RECORD_H
 #define PLACEMENT_HOST_RECORD_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "condition.h"
+
+enum { HOST_NAMES_BYTES = 1024 };
+
+enum host_presence {
+    HOST_PRESENT,
+    HOST_AWAY,   // on a planned absence
+    HOST_LEFT,   // it has announced its departure
+    HOST_SILENT, // it has timed out, or lost its connection
+    HOST_ONE_WAY // it does not receive this node's messages
+};
 
 struct host_record {
     char name[65];
-    int runners; // those that are able to run their command; see host_runners()
+    // From its announcements and responses:
+    bool has_announced;
+    int runners;                  // those that are able to run their command; see host_runners()
+    char names[HOST_NAMES_BYTES]; // of the runners; a newline ends each
+    struct condition condition;
     int prefer;
     int fewer_failures;     // fewer optional checks fail there than here, by its last response
     bool is_settled;        // `runners` has not grown within RUNNER_START_NS
-    bool is_off_transport;  // it has left the transport, which a strict group does not need
     int64_t backoff_end_ns; // a command has failed there, and others are preferred until then
-    int64_t expires_ns;     // when its announcement expires
+    int64_t expires_ns;     // when its announcement expires; 0: never
     int64_t known_ns;       // since when it has had a runner
     int64_t raised_ns;      // when `runners` last grew
     int64_t new_until_ns;   // it has just connected, and may be unable to lead until then
     int64_t retry_ns;       // the earliest time to offer it the role again
+    bool is_off_transport;  // it has left the transport, which a strict group does not need
+    // From the membership. The verdict sets these in its copy; for the placer, the library applies
+    // them, by refusing the hand-over.
+    enum host_presence presence;
+    bool is_observer;   // it is configured never to lead
+    bool is_unready;    // it is disabled or unhealthy, or its value is null
+    bool is_unheard;    // the transport reports it as present, but it has sent nothing
+    bool is_unknown;    // it may have lost its record, because the group is too large
+    bool wants_service; // it has, had or is configured to have a runner
 };
 
 // Returns 0 once the host's announcement has expired.
 int host_runners(const struct host_record *host, int64_t now_ns);
 
+// Appends a name if it fits.
+void host_add_name(char names[HOST_NAMES_BYTES], const char *name);
+
+// Returns the first of the runners of `leader` that the host lacks, up to a newline. Returns NULL
+// if there is none, or unless all of the host's runners have names.
+const char *host_missing_runner(const struct host_record *host, const struct host_record *leader);
+
 // Why a host cannot serve, from the mildest reason to the gravest.
 enum hindrance {
     HINDRANCE_NONE,
     HINDRANCE_BACKOFF,
+    HINDRANCE_UNHEARD,
+    HINDRANCE_DISABLED,
     HINDRANCE_RUNNERS,
+    HINDRANCE_OBSTACLE,
+    HINDRANCE_CHECK,
+    HINDRANCE_OBSERVER,
+    HINDRANCE_ABSENT,
 };
 
 // Returns the gravest reason why the host cannot run a service of `runners` runners.

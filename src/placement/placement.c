@@ -196,7 +196,7 @@ static enum motive motive_for(const struct placement *placement, const struct ho
         return runners > 0 ? MOTIVE_DEPARTURE : MOTIVE_NONE;
     }
     if (lacks_runners(placement, runners)) {
-        bool is_last_resort = is_in_backoff && hindrance >= HINDRANCE_BACKOFF;
+        bool is_last_resort = is_in_backoff && now_ns < member->backoff_end_ns;
         if (is_last_resort && now_ns - placement->degraded_ns < LAST_RESORT_NS) {
             return MOTIVE_NONE;
         }

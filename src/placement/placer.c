@@ -25,8 +25,7 @@ enum {
 
 void placer_init(struct placer *placer)
 {
-    *placer = (struct placer){.placement.self.expires_ns = PLACEMENT_NEVER,
-                              .review_ns = PLACEMENT_NEVER,
+    *placer = (struct placer){.review_ns = PLACEMENT_NEVER,
                               .announce_ns = PLACEMENT_NEVER,
                               .preempt_ns = PLACEMENT_NEVER};
 }
@@ -36,6 +35,37 @@ static void count_runners(struct placer *placer, const struct runner_table *tabl
 {
     int count = runner_table_count(table, group->name, placer->placement.self.runners);
     placement_set_runners(&placer->placement, count, group->now_ns);
+}
+
+static void list_names(const struct runner_table *table, const struct group_view *group,
+                       char names[HOST_NAMES_BYTES])
+{
+    for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
+        if (table->list[i].connection != NULL && runner_table_is_able(&table->list[i])) {
+            host_add_name(names, table->list[i].name);
+        }
+    }
+}
+
+struct host_record placer_describe(const struct placer *placer, const struct runner_table *table,
+                                   const struct group_view *group, const char *node)
+{
+    const struct host_record *member = placement_find(&placer->placement, node);
+    struct host_record host = {.is_unknown = placer->placement.count == RECORDS_MAX};
+    if (strcmp(node, group->node) == 0) {
+        host = placer->placement.self;
+        host.has_announced = true;
+        host.runners = group->is_enabled ? host.runners : 0;
+        host.condition = group->condition;
+        list_names(table, group, host.names);
+    } else if (member != NULL) {
+        host = *member;
+        host.runners = host_runners(member, group->now_ns);
+    }
+    memcpy(host.name, node, MIN(strlen(node), sizeof host.name - 1));
+    host.wants_service =
+        host.runners > 0 || host.condition.lacks > 0 || host.condition.obstacle[0] != '\0';
+    return host;
 }
 
 // --- Announcements -------------------------------------------------------------------------------
@@ -76,8 +106,8 @@ static bool leader_has_runners(const struct placer *placer, const struct group_v
 
 // Announces the number of local runners, if that is due. A disabled node reports 0. Nothing is sent
 // in a group where no node has a runner.
-static void announce(struct placer *placer, const struct group_view *group, uint32_t members,
-                     struct placer_effects *fx)
+static void announce(struct placer *placer, const struct runner_table *table,
+                     const struct group_view *group, uint32_t members, struct placer_effects *fx)
 {
     int64_t now_ns = group->now_ns;
     int count = group->is_enabled ? placer->placement.self.runners : 0;
@@ -103,7 +133,9 @@ static void announce(struct placer *placer, const struct group_view *group, uint
         .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
         .is_new = (now_ns < placer->linked_ns + newcomer_ns(group)),
         .is_settled = now_ns - placer->raised_ns >= RUNNER_START_NS,
-        .asks = placer->asks != 0};
+        .asks = placer->asks != 0,
+        .condition = group->condition};
+    list_names(table, group, fx->announcement.names);
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
     placer->asks -= placer->asks > 0;
     placer->announced = count;
@@ -128,7 +160,10 @@ static void update_record(struct host_record *member, const struct announcement 
     }
     // A member that has not confirmed may be asked again at once, but still after the others.
     member->retry_ns = MIN(member->retry_ns, now_ns);
+    member->has_announced = true;
     member->runners = heard->count;
+    memcpy(member->names, heard->names, sizeof member->names);
+    member->condition = heard->condition;
     member->prefer = heard->prefer;
     member->is_settled = heard->is_settled;
     member->is_off_transport = false;
@@ -319,7 +354,7 @@ static void review(struct placer *placer, struct runner_table *table,
 {
     int64_t next_ns = runner_table_expire(table, group, fx->unresponsive);
     count_runners(placer, table, group);
-    announce(placer, group, members, fx);
+    announce(placer, table, group, members, fx);
     int64_t query_ns = query(placer, group, fx);
     placer->may_ask_any = false;
     seek_successor(placer, group, fx);
@@ -352,11 +387,13 @@ static void follow_role(struct placer *placer, struct runner_table *table,
     placement_set_leader(&placer->placement, group->is_steady, group->now_ns);
 }
 
-// A stopping broker reports all members as gone, but those of a strict group can still lead.
+// A stopping broker reports all members as gone, but those of a strict group can still lead. A
+// disabled member may fall silent on purpose.
 static void follow_leave(struct placer *placer, const struct group_view *group, const char *node)
 {
     struct host_record *member = placement_find(&placer->placement, node);
-    if (group->election_ns != 0 && member != NULL) {
+    if (member != NULL && (group->election_ns != 0 || member->condition.is_disabled)) {
+        member->condition = (struct condition){.is_disabled = member->condition.is_disabled};
         member->is_off_transport = true;
     } else {
         placement_forget(&placer->placement, node);

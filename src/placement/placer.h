@@ -10,13 +10,15 @@
 
 enum { ANNOUNCEMENT_NUMBER_MAX = 2000000000 };
 
-// The part of a `runners:` message that affects decisions.
+// A `runners:` message.
 struct announcement {
     int count, prefer, backoff_ms, for_ms; // each from 0 to ANNOUNCEMENT_NUMBER_MAX
     bool is_new;     // the sender has connected so recently that it cannot lead yet
     bool is_settled; // `count` has not grown within RUNNER_START_NS
     bool asks;       // `asked` is to announce its runners again
     char asked[65];  // "": every member
+    char names[HOST_NAMES_BYTES];
+    struct condition condition;
 };
 
 struct placer {
@@ -103,6 +105,10 @@ void placer_init(struct placer *placer);
 // library.
 void placer_step(struct placer *placer, struct runner_table *table, const struct group_view *group,
                  const struct placer_input *input, struct placer_effects *effects);
+
+// Returns the record of any host, also of this one or of one that has announced nothing.
+struct host_record placer_describe(const struct placer *placer, const struct runner_table *table,
+                                   const struct group_view *group, const char *node);
 
 // Whether a stopping agent should keep its service running, because a successor may yet confirm.
 // That ends 4.5 gap after the first PLACER_DEPART at the latest.

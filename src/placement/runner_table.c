@@ -172,12 +172,17 @@ int64_t runner_table_expire(struct runner_table *table, const struct group_view 
     return next_ns;
 }
 
+bool runner_table_is_able(const struct runner_entry *runner)
+{
+    return !runner->is_once && !runner->is_unresponsive;
+}
+
 int runner_table_count(const struct runner_table *table, const char *group, int before)
 {
     int count = 0, connected = 0;
     for (int i = -1; (i = runner_table_next(table, group, i)) >= 0;) {
         const struct runner_entry *item = &table->list[i];
-        bool is_able = !item->is_once && !item->is_unresponsive;
+        bool is_able = runner_table_is_able(item);
         count += is_able;
         connected += is_able && item->connection != NULL;
     }

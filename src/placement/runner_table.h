@@ -4,8 +4,7 @@
 #ifndef PLACEMENT_RUNNER_TABLE_H
 #define PLACEMENT_RUNNER_TABLE_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "condition.h"
 
 #define PLACEMENT_NEVER INT64_MAX
 
@@ -25,9 +24,10 @@ struct group_view {
     int prefer;
     int optional_failures; // optional health checks that fail; -1: one has no result yet
     int64_t preempt_delay_ns;
-    int64_t hooks_stop_ns; // how long the hooks may take to stop the service
-    const char *leader;    // the steady leader's name, or ""
-    uint64_t cause;        // a hash of the problems that this node announces; 0: none
+    int64_t hooks_stop_ns;      // how long the hooks may take to stop the service
+    const char *leader;         // the steady leader's name, or ""
+    struct condition condition; // of this node
+    uint64_t cause;             // a hash of that; 0: there is nothing to announce
 };
 
 enum runner_report {
@@ -99,6 +99,8 @@ void runner_table_follow_role(struct runner_table *table, const struct group_vie
 // commands in time, also in `unresponsive`. Returns the time of the next check.
 int64_t runner_table_expire(struct runner_table *table, const struct group_view *group,
                             bool unresponsive[RUNNERS_MAX]);
+
+bool runner_table_is_able(const struct runner_entry *runner);
 
 // Returns how many of the group's runners are able to run their command. A disconnected one counts
 // until its entry expires, but only up to `before`, the previous result: a new process replaces it.

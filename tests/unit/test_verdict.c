@@ -22,7 +22,7 @@ static const struct row {
     const char *codes;    // of all causes, in order
     const char *sentence; // a part of the last cause's
     struct facts facts;
-    struct host_facts hosts[3];
+    struct host_record hosts[3];
 } rows[] = {
     {"", "", {.leader = "a"}, {{.name = "a"}}},
     {"", "", {.leader = "b"}, {{.name = "a"}, {.name = "b"}}},
@@ -135,7 +135,8 @@ static const struct row {
     {"no-standby",
      "the runner `vip` is missing",
      {.leader = "a"},
-     {{.name = "a", .runners = 2, .wants_service = true}, {.name = "b", RUNNER, .missing = "vip"}}},
+     {{.name = "a", .runners = 2, .wants_service = true, .names = "run\nvip\n"},
+      {.name = "b", RUNNER, .names = "run\n"}}},
     {"host-unable",
      "no runner",
      {.leader = "b"},
@@ -329,7 +330,7 @@ END_TEST
 
 START_TEST(summary_promises_no_takeover_while_a_vote_is_missing)
 {
-    struct host_facts hosts[] = {{.name = "a", RUNNER}, {.name = "b", RUNNER}};
+    struct host_record hosts[] = {{.name = "a", RUNNER}, {.name = "b", RUNNER}};
     struct facts facts = {.leader = "a", .hosts = hosts, .host_count = 2};
     char summary[SENTENCE_BYTES];
     verdict_summarize(&facts, summary);

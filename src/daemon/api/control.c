@@ -4,6 +4,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/failover/runners.h"
+#include "daemon/verdict/verdict_rules.h"
 
 #include "asyncactor/voting.h"
 
@@ -85,21 +86,23 @@ void control_handover(struct agent_group *group, const json_t *body, struct resp
     }
 }
 
-// Handles a hand-over to a node, or to any, that may be unable to run the service.
-static void refuse_or_choose(const struct agent_group *group, const char *node,
-                             struct response *response)
+static void refuse(const struct agent_group *group, const char *node, struct response *response)
 {
-    if (node[0] != '\0') {
-        char cause[300];
-        runners_explain(group, node, cause, sizeof cause);
-        response_error(response, CONFLICT,
-                       "%.64s cannot take the steady role: %s. It must be an enabled member (see "
-                       "actorctl members) with all of this node's runners",
-                       node, cause);
-    } else if (!runners_hand_over(group)) {
-        response_error(response, CONFLICT,
-                       "no other member can run the whole service; name one to see its cause");
+    const struct host_record host = runners_record(group, node);
+    const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
+    const char *missing = host_missing_runner(&host, &self);
+    char cause[SENTENCE_BYTES] = "";
+    if (host.condition.obstacle[0] != '\0') {
+        sentence_add(cause, "", "is known there, because %s", host.condition.obstacle);
+    } else if (missing != NULL) {
+        sentence_add(cause, "", "`%.*s` is known there", (int)strcspn(missing, "\n"), missing);
+    } else {
+        sentence_add(cause, "", "is known there for the service or a part of it");
     }
+    response_error(response, CONFLICT,
+                   "%.64s cannot take the steady role: no waiting runner %s. It must be an enabled "
+                   "member (see actorctl members) with all of this node's runners",
+                   node, cause);
 }
 
 void control_steady(struct agent_group *group, const json_t *body, struct response *response)
@@ -113,8 +116,13 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
     if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
         return;
     }
-    if (runners_would_strand(group, node)) {
-        refuse_or_choose(group, node, response);
+    if (runners_refusal(group, node) != HINDRANCE_NONE) {
+        if (node[0] != '\0') {
+            refuse(group, node, response);
+        } else if (!runners_hand_over(group)) {
+            response_error(response, CONFLICT,
+                           "no other member can run the whole service; name one to see its cause");
+        }
         return;
     }
     int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);

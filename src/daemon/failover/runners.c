@@ -3,7 +3,6 @@
 // members' announcements and the reports of the local runners, and executes its effects.
 #include "runners.h"
 
-#include "abilities.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
@@ -11,7 +10,6 @@
 #include "os/clock.h"
 #include "placement/placer.h"
 #include "service_state.h"
-#include "util/hash.h"
 
 #include "asyncactor/voting.h"
 
@@ -30,7 +28,6 @@ static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 
 struct group_runners {
     struct placer placer;
-    json_t *abilities;
     struct service_state service;
     char obstacle[CONDITION_TEXT_MAX + 1];
 };
@@ -74,16 +71,13 @@ void runners_send(const struct runner_entry *runner, json_t *event)
     json_decref(event);
 }
 
-// Returns a new array with the names of the group's connected runners.
-static json_t *names_of(const struct agent_group *group)
+json_t *runners_names(const char *names)
 {
-    json_t *names = json_array();
-    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        if (!item->is_once && !item->is_unresponsive && item->name[0] != '\0') {
-            json_array_append_new(names, json_string(item->name));
-        }
+    json_t *array = json_array();
+    for (const char *name = names; *name != '\0'; name += strcspn(name, "\n") + 1) {
+        json_array_append_new(array, json_stringn(name, strcspn(name, "\n")));
     }
-    return names;
+    return array;
 }
 
 // Returns why this node cannot run its service, or NULL. A check is not named, because its command
@@ -108,10 +102,9 @@ static const char *cause_of(const struct agent_group *group)
 
 static bool has_server(const struct agent_group *group)
 {
-    const struct runners *runners = group->agent->runners;
     bool has_any = false;
-    for (int i = -1; (i = runner_table_next(&runners->table, group->settings->name, i)) >= 0;) {
-        has_any |= strcmp(runners->clients[i].name, "serve") == 0;
+    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
+        has_any |= strcmp(item->name, "serve") == 0;
     }
     return has_any;
 }
@@ -143,15 +136,6 @@ static struct condition condition_of(const struct agent_group *group)
     return condition;
 }
 
-// Returns a new object with the part of an announcement that the placers ignore.
-static json_t *describe(const struct agent_group *group)
-{
-    const struct condition condition = condition_of(group);
-    json_t *object = json_pack("{s:o}", "names", names_of(group));
-    condition_write(&condition, object);
-    return object;
-}
-
 // The result points to `leader`, which receives the leader's name.
 static struct group_view view_of(const struct agent_group *group, char leader[static 65])
 {
@@ -179,6 +163,7 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .preempt_delay_ns = group->settings->preempt_delay_ns,
         .prefer = actor_config_prefer(group->settings->config),
         .leader = leader,
+        .condition = condition,
         .cause = condition_hash(&condition)};
 }
 
@@ -193,8 +178,9 @@ static void announce(const struct agent_group *group, const struct announcement 
     json_t *message = json_pack("{s:i, s:i, s:i, s:i, s:s*}", "count", status->count, "prefer",
                                 status->prefer, "backoff", status->backoff_ms, "for",
                                 status->for_ms, "ask", status->asks ? status->asked : NULL);
-    json_object_update_new(message, describe(group));
-    json_t *names = json_object_get(message, "names");
+    json_t *names = runners_names(status->names);
+    json_object_set(message, "names", names);
+    condition_write(&status->condition, message);
     if (status->is_new) {
         json_object_set_new(message, "new", json_true());
     }
@@ -208,6 +194,7 @@ static void announce(const struct agent_group *group, const struct announcement 
     if (len > 0 && len <= room) {
         actor_tell(group->actor, text, skip + len);
     }
+    json_decref(names);
     json_decref(message);
 }
 
@@ -299,18 +286,11 @@ int runners_count(const struct agent_group *group)
                               placer != NULL ? placer->placement.self.runners : 0);
 }
 
-bool runners_would_strand(const struct agent_group *group, const char *node)
+enum hindrance runners_refusal(const struct agent_group *group, const char *node)
 {
     const struct placer *placer = placer_of(group);
-    return placer != NULL &&
-           placement_refusal(&placer->placement, node, clock_boottime_ns()) != HINDRANCE_NONE;
-}
-
-void runners_explain(const struct agent_group *group, const char *node, char *text, size_t size)
-{
-    json_t *names = names_of(group);
-    abilities_explain(state_of(group)->abilities, node, names, text, size);
-    json_decref(names);
+    return placer != NULL ? placement_refusal(&placer->placement, node, clock_boottime_ns())
+                          : HINDRANCE_NONE;
 }
 
 bool runners_hand_over(const struct agent_group *group)
@@ -326,19 +306,28 @@ bool runners_hand_over(const struct agent_group *group)
 
 json_t *runners_of_members(const struct agent_group *group)
 {
-    return state_of(group) != NULL ? json_deep_copy(state_of(group)->abilities) : json_object();
+    json_t *members = json_object();
+    if (state_of(group) == NULL) {
+        return members;
+    }
+    FOR_MEMBERS (member, &placer_of(group)->placement) {
+        if (member->has_announced && !member->is_off_transport) {
+            json_t *entry = json_pack("{s:i, s:o, s:n}", "runners", member->runners, "names",
+                                      runners_names(member->names), "cause");
+            condition_write(&member->condition, entry);
+            json_object_del(entry, "digests");
+            json_object_del(entry, "tests");
+            json_object_set_new(members, member->name, entry);
+        }
+    }
+    return members;
 }
 
-json_t *runners_of_all(const struct agent_group *group)
+struct host_record runners_record(const struct agent_group *group, const char *node)
 {
-    json_t *all = json_copy(state_of(group)->abilities), *own = json_object();
-    json_t *description = describe(group);
-    abilities_update(own, actor_link_name(group->agent->link),
-                     agent_group_is_enabled(group) ? placer_of(group)->placement.self.runners : 0,
-                     description);
-    json_decref(description);
-    json_object_update_new(all, own);
-    return all;
+    char leader[65];
+    const struct group_view view = view_of(group, leader);
+    return placer_describe(placer_of(group), &group->agent->runners->table, &view, node);
 }
 
 void runners_ask(struct agent_group *group, const char *node)
@@ -455,9 +444,6 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 {
     (void)self;
     (void)json;
-    if (event->type == ACTOR_EVENT_LEAVE && state_of(group) != NULL) {
-        json_object_del(state_of(group)->abilities, event->member);
-    }
     notify(group, (struct placer_input){input_type_of(event->type), .node = event->member,
                                         .epoch = event->epoch, .until_ns = event->until_ns});
 }
@@ -532,10 +518,16 @@ static void on_message(void *self, struct agent_group *group, const char *sender
                                   .for_ms = number_of(json, "for"),
                                   .is_new = json_is_true(json_object_get(json, "new")),
                                   .is_settled = json_is_true(json_object_get(json, "settled")),
-                                  .asks = asked != NULL};
+                                  .asks = asked != NULL,
+                                  .condition = condition_read(json)};
     snprintf(status.asked, sizeof status.asked, "%s", asked != NULL ? asked : "");
-    if (state_of(group) != NULL) {
-        abilities_update(state_of(group)->abilities, sender, status.count, json);
+    const json_t *name;
+    size_t i;
+    json_array_foreach(json_object_get(json, "names"), i, name)
+    {
+        if (condition_is_text(name, RUNNER_NAME_MAX)) {
+            host_add_name(status.names, json_string_value(name));
+        }
     }
     json_decref(json);
     receive(group,
@@ -571,8 +563,6 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
         return;
     }
     placer_init(&state->placer);
-    state->abilities = json_object();
-    *has_memory &= state->abilities != NULL;
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group);
     }
@@ -598,7 +588,6 @@ static void on_part(void *self, struct agent_group *group)
 {
     struct runners *runners = self;
     if (state_of(group) != NULL) {
-        json_decref(state_of(group)->abilities);
         free(placer_of(group)->placement.members);
         service_state_free(&state_of(group)->service);
     }

@@ -6,6 +6,7 @@
 #define DAEMON_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
+#include "placement/host_record.h"
 #include "placement/runner_table.h"
 
 #include <jansson.h>
@@ -47,9 +48,13 @@ void runners_set_obstacle(struct agent_group *group, const char *cause);
 // Returns a new object with the other members' `runners`, their `names` and `cause`.
 json_t *runners_of_members(const struct agent_group *group);
 
-// The next four functions need a joined group. runners_of_all() is like runners_of_members(), but
-// includes this node, and the caller must not change the entries.
-json_t *runners_of_all(const struct agent_group *group);
+// Returns a new array with the names of a host's runners.
+json_t *runners_names(const char *names);
+
+// The remaining functions need a joined group.
+
+// Returns the record of any host; see placer_describe().
+struct host_record runners_record(const struct agent_group *group, const char *node);
 
 // Asks `node`, or with "" every member, to announce its runners again.
 void runners_ask(struct agent_group *group, const char *node);
@@ -59,12 +64,9 @@ bool runners_set_resources(struct agent_group *group, const json_t *report);
 
 const struct service_state *runners_service(const struct agent_group *group);
 
-// Whether a hand-over to `node`, or with "" to any candidate, could stop a command that works here
-// and cannot start there.
-bool runners_would_strand(const struct agent_group *group, const char *node);
-
-// Writes why `node` cannot run everything that runs here.
-void runners_explain(const struct agent_group *group, const char *node, char *text, size_t size);
+// Returns why a hand-over to `node`, or with "" to any candidate, could stop a service that works
+// here. HINDRANCE_NONE: it is safe.
+enum hindrance runners_refusal(const struct agent_group *group, const char *node);
 
 // Hands the steady role to the best member that can run everything that runs here. Returns false if
 // there is none.

@@ -109,19 +109,16 @@ static json_t *hosts_json(const struct facts *facts, const struct service_facts 
     return hosts;
 }
 
-static json_t *service_json(const struct agent_group *group, const struct service_facts *service,
-                            const json_t *abilities)
+static json_t *service_json(const struct agent_group *group, const struct service_facts *service)
 {
     if (service->runners == 0) {
         return json_null();
     }
     const struct service_state *own = runners_service(group);
     const char *node = service->is_running ? service->leader->name : NULL;
-    json_t *names =
-        node != NULL ? json_object_get(json_object_get(abilities, node), "names") : NULL;
     return json_pack("{s:s?, s:b, s:o, s:o}", "node", node, "starting",
                      node != NULL && service->leader->condition.is_starting, "runners",
-                     names != NULL ? json_incref(names) : json_array(), "resources",
+                     runners_names(node != NULL ? service->leader->names : ""), "resources",
                      service_state_is_reported(own, clock_boottime_ns())
                          ? json_incref(own->resources)
                          : json_array());
@@ -139,9 +136,8 @@ void monitor_describe(const struct agent_group *group, json_t *state)
     }
     facts_collect(collected, group, &watched_of(group)->past, &monitor->findings);
     const struct service_facts service = verdict_service(&collected->facts);
-    json_object_set_new(state, "service", service_json(group, &service, collected->abilities));
+    json_object_set_new(state, "service", service_json(group, &service));
     json_object_set_new(state, "hosts", hosts_json(&collected->facts, &service));
-    facts_release(collected);
 }
 
 // --- Assessment ----------------------------------------------------------------------------------
@@ -193,7 +189,7 @@ static void ask_for_runners(struct agent_group *group, const struct facts *facts
     if (!watched->past.has_service || facts->leader == NULL || facts->host_count == 1) {
         return;
     }
-    for (const struct host_facts *host = facts->hosts; host < facts->hosts + facts->host_count;
+    for (const struct host_record *host = facts->hosts; host < facts->hosts + facts->host_count;
          host++) {
         is_incomplete |= host->presence == HOST_PRESENT && !host->has_announced;
     }
@@ -232,7 +228,6 @@ static void assess(struct monitor *monitor, struct agent_group *group)
     watched->past.has_service = verdict_service(facts).runners > 0;
     const struct verdict_changes changes = verdict_update(&watched->verdict, &causes, &timing);
     ask_for_runners(group, facts, timing.now_ns);
-    facts_release(&monitor->collected);
     log_changes(group, &changes);
     if (changes.is_any) {
         publish(group);

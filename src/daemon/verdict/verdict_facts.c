@@ -4,7 +4,6 @@
 #include "asyncactor/sharding.h"
 #include "daemon/agent/agent.h"
 #include "daemon/directory/directory.h"
-#include "daemon/failover/abilities.h"
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
 #include "daemon/shards/shard_holder.h"
@@ -13,17 +12,11 @@
 
 #include "asyncactor/voting.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 enum { VALUE_BYTES = 8 };
-
-static int number_of(const json_t *object, const char *key)
-{
-    return (int)json_integer_value(json_object_get(object, key));
-}
 
 // Even a node that is alone sends a beacon in each cycle.
 static int64_t quiet_ns(const struct agent_group *group)
@@ -165,8 +158,10 @@ static bool has_remote_members(const struct directory *directory)
 // --- Hosts ---------------------------------------------------------------------------------------
 
 // Returns the host of that name, which is added if necessary. NULL: the table is full.
-static struct host_facts *host_of(struct facts *facts, const char *name, bool may_exist)
+static struct host_record *host_of(struct collected_facts *collected, const char *name,
+                                   bool may_exist)
 {
+    struct facts *facts = &collected->facts;
     for (int i = 0; may_exist && i < facts->host_count; i++) {
         if (strcmp(facts->hosts[i].name, name) == 0) {
             return &facts->hosts[i];
@@ -175,16 +170,16 @@ static struct host_facts *host_of(struct facts *facts, const char *name, bool ma
     if (facts->host_count == HOSTS_MAX) {
         return NULL;
     }
-    struct host_facts *host = &facts->hosts[facts->host_count++];
-    *host = (struct host_facts){0};
-    snprintf(host->name, sizeof host->name, "%s", name);
+    struct host_record *host = &facts->hosts[facts->host_count++];
+    *host = runners_record(collected->group, name);
     return host;
 }
 
-static void collect_self(struct facts *facts, const struct agent_group *group)
+static void collect_self(struct collected_facts *collected, const struct agent_group *group)
 {
+    struct facts *facts = &collected->facts;
     const struct group_settings *settings = group->settings;
-    struct host_facts *self = host_of(facts, actor_link_name(group->agent->link), false);
+    struct host_record *self = host_of(collected, actor_link_name(group->agent->link), false);
     char value[VALUE_BYTES];
     bool is_null = actor_value(group->actor, value, sizeof value) > 0 && strcmp(value, "null") == 0;
     bool is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0;
@@ -202,9 +197,9 @@ static void collect_self(struct facts *facts, const struct agent_group *group)
                              group_state_leader(&group->state, clock_boottime_ns()) != NULL;
 }
 
-static void add_other(void *facts, const struct actor_other *other)
+static void add_other(void *collected, const struct actor_other *other)
 {
-    struct host_facts *host = host_of(facts, other->name, false);
+    struct host_record *host = host_of(collected, other->name, false);
     if (host != NULL) {
         host->presence = other->back_by_ns != 0 ? HOST_AWAY : HOST_PRESENT;
         host->is_unready = other->is_unready;
@@ -213,24 +208,25 @@ static void add_other(void *facts, const struct actor_other *other)
 }
 
 // Only members that take turns are sure to send.
-static void collect_others(struct facts *facts, const struct agent_group *group)
+static void collect_others(struct collected_facts *collected, const struct agent_group *group)
 {
+    struct facts *facts = &collected->facts;
     struct actor_params params = {0};
     actor_params(group->actor, &params);
-    actor_others(group->actor, add_other, facts);
+    actor_others(group->actor, add_other, collected);
     for (int i = 0; i < facts->host_count; i++) {
         facts->hosts[i].is_unheard &=
             facts->host_count <= params.nodes && !group->settings->is_strict;
     }
 }
 
-static void collect_absent(struct facts *facts, const struct recollection *past)
+static void collect_absent(struct collected_facts *collected, const struct recollection *past)
 {
     for (int i = 0; i < past->absent_count; i++) {
-        struct host_facts *host = host_of(facts, past->absent[i].name, true);
+        struct host_record *host = host_of(collected, past->absent[i].name, true);
         if (host != NULL) {
             host->presence = past->absent[i].presence;
-            host->wants_service = past->absent[i].had_service;
+            host->wants_service |= past->absent[i].had_service;
         }
     }
 }
@@ -238,28 +234,14 @@ static void collect_absent(struct facts *facts, const struct recollection *past)
 // In a strict group, the cluster's own list says who is a member and who is present.
 static void add_member(void *context, const struct actor_strict_member *member)
 {
-    struct facts *facts = context;
-    struct host_facts *host = host_of(facts, member->name, true);
+    struct collected_facts *collected = context;
+    struct facts *facts = &collected->facts;
+    struct host_record *host = host_of(collected, member->name, true);
     facts->voters += member->is_voter;
     facts->reachable_voters += member->is_voter && member->is_reachable && !member->is_catching_up;
     if (host != NULL) {
         host->presence = member->is_reachable ? HOST_PRESENT : HOST_SILENT;
         host->is_observer |= !member->is_voter;
-    }
-}
-
-static void collect_runners(struct facts *facts, const json_t *abilities)
-{
-    const json_t *leader = facts->leader != NULL ? json_object_get(abilities, facts->leader) : NULL;
-    for (struct host_facts *host = facts->hosts; host < facts->hosts + facts->host_count; host++) {
-        const json_t *entry = json_object_get(abilities, host->name);
-        host->has_announced = entry != NULL;
-        host->is_unknown = entry == NULL && json_object_size(abilities) > ABILITIES_MAX;
-        host->runners = number_of(entry, "runners");
-        host->condition = condition_read(entry);
-        host->missing = abilities_first_missing(entry, json_object_get(leader, "names"));
-        host->wants_service |=
-            host->runners > 0 || host->condition.lacks > 0 || host->condition.obstacle[0] != '\0';
     }
 }
 
@@ -306,34 +288,29 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
                    const struct recollection *past, const struct link_findings *findings)
 {
     struct facts *facts = &collected->facts;
-    *facts = (struct facts){.hosts = collected->hosts,
+    collected->group = group;
+    *facts = (struct facts){.now_ns = clock_boottime_ns(),
+                            .hosts = collected->hosts,
                             .quiet_ns = quiet_ns(group),
                             .reported = findings->causes,
                             .has_local_broker = findings->has_local_broker};
     facts->has_remote_members = facts->has_local_broker && has_remote_members(group->directory);
     collect_links(collected, group, past);
     collect_drops(facts, past);
-    collect_self(facts, group);
+    collect_self(collected, group);
     collect_voting(facts, group);
-    collect_others(facts, group);
+    collect_others(collected, group);
     collect_shards(facts, group);
     if (group->strict != NULL) {
-        actor_strict_members(group->strict, add_member, facts, facts->waits_for,
+        actor_strict_members(group->strict, add_member, collected, facts->waits_for,
                              sizeof facts->waits_for);
     } else if (!group->settings->is_strict) {
-        collect_absent(facts, past);
+        collect_absent(collected, past);
     }
     if (facts->leader != NULL) {
-        host_of(facts, facts->leader, true);
+        host_of(collected, facts->leader, true);
     }
-    collected->abilities = runners_of_all(group);
-    collect_runners(facts, collected->abilities);
     for (int i = 0; i < facts->hosts[0].condition.digest_count; i++) {
         facts->compared[i] = service_state_digest_name(runners_service(group), i);
     }
-}
-
-void facts_release(struct collected_facts *collected)
-{
-    json_decref(collected->abilities);
 }

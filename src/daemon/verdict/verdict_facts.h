@@ -42,14 +42,13 @@ void facts_diagnose(struct actor_link *link, struct link_findings *findings);
 // The facts of one group, with the memory that they point to.
 struct collected_facts {
     struct facts facts;
-    struct json_t *abilities;
+    const struct agent_group *group;
     int64_t received_ns[FACTS_LINKS_MAX];
-    struct host_facts hosts[HOSTS_MAX];
+    struct host_record hosts[HOSTS_MAX];
 };
 
-// The result is valid until the loop runs again. Call facts_release() afterwards.
+// The result is valid until the loop runs again.
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
                    const struct recollection *past, const struct link_findings *findings);
-void facts_release(struct collected_facts *collected);
 
 #endif

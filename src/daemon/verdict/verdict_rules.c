@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define FOR_HOSTS(host, facts)                             \
-    for (const struct host_facts *(host) = (facts)->hosts; \
+#define FOR_HOSTS(host, facts)                              \
+    for (const struct host_record *(host) = (facts)->hosts; \
          (host) < (facts)->hosts + (facts)->host_count; (host)++)
 
 static int count_present(const struct facts *facts)
@@ -29,7 +29,7 @@ static bool may_be_outvoted(const struct facts *facts)
 
 struct service_facts verdict_service(const struct facts *facts)
 {
-    struct service_facts service = {0};
+    struct service_facts service = {.now_ns = facts->now_ns};
     FOR_HOSTS(host, facts)
     {
         if (host->wants_service) {
@@ -39,30 +39,14 @@ struct service_facts verdict_service(const struct facts *facts)
             service.leader = host;
         }
     }
-    const struct host_facts *leader = service.leader;
+    const struct host_record *leader = service.leader;
     service.is_running = service.runners > 0 && leader != NULL && !leader->condition.is_failing &&
                          (leader->is_unknown || leader->runners >= service.runners);
     return service;
 }
 
-static void explain_runners(const struct host_facts *host, char reason[SENTENCE_BYTES])
-{
-    if (host->condition.check > 0) {
-        sentence_add(reason, "", "health check number %d fails", host->condition.check);
-    } else if (host->condition.obstacle[0] != '\0') {
-        sentence_add(reason, "", "%s", host->condition.obstacle);
-    } else if (host->missing != NULL) {
-        sentence_add(reason, "", "the runner `%s` is missing", host->missing);
-    } else {
-        sentence_add(reason, "", "%s",
-                     host->runners > 0
-                         ? "one of the runners is missing"
-                         : "no runner (actorctl serve, run, unit or vip) is connected");
-    }
-}
-
-bool verdict_is_able(const struct service_facts *service, const struct host_facts *host,
-                     char reason[SENTENCE_BYTES])
+void verdict_explain(const struct host_record *host, enum hindrance hindrance,
+                     const struct host_record *leader, char reason[SENTENCE_BYTES])
 {
     static const char *const absences[] = {
         [HOST_AWAY] = "it is on a planned absence",
@@ -70,24 +54,40 @@ bool verdict_is_able(const struct service_facts *service, const struct host_fact
         [HOST_SILENT] = "it is silent",
         [HOST_ONE_WAY] = "it does not receive this node's messages",
     };
-    bool lacks_runners = !host->is_unknown && host->runners < service->runners;
-    reason[0] = '\0';
-    if (host->presence != HOST_PRESENT) {
-        sentence_add(reason, "", "%s", absences[host->presence]);
-    } else if (host->is_observer) {
-        sentence_add(reason, "", "it is configured not to lead");
-    } else if (lacks_runners || host->condition.check > 0 || host->condition.obstacle[0] != '\0') {
-        explain_runners(host, reason);
-    } else if (host->is_unready) {
-        sentence_add(reason, "", "it is disabled, unhealthy or not ready");
-    } else if (host->is_unheard && !host->has_announced) {
-        sentence_add(reason, "", "it has not been heard, and may be disabled");
+    const char *const texts[] = {
+        [HINDRANCE_NONE] = "",
+        [HINDRANCE_BACKOFF] = "it is in backoff, because the service has failed there",
+        [HINDRANCE_UNHEARD] = "it has not been heard, and may be disabled",
+        [HINDRANCE_DISABLED] = "it is disabled, unhealthy or not ready",
+        [HINDRANCE_RUNNERS] = host->runners > 0
+                                  ? "one of the runners is missing"
+                                  : "no runner (actorctl serve, run, unit or vip) is connected",
+        [HINDRANCE_OBSTACLE] = host->condition.obstacle,
+        [HINDRANCE_OBSERVER] = "it is configured not to lead",
+        [HINDRANCE_ABSENT] = absences[host->presence],
+    };
+    const char *missing = leader != NULL ? host_missing_runner(host, leader) : NULL;
+    if (hindrance == HINDRANCE_CHECK) {
+        sentence_add(reason, "", "health check number %d fails", host->condition.check);
+    } else if (hindrance == HINDRANCE_RUNNERS && missing != NULL) {
+        sentence_add(reason, "", "the runner `%.*s` is missing", (int)strcspn(missing, "\n"),
+                     missing);
+    } else {
+        sentence_add(reason, "", "%s", texts[hindrance]);
     }
-    return reason[0] == '\0';
+}
+
+bool verdict_is_able(const struct service_facts *service, const struct host_record *host,
+                     char reason[SENTENCE_BYTES])
+{
+    enum hindrance hindrance = host_hindrance(host, service->runners, service->now_ns);
+    reason[0] = '\0';
+    verdict_explain(host, hindrance, service->leader, reason);
+    return hindrance <= HINDRANCE_BACKOFF;
 }
 
 // Release 0.4.0 announces only `is_starting`.
-static bool is_in_transition(const struct host_facts *leader)
+static bool is_in_transition(const struct host_record *leader)
 {
     return leader->condition.pending[0] != '\0' || leader->condition.is_starting;
 }
@@ -95,7 +95,7 @@ static bool is_in_transition(const struct host_facts *leader)
 static void assess_service(const struct facts *facts, const struct service_facts *service,
                            struct causes *causes)
 {
-    const struct host_facts *leader = service->leader;
+    const struct host_record *leader = service->leader;
     char reason[SENTENCE_BYTES] = "";
     if (service->runners == 0 || (facts->leader != NULL && leader == NULL)) {
         return;
@@ -118,7 +118,7 @@ static void assess_service(const struct facts *facts, const struct service_facts
                    leader->name,
                    condition->pending[0] != '\0' ? condition->pending : "a resource does not run");
     } else if (!service->is_running && !condition->is_failing) {
-        explain_runners(leader, reason);
+        verdict_is_able(service, leader, reason);
         causes_add(causes, CAUSE_SERVICE_DOWN, "%sthe service runs nowhere; on the leader %s, %s",
                    leader->runners > 0 ? "a part of " : "", leader->name, reason);
     }
@@ -168,7 +168,7 @@ static int list_obstacles(const struct facts *facts, const struct service_facts 
 static void assess_leader(const struct facts *facts, const struct service_facts *service,
                           struct causes *causes)
 {
-    const struct service_facts election = {0};
+    const struct service_facts election = {.now_ns = facts->now_ns};
     char list[SENTENCE_BYTES] = "";
     // A group in which every node has `never` uses only the turn.
     if (facts->leader != NULL ||
@@ -188,7 +188,7 @@ static void assess_leader(const struct facts *facts, const struct service_facts 
 static void assess_standbys(const struct facts *facts, const struct service_facts *service,
                             struct causes *causes)
 {
-    const struct host_facts *self = &facts->hosts[0];
+    const struct host_record *self = &facts->hosts[0];
     char list[SENTENCE_BYTES] = "";
     if (service->leader == NULL) {
         return;
@@ -207,7 +207,7 @@ static void assess_standbys(const struct facts *facts, const struct service_fact
 
 // --- Differences ---------------------------------------------------------------------------------
 
-bool verdict_is_compared(const struct facts *facts, const struct host_facts *host)
+bool verdict_is_compared(const struct facts *facts, const struct host_record *host)
 {
     return facts->hosts[0].condition.digest_count > 0 && host->condition.digest_count > 0;
 }

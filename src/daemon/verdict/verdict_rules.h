@@ -3,31 +3,8 @@
 #ifndef DAEMON_VERDICT_VERDICT_RULES_H
 #define DAEMON_VERDICT_VERDICT_RULES_H
 
-#include "placement/condition.h"
+#include "placement/host_record.h"
 #include "verdict.h"
-
-enum host_presence {
-    HOST_PRESENT,
-    HOST_AWAY,   // on a planned absence
-    HOST_LEFT,   // it has announced its departure
-    HOST_SILENT, // it has timed out, or lost its connection
-    HOST_ONE_WAY // it does not receive this node's messages
-};
-
-// A present or remembered member. Texts are NULL where they do not apply.
-struct host_facts {
-    char name[65];
-    enum host_presence presence;
-    bool is_observer;    // it is configured never to lead
-    bool is_unready;     // it is disabled or unhealthy, or its value is null
-    bool is_unheard;     // the transport reports it as present, but it has sent nothing
-    bool is_unknown;     // its runners are not tracked, because the group is too large
-    bool has_announced;  // it has announced its runners
-    bool wants_service;  // it has, had or is configured to have a runner
-    int runners;         // that are able
-    const char *missing; // the name of a runner that the leader has and this host lacks
-    struct condition condition;
-};
 
 struct link_facts {
     const char *url;
@@ -38,6 +15,7 @@ struct link_facts {
 enum { FACTS_LINKS_MAX = 4 };
 
 struct facts {
+    int64_t now_ns;
     const char *leader;             // the steady leader; NULL: none
     char waits_for[SENTENCE_BYTES]; // why a strict group cannot elect one; "": unknown
     bool has_turn_holder;
@@ -55,7 +33,7 @@ struct facts {
     int64_t quiet_ns;             // members send at least once in this time
     int link_count, host_count;
     struct link_facts links[FACTS_LINKS_MAX];
-    struct host_facts *hosts;                    // the first is this node
+    struct host_record *hosts;                   // the first is this node
     const char *compared[CONDITION_DIGESTS_MAX]; // what each of this node's digests stands for
     struct causes reported; // causes that other parts have found, and that need no rule
 };
@@ -65,18 +43,23 @@ void verdict_assess(const struct facts *facts, struct causes *causes);
 
 // What the hosts' facts say about the service.
 struct service_facts {
-    int runners;                     // how many a host needs; 0: the group has no service
-    const struct host_facts *leader; // NULL: none
+    int runners;                      // how many a host needs; 0: the group has no service
+    const struct host_record *leader; // NULL: none
     bool is_running;
+    int64_t now_ns;
 };
 struct service_facts verdict_service(const struct facts *facts);
 
+// Appends the reason that stands for a hindrance of the host. `leader` may be NULL.
+void verdict_explain(const struct host_record *host, enum hindrance hindrance,
+                     const struct host_record *leader, char reason[SENTENCE_BYTES]);
+
 // Returns whether the host could lead and run the service. Otherwise writes the reason.
-bool verdict_is_able(const struct service_facts *service, const struct host_facts *host,
+bool verdict_is_able(const struct service_facts *service, const struct host_record *host,
                      char reason[SENTENCE_BYTES]);
 
 // Whether both that host and this node have announced digests.
-bool verdict_is_compared(const struct facts *facts, const struct host_facts *host);
+bool verdict_is_compared(const struct facts *facts, const struct host_record *host);
 
 // Describes a group for which no cause counts.
 void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES]);
