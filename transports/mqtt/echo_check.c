@@ -223,8 +223,10 @@ void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *to
     }
     mqtt_connection_report_up_if_verified(transport);
     // Report the packet as acknowledged only if the broker has also sent back all older packets, on
-    // every topic.
-    if (sent_ns < oldest_ns) {
+    // every topic. The broker may already have acknowledged a later request.
+    if (sent_ns < transport->confirmed_ns && transport->confirmed_ns < oldest_ns) {
+        mqtt_echo_check_report_ack(transport, transport->confirmed_ns);
+    } else if (sent_ns < oldest_ns) {
         mqtt_echo_check_report_ack(transport, sent_ns);
     }
 }

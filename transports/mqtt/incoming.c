@@ -181,6 +181,7 @@ void mqtt_incoming_handle(struct actor_transport *transport, const struct mqtt_i
         break;
     }
     if (is_response(item)) {
-        on_confirmed(transport, item->sent_ns);
+        // Publishes that were queued later may have been submitted at the same moment.
+        on_confirmed(transport, item->queued_ns != 0 ? item->queued_ns : item->sent_ns);
     }
 }

@@ -727,6 +727,7 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
     if (item == NULL) {
         return -ENOMEM;
     }
+    item->queued_ns = clock_boottime_ns();
     item->retain = publish_options.retain;
     item->expiry_s = publish_options.expiry_s;
     item->is_qos0 = publish_options.is_qos0;
@@ -754,8 +755,7 @@ void mqtt_worker_flush(struct mqtt_worker *worker)
     bool requested = !TAILQ_EMPTY(&worker->requests);
     pthread_mutex_unlock(&worker->lock);
     if (requested) {
-        // Signal after unlocking, so that the worker does not block on the mutex.
-        pthread_cond_signal(&worker->changed);
+        pthread_cond_signal(&worker->changed); // after unlocking, so that the worker need not wait
     }
 }
 

@@ -62,6 +62,7 @@ struct mqtt_item {
     unsigned generation; // sequence number of the connection that the item belongs to
     int code;            // 0: success; positive: MQTT reason code; negative: Paho error
     int64_t sent_ns;     // CLOCK_BOOTTIME when submitted; 0 if no acknowledgement is expected
+    int64_t queued_ns;   // MQTT_PUBLISH: CLOCK_BOOTTIME when the loop queued it; otherwise 0
     struct mqtt_connect_params connect_params; // MQTT_CONNECT: the requested options
     struct mqtt_limits limits;                 // MQTT_CONNECT: the broker's limits
     bool unanswered;   // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
