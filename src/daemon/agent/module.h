@@ -150,6 +150,7 @@ extern const struct module legacy_sync_module;     // polling of nodes without a
 extern const struct module legacy_listener_module; // accepts requests from nodes without actord
 extern const struct module stdout_module;          // prints events on standard output
 extern const struct module topics_module;          // publishes events to MQTT topics
+extern const struct module group_topic_module;     // publishes the events of a whole group
 extern const struct module homeassistant_module;   // Home Assistant's discovery topics
 extern const struct module systemd_module;         // sends notifications to systemd
 extern const struct module holds_module;           // orders addresses, runners and hooks

@@ -10,8 +10,11 @@ static const char *const takeovers[] = {[ACTOR_TAKEOVER_AT_ONCE] = "at-once",
                                         [ACTOR_TAKEOVER_AFTER_LEASE] = "after-lease",
                                         [ACTOR_TAKEOVER_SLOT] = "slot",
                                         NULL};
-static const char *const topics[] = {
-    [TOPICS_ALL] = "all", [TOPICS_GROUP] = "group", [TOPICS_NONE] = "none", NULL};
+static const char *const topics[] = {[TOPICS_ALL] = "all",
+                                     [TOPICS_GROUP] = "group",
+                                     [TOPICS_MEMBERS] = "members",
+                                     [TOPICS_NONE] = "none",
+                                     NULL};
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug", NULL};
 static const char *const leases[] = {"shortest", "longest", NULL};
 static const char *const none[] = {"none", NULL};
@@ -590,7 +593,7 @@ const struct option_def options_table[] = {
      .argument = "WHICH",
      .words = topics,
      .help = "which events to publish over MQTT: all, group (those sent once for the whole group), "
-             "or none",
+             "members (joins, leaves and a retained list of the members), or none",
      .default_value = "all",
      .set_value = option_set_topics},
     {.name = "events-to",

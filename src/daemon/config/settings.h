@@ -21,7 +21,8 @@ enum {
 // Which events are published as MQTT topics.
 enum topics {
     TOPICS_ALL,
-    TOPICS_GROUP, // only group-wide events, not those of each node
+    TOPICS_GROUP,   // only group-wide events, not those of each node
+    TOPICS_MEMBERS, // only joins, leaves and the retained list of members
     TOPICS_NONE
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Publishes events to MQTT topics: each node's events, the group's events, and the retained state.
+// Publishes events to MQTT topics: each node's events, and the retained state.
 #include "daemon/agent/module.h"
 #include "daemon/agent/role_state.h"
 #include "events_link.h"
@@ -14,8 +14,6 @@
 #include <time.h>
 #include <uv.h>
 
-enum { PENDING_MAX = 64 };
-
 struct publisher {
     struct actor_link *link;
     enum topics topics; // which events to publish; TOPICS_NONE if the transport has no topics
@@ -23,13 +21,10 @@ struct publisher {
     struct group_state *state;
     struct retained_topics retained;
     uv_timer_t timer;           // for the deadlines in `state` and `retained`
-    char *pending[PENDING_MAX]; // membership events that occurred while no node was leading
-    int pending_count;
-    int64_t steady_due_ns;       // a repeated heartbeat event of the leader is skipped until then
-    int64_t steady_until_ns;     // `until` of the last published heartbeat event
-    uint64_t steady_epoch;       // fencing token in the last published heartbeat event
-    char node_topic[TOPIC_MAX];  // PREFIX/GROUP/event/NODE
-    char group_topic[TOPIC_MAX]; // PREFIX/GROUP/event
+    int64_t steady_due_ns;      // a repeated heartbeat event of the leader is skipped until then
+    int64_t steady_until_ns;    // `until` of the last published heartbeat event
+    uint64_t steady_epoch;      // fencing token in the last published heartbeat event
+    char node_topic[TOPIC_MAX]; // PREFIX/GROUP/event/NODE
 };
 
 struct publishers {
@@ -90,43 +85,6 @@ static void on_timer(uv_timer_t *timer)
     set_timer(publisher);
 }
 
-// --- Membership events ---------------------------------------------------------------------------
-
-static void forget_pending(struct publisher *publisher)
-{
-    while (publisher->pending_count > 0) {
-        free(publisher->pending[--publisher->pending_count]);
-    }
-}
-
-// Stores a membership event that occurred while the group had no turn holder to publish it. The
-// node that becomes the next leader publishes its stored events.
-static void add_pending(struct publisher *publisher, const char *json)
-{
-    char *copy = publisher->pending_count < PENDING_MAX ? strdup(json) : NULL;
-    if (copy != NULL) {
-        publisher->pending[publisher->pending_count++] = copy;
-    }
-}
-
-static void publish_pending(struct publisher *publisher)
-{
-    for (int i = 0; i < publisher->pending_count; i++) {
-        publish(publisher, publisher->group_topic, publisher->pending[i]);
-    }
-    forget_pending(publisher);
-}
-
-static void publish_membership(struct publisher *publisher, const struct actor_event *event,
-                               const char *json)
-{
-    if (publisher->state->has_turn) {
-        publish(publisher, publisher->group_topic, json);
-    } else if (event->mono_ns >= publisher->state->leader_until_ns) {
-        add_pending(publisher, json);
-    }
-}
-
 // --- Events --------------------------------------------------------------------------------------
 
 // Returns whether to skip a repeated `steady` event, which the library emits with every heartbeat
@@ -152,24 +110,15 @@ static bool skips_repeat(struct publisher *publisher, const struct actor_event *
     return false;
 }
 
-// Publishes an event to the group's topic or to this node's topic. Only the current turn holder
-// publishes group-wide events, so that a subscriber sees each event once.
-static void publish_event(struct publisher *publisher, const struct actor_event *event,
-                          const char *json)
+// Whether the event belongs on this node's topic. group_topic.c publishes those of the whole group,
+// and subscribers can read the protocol messages behind `raw` and `peer` themselves.
+static bool is_own_event(const struct actor_event *event)
 {
-    if (event->type == ACTOR_EVENT_RAW || event->type == ACTOR_EVENT_PEER ||
-        event_is_renewal(event)) {
-        return; // not republished: subscribers can read the underlying protocol messages
-    }
-    bool is_mine = event->leader != NULL && strcmp(event->leader, event->node) == 0;
-    if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE ||
-        event->type == ACTOR_EVENT_DEAF) {
-        publish_membership(publisher, event, json);
-    } else if (event->type == ACTOR_EVENT_ROSTER || (event->type == ACTOR_EVENT_SLOT && is_mine)) {
-        publish(publisher, publisher->group_topic, json);
-    } else if (event->type != ACTOR_EVENT_SLOT && publisher->topics == TOPICS_ALL) {
-        publish(publisher, publisher->node_topic, json);
-    }
+    const uint64_t others = 1U << ACTOR_EVENT_JOIN | 1U << ACTOR_EVENT_LEAVE |
+                            1U << ACTOR_EVENT_DEAF | 1U << ACTOR_EVENT_SLOT |
+                            1U << ACTOR_EVENT_ROSTER | 1U << ACTOR_EVENT_RAW |
+                            1U << ACTOR_EVENT_PEER;
+    return (others >> event->type & 1) == 0 && !event_is_renewal(event);
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
@@ -184,12 +133,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         if (publisher->topics != TOPICS_NONE && !publisher->has_left) {
             retained_event(&publisher->retained, event);
         }
-        publish_event(publisher, event, json);
-    }
-    if (event->type == ACTOR_EVENT_TAG) {
-        publish_pending(publisher);
-    } else if (event->type == ACTOR_EVENT_PING) {
-        forget_pending(publisher); // another node now leads, and publishes its own copies
+        if (publisher->topics == TOPICS_ALL && is_own_event(event)) {
+            publish(publisher, publisher->node_topic, json);
+        }
     }
     set_timer(publisher);
 }
@@ -217,9 +163,9 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     }
     actor_config_times(group->settings->config, &times);
     publisher->link = link;
-    publisher->topics = group->agent->settings->topics;
+    enum topics topics = group->agent->settings->topics;
+    publisher->topics = topics == TOPICS_MEMBERS ? TOPICS_NONE : topics;
     publisher->state = &group->state;
-    snprintf(publisher->group_topic, TOPIC_MAX, "%s/%s/event", prefix, group_name);
     snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group_name,
              actor_link_name(link));
     retained_init(&publisher->retained, link, group_name, times.drain_ns);
@@ -251,7 +197,6 @@ static void part(void *self, struct agent_group *group)
     struct publishers *publishers = self;
     struct publisher *publisher = publishers->per_group[group->number];
     publishers->per_group[group->number] = NULL;
-    forget_pending(publisher);
     retained_forget_roster(&publisher->retained);
     uv_close((uv_handle_t *)&publisher->timer, free_handle_data);
 }

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: MIT
+"""Joins and leaves on the event topic (PROTOCOL.md S8)."""
+import json
+
+from cases import case
+from clock import check, now
+from world import TOLERANT, World
+
+
+def changes(tap, after=0.0):
+    events = [json.loads(heard.payload) for heard in tap.on("actor/g/event", after)]
+    return [event for event in events if event["event"] in ("join", "leave")]
+
+
+def await_change(world, tap, kind, member, after=0.0):
+    return world.wait(f"the {kind} of {member} on the topic", 10, lambda: next(
+        (event for event in changes(tap, after) if (event["event"], event["member"]) == (kind, member)), None))
+
+
+@case(seconds=12, timing=TOLERANT, long_lease=True)
+def changes_reach_the_topic_once(world: World) -> None:
+    """Two agents publish each change once, whoever holds the turn."""
+    world.start_broker()
+    tap = world.tap("actor/g/event")
+    world.group("ab")
+    world.group("cde", "--topics", "none")
+    for name in "abcde":
+        await_change(world, tap, "join", name)
+    begin = now()
+    expected = []
+    for number in range(6):
+        name = f"x{number}"
+        node = world.node(name, "--topics", "none")
+        await_change(world, tap, "join", name)
+        if number % 2:
+            node.kill()
+        else:
+            node.terminate()
+        await_change(world, tap, "leave", name)
+        expected += [("join", name, "new"), ("leave", name, "lost" if number % 2 else "left")]
+    world.await_turns(2, now())
+    events = changes(tap, begin)
+    found = [(event["event"], event["member"], event["reason"]) for event in events]
+    world.check_unless_stalled(found == expected, f"the topic has {found}", begin)
+    check(len({event["id"] for event in events}) == len(events), f"identifiers repeat: {events}")
+
+
+@case(seconds=12, timing=TOLERANT, long_lease=True)
+def changes_outlast_their_publisher(world: World) -> None:
+    """Another agent publishes a change that a frozen publisher has missed, and the last agent reports its own stop."""
+    world.start_broker()
+    tap = world.tap("actor/g/event")
+    agents = dict(zip("ab", world.group("ab")))
+    for name in agents:
+        await_change(world, tap, "join", name)
+    member = world.node("x", "--topics", "none")
+    publisher = agents.pop(await_change(world, tap, "join", "x")["node"])
+    publisher.freeze()
+    member.kill()
+    (survivor,) = agents.values()
+    check(await_change(world, tap, "leave", "x")["node"] == survivor.name, "the frozen agent has published")
+    publisher.kill()
+    await_change(world, tap, "leave", publisher.name)
+    survivor.terminate()
+    check(await_change(world, tap, "leave", survivor.name)["reason"] == "left", "the last leave has another reason")
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def changes_wait_for_the_broker(world: World) -> None:
+    """With --events-to, changes during an outage of the broker are published in order after it."""
+    bus = world.url
+    broker = world.start_broker()
+    tap = world.tap("actor/g/event")
+    agent = world.node("a", "--events-to", broker.url, url=bus)
+    await_change(world, tap, "join", "a")
+    broker.kill()
+    member = world.node("x", url=bus)
+    world.await_event("join", 5, node=agent)
+    member.terminate()
+    world.await_event("leave", 5, node=agent)
+    agent.freeze()  # until the subscriber is back
+    broker.start()
+    tap = world.tap("actor/g/event")
+    agent.thaw()
+    await_change(world, tap, "leave", "x")
+    kinds = [event["event"] for event in changes(tap) if event["member"] == "x"]
+    check(kinds == ["join", "leave"], f"the topic has {kinds}")
