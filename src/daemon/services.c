@@ -188,11 +188,16 @@ static void check_host(const json_t *service, const struct raw_value *section,
                        struct diagnostics *errors)
 {
     const json_t *resources = json_object_get(service, "resources");
+    const json_t *tests = json_object_get(service, "ready");
     bool follows_ocf = false;
     for (size_t i = 0; i < json_array_size(resources); i++) {
         check_resource(json_array_get(resources, i), follows_ocf, origin_of(section, i).text,
                        errors);
         follows_ocf |= is_kind(json_array_get(resources, i), "ocf");
+    }
+    for (size_t i = 0; i < json_array_size(tests); i++) {
+        check_resource(json_array_get(tests, i), false,
+                       origin_of(section, json_array_size(resources) + i).text, errors);
     }
 }
 
@@ -259,6 +264,12 @@ void services_check(const struct settings *settings, const struct settings *runn
         if (section != NULL && settings_group(settings, group) != NULL &&
             (old == NULL || strcmp(old->text, section->text) != 0)) {
             check_host(service, section, errors);
+        }
+        if (json_is_true(json_object_get(service, "secret")) &&
+            raw_values_text(settings->raw_values, "key-file") == NULL) {
+            diagnostics_add(errors, section->where,
+                            "compare and compare-arguments need key-file, because a digest allows "
+                            "guessing a password; give all hosts one key from `actorctl keygen`");
         }
         has_services |= section != NULL;
         json_decref(service);

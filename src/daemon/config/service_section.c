@@ -17,7 +17,13 @@
 #define TEXT_KEY(key) CFG_STR(key, NULL, CFGF_NODEFAULT)
 #define LIST_KEY(key) CFG_STR_LIST(key, NULL, CFGF_NODEFAULT)
 
-enum { ADDRESSES_MAX = 256, NAME_MAX_BYTES = 128, UNIT_MAX_BYTES = 247, PLACES_MAX = 1024 };
+enum {
+    ADDRESSES_MAX = 256,
+    NAME_MAX_BYTES = 128,
+    UNIT_MAX_BYTES = 247,
+    PLACES_MAX = 1024,
+    COMPARED_MAX = 16
+};
 
 // --- Schema --------------------------------------------------------------------------------------
 
@@ -58,6 +64,8 @@ cfg_opt_t service_section_option(void)
                               TEXT_KEY("timeout"), CFG_END()};
     static cfg_opt_t check[] = {LIST_KEY("exec"),    TEXT_KEY("http"), TEXT_KEY("interval"),
                                 TEXT_KEY("timeout"), TEXT_KEY("fall"), CFG_END()};
+    static cfg_opt_t ready[] = {LIST_KEY("exec"), TEXT_KEY("http"), TEXT_KEY("interval"),
+                                TEXT_KEY("timeout"), CFG_END()};
     static cfg_opt_t service[] = {
         LIST_KEY("vip"),
         TEXT_KEY("device"),
@@ -68,11 +76,16 @@ cfg_opt_t service_section_option(void)
         LIST_KEY("exec"),
         TEXT_KEY("user"),
         CFG_SEC("check", check, CFGF_MULTI),
+        CFG_SEC("ready", ready, CFGF_MULTI),
+        LIST_KEY("compare"),
+        TEXT_KEY("compare-arguments"),
+        TEXT_KEY("compare-hosts"),
         TEXT_KEY("startup"),
         TEXT_KEY("grace"),
         CFG_END()};
     record_lines(ocf);
     record_lines(check);
+    record_lines(ready);
     record_lines(service);
     return (cfg_opt_t)CFG_SEC("service", service, CFGF_MULTI);
 }
@@ -80,9 +93,11 @@ cfg_opt_t service_section_option(void)
 const char *service_section_keys(const char *name)
 {
     return strcmp(name, "service") == 0
-               ? "vip, device, ocf, container, engine, unit, exec, user, check, startup, grace"
-           : strcmp(name, "ocf") == 0 ? "agent, params, interval, timeout"
-                                      : NULL;
+               ? "vip, device, ocf, container, engine, unit, exec, user, check, ready, compare, "
+                 "compare-arguments, compare-hosts, startup, grace"
+           : strcmp(name, "ocf") == 0   ? "agent, params, interval, timeout"
+           : strcmp(name, "ready") == 0 ? "exec, http, interval, timeout"
+                                        : NULL;
 }
 
 // --- Values --------------------------------------------------------------------------------------
@@ -138,6 +153,16 @@ static double seconds_of(struct builder *builder, cfg_t *section, const char *ke
                minimum);
     }
     return (double)ns / 1e9;
+}
+
+static bool switch_of(struct builder *builder, cfg_t *section, const char *key, bool is_on)
+{
+    const char *text = text_of(section, key);
+    if (text != NULL && !spelling_parse_switch(text, &is_on)) {
+        locate(builder, section, key, 0);
+        refuse(builder, "%s must be true or false", key);
+    }
+    return is_on;
 }
 
 static json_t *list_of(struct builder *builder, cfg_t *section, const char *key)
@@ -298,7 +323,8 @@ static void add_program(struct builder *builder, json_t *resource, const char *u
 // A check may fail three times by default, so that a restart of the service moves nothing.
 static void add_check(struct builder *builder, cfg_t *check, const char *user)
 {
-    const char *url = text_of(check, "http"), *text = text_of(check, "fall");
+    bool is_ready = strcmp(cfg_name(check), "ready") == 0;
+    const char *url = text_of(check, "http"), *text = is_ready ? NULL : text_of(check, "fall");
     char *end = NULL;
     long fall = text != NULL ? strtol(text, &end, 10) : 3;
     if ((end != NULL && *end != '\0') || fall < 1 || fall > 1000) {
@@ -307,12 +333,12 @@ static void add_check(struct builder *builder, cfg_t *check, const char *user)
     }
     locate(builder, check, url != NULL ? "http" : "exec", 0);
     if ((url != NULL) == (cfg_size(check, "exec") > 0)) {
-        refuse(builder, "check: exactly one of exec and http is required");
+        refuse(builder, "%s: exactly one of exec and http is required", cfg_name(check));
     }
     add_program(builder,
-                json_pack("{s:s, s:s*, s:o*, s:f, s:f, s:I}", "kind", "check", "http", url, "exec",
-                          url == NULL ? list_of(builder, check, "exec") : NULL, "interval",
-                          seconds_of(builder, check, "interval", 0.1, 1), "timeout",
+                json_pack("{s:s, s:s*, s:o*, s:f, s:f, s:I}", "kind", cfg_name(check), "http", url,
+                          "exec", url == NULL ? list_of(builder, check, "exec") : NULL, "interval",
+                          seconds_of(builder, check, "interval", 0.1, is_ready ? 60 : 1), "timeout",
                           seconds_of(builder, check, "timeout", 0.1, 5), "fall", (json_int_t)fall),
                 user);
 }
@@ -347,6 +373,10 @@ static void add_resources(struct builder *builder, cfg_t *service)
         locate(builder, service, "check", i);
         add_check(builder, cfg_getnsec(service, "check", i), user);
     }
+    for (unsigned i = 0; i < cfg_size(service, "ready"); i++) {
+        locate(builder, service, "ready", i);
+        add_check(builder, cfg_getnsec(service, "ready", i), user);
+    }
     if (json_array_size(builder->resources) > SERVICE_RESOURCES_MAX) {
         refuse(builder, "a service can have at most %d resources and checks",
                SERVICE_RESOURCES_MAX);
@@ -364,10 +394,44 @@ static void check_companions(struct builder *builder, cfg_t *service)
         refuse(builder, "engine applies only to container; add that, or remove engine");
     }
     if (cfg_size(service, "user") > 0 &&
-        cfg_size(service, "exec") + cfg_size(service, "check") == 0) {
+        cfg_size(service, "exec") + cfg_size(service, "check") + cfg_size(service, "ready") == 0) {
         locate(builder, service, "user", 0);
-        refuse(builder, "user applies only to exec and check; add one, or remove user");
+        refuse(builder, "user applies only to exec, check and ready; add one, or remove user");
     }
+}
+
+// Moves the `ready` checks, which are the last resources, to a list of their own.
+static void separate_ready(json_t *definition, json_t *resources, size_t count)
+{
+    json_t *list = json_array();
+    for (; count > 0 && json_array_size(resources) > 0; count--) {
+        size_t last = json_array_size(resources) - 1;
+        json_array_insert(list, 0, json_array_get(resources, last));
+        json_array_remove(resources, last);
+    }
+    json_object_set_new(definition, "ready", list);
+}
+
+static void add_comparison(struct builder *builder, cfg_t *service, json_t *definition)
+{
+    unsigned count = cfg_size(service, "compare");
+    bool has_arguments = switch_of(builder, service, "compare-arguments", false);
+    bool is_compared = switch_of(builder, service, "compare-hosts", true);
+    for (unsigned i = 0; i < count; i++) {
+        if (i == COMPARED_MAX || cfg_getnstr(service, "compare", i)[0] != '/') {
+            locate(builder, service, "compare", i);
+            refuse(builder, "compare takes up to %d absolute paths", COMPARED_MAX);
+        }
+    }
+    if (!is_compared && (count > 0 || has_arguments)) {
+        locate(builder, service, "compare-hosts", 0);
+        refuse(builder, "compare-hosts = false excludes compare and compare-arguments");
+    }
+    json_object_update_new(definition,
+                           json_pack("{s:o, s:b, s:b, s:b}", "compare",
+                                     list_of(builder, service, "compare"), "compare_arguments",
+                                     has_arguments, "compare_hosts", is_compared, "secret",
+                                     count > 0 || has_arguments));
 }
 
 char *service_section_json(cfg_t *section, int end_line, struct service_report *report)
@@ -379,6 +443,8 @@ char *service_section_json(cfg_t *section, int end_line, struct service_report *
     json_t *service = json_pack(
         "{s:f, s:f, s:o}", "grace", seconds_of(&builder, section, "grace", 0, 90), "startup",
         seconds_of(&builder, section, "startup", 0, 30), "resources", builder.resources);
+    separate_ready(service, json_object_get(service, "resources"), cfg_size(section, "ready"));
+    add_comparison(&builder, section, service);
     char *text = report->error[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
     json_decref(service);
     if (text == NULL) {

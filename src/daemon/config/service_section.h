@@ -16,12 +16,13 @@ const char *service_section_keys(const char *name);
 struct service_report {
     char error[DIAGNOSTIC_MAX_BYTES / 2]; // the first error; "": none
     int error_line;
-    int resource_lines[SERVICE_RESOURCES_MAX];
+    int resource_lines[SERVICE_RESOURCES_MAX]; // followed by those of `ready`
 };
 
-// Returns the definition as JSON, which the caller frees: {"grace", "startup", "resources"}, with
-// the resources in the order of starting. On failure, returns NULL with the error in `report`.
-// `end_line` is the line of the closing brace, for errors that concern no single value.
+// Returns the definition as JSON, which the caller frees. Its `resources` are in the order of
+// starting, and `secret` says that its digests need a key. On failure, returns NULL with the error
+// in `report`. `end_line` is the line of the closing brace, for errors that concern no single
+// value.
 char *service_section_json(cfg_t *section, int end_line, struct service_report *report);
 
 // Call at the end of a file, which may have ended within a section.
