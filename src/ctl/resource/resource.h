@@ -57,6 +57,7 @@ struct resource_kind {
     bool (*update)(struct resource *resource);
     resource_action_fn *start, *monitor, *stop, *kill;
     resource_action_fn *probe; // the monitor on a standby
+    resource_action_fn *test;  // on a standby: RESOURCE_FAILED or worse if a start would fail
     // When the lease is about to end, halt() is called for all resources, and then fence(). Only
     // fence() may block; it returns false to be called again.
     void (*halt)(struct resource *resource);

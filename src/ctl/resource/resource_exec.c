@@ -203,5 +203,8 @@ static enum resource_status run_check(struct resource *resource)
                             "exit status %d", status);
 }
 
-const struct resource_kind check_kind = {
-    .name = "check", .type = ITEM_CHECK, .init = init_check, .monitor = run_check};
+const struct resource_kind check_kind = {.name = "check",
+                                         .type = ITEM_CHECK,
+                                         .init = init_check,
+                                         .monitor = run_check,
+                                         .test = run_check};

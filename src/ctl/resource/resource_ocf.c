@@ -13,6 +13,7 @@
 enum {
     OCF_SUCCESS = 0,
     OCF_ERR_ARGS = 2,
+    OCF_ERR_UNIMPLEMENTED = 3,
     OCF_ERR_INSTALLED = 5,
     OCF_ERR_CONFIGURED = 6,
     OCF_NOT_RUNNING = 7,
@@ -114,10 +115,21 @@ static enum resource_status probe(struct resource *resource)
                                                          : RESOURCE_RUNNING;
 }
 
+static enum resource_status validate(struct resource *resource)
+{
+    int code = run_agent(resource, "validate-all", 0);
+    bool is_valid = code == OCF_SUCCESS || code == OCF_ERR_UNIMPLEMENTED;
+    return code == OCF_ERR_INSTALLED
+               ? resource_explain(resource, RESOURCE_ABSENT, "a program or file is not installed")
+               : resource_explain(resource, is_valid ? RESOURCE_STOPPED : RESOURCE_FAILED,
+                                  "`validate-all` has returned %d", code);
+}
+
 const struct resource_kind ocf_kind = {.name = "ocf",
                                        .type = ITEM_EXTERNAL,
                                        .init = init,
                                        .start = start,
                                        .monitor = monitor,
                                        .stop = stop,
-                                       .probe = probe};
+                                       .probe = probe,
+                                       .test = validate};

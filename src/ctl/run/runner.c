@@ -287,6 +287,9 @@ static void on_event(void *context, const json_t *event)
     if (runner->failure == RUN_ERROR) {
         return;
     }
+    if (is_event(event, "test") && runner->settings->task.view != NULL) {
+        runner->settings->task.view->test_requests++;
+    }
     role_event(&runner->role, event, now_ns);
     runner_registration_event(&runner->registration, event);
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {

@@ -17,6 +17,7 @@ static int keep(const void *context)
     prctl(PR_SET_NAME, "actorctl-keep");
     executor_init(&executor, service, SEQUENCE_LEADING);
     while (executor.sequence.mode == SEQUENCE_LEADING || !sequence_is_idle(&executor.sequence)) {
+        service->unanswered = 0;
         // The standby process may still be stopping a resource.
         if (!has_resources && service_lock(service, LOCK_KEEPER) &&
             service_lock(service, LOCK_RESOURCES)) {

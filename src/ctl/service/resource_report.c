@@ -9,11 +9,16 @@
 #include <stdio.h>
 #include <string.h>
 
-// The agent may have restarted, and it discards a report after 25 s.
-#define REPEAT_NS (10 * NS_PER_S)
-#define RETRY_NS (2 * NS_PER_S)
+// The agent may have restarted, and after 10 s without a report it considers this process frozen.
+#define REPEAT_NS (3 * NS_PER_S)
 
-enum { NAME_BYTES = 128 }; // the agent's limit
+enum {
+    NAME_BYTES = 128, // the agent's limit
+    // A keeper that has been silent for so many reports is doubted, and then given up. Reports are
+    // counted instead of seconds, so that a pause of the whole host proves nothing.
+    DOUBT_REPORTS = 2,
+    FROZEN_REPORTS = 4
+};
 
 // A check is named by its number, because its command may contain a secret.
 static json_t *describe(const struct resource *resource, const char *state, int *checks)
@@ -24,14 +29,11 @@ static json_t *describe(const struct resource *resource, const char *state, int 
     } else {
         snprintf(name, sizeof name, "%.*s", NAME_BYTES - 1, resource->name);
     }
-    for (char *at = name; *at != '\0'; at++) {
-        *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
-    }
-    return json_pack("{s:s, s:s, s:s}", "kind", resource->kind->name, "name",
-                     name[0] != '\0' ? name : "?", "state", state);
+    return json_pack("{s:s, s:o, s:s}", "kind", resource->kind->name, "name",
+                     service_plain_text(name), "state", state);
 }
 
-static json_t *list_in_order(const struct resource *resources)
+static json_t *list_in_order(const struct resource *resources, bool is_watched)
 {
     json_t *list = json_array();
     int checks = 0;
@@ -39,42 +41,58 @@ static json_t *list_in_order(const struct resource *resources)
         for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
             const char *state = resources[i].state;
             if (state != NULL && resources[i].rank == rank) {
-                json_array_append_new(list, describe(&resources[i], state, &checks));
+                json_array_append_new(
+                    list, describe(&resources[i], is_watched ? state : "unwatched", &checks));
             }
         }
     }
     return list;
 }
 
-// Takes ownership of `list`. Returns whether the agent responded.
-static bool send_list(const struct agent *to, json_t *list)
+// Takes ownership of `body`.
+static void send_report(const struct agent *to, json_t *body)
 {
     char error_text[ERROR_MAX_BYTES];
     struct agent agent = *to;
-    bool is_sent = (agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text)) &&
-                   runner_registration_resources(&agent, list);
-    json_decref(list);
-    return is_sent;
+    if (agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text)) {
+        runner_registration_resources(&agent, body);
+    }
+    json_decref(body);
 }
 
-void resource_report_update(struct resource_report *report, const struct service *service,
-                            const struct agent *agent)
+void resource_report_update(struct resource_report *report, struct service *service,
+                            const struct inspection *inspection, const struct agent *agent)
 {
-    const struct resource *resources =
-        service_is_locked_by_other(service, LOCK_KEEPER) ? service->leading : service->standing_by;
-    uint64_t hash = FNV1A_BASIS;
+    bool has_keeper = service_is_locked_by_other(service, LOCK_KEEPER);
+    bool is_due = clock_boottime_ns() >= report->due_ns;
+    // A keeper waits for the resources while the standby process is stopping one.
+    bool is_leading = has_keeper && service_is_locked_by_other(service, LOCK_RESOURCES);
+    const struct resource *resources = is_leading ? service->leading : service->standing_by;
+    uint64_t hash = FNV1A_BASIS + inspection->results;
+    int count = 0, running = 0;
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
         const char *state = resources[i].state;
         hash = state != NULL ? fnv1a(hash, state, strlen(state)) : hash;
+        count += state != NULL;
+        running += state != NULL && strcmp(state, "running") == 0;
     }
-    if (hash != report->hash || clock_boottime_ns() >= report->due_ns) {
-        bool is_sent = send_list(agent, list_in_order(resources));
-        *report =
-            (struct resource_report){hash, clock_boottime_ns() + (is_sent ? REPEAT_NS : RETRY_NS)};
+    if (count == 0 || (hash == report->hash && !is_due)) {
+        return;
     }
+    unsigned unanswered = has_keeper ? atomic_fetch_add(&service->unanswered, is_due) + is_due : 0;
+    char unready[SERVICE_FINDING_BYTES];
+    memcpy(unready, inspection->unready, sizeof unready);
+    send_report(agent, json_pack("{s:o, s:I, s:i, s:o*, s:O*, s:O*}", "resources",
+                                 list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
+                                 (json_int_t)inspection->generation, "tests", inspection->tests,
+                                 "unready", unready[0] != '\0' ? service_plain_text(unready) : NULL,
+                                 "digests", inspection->digests, "secret",
+                                 json_object_get(inspection->definition, "secret")));
+    *report = (struct resource_report){hash, clock_boottime_ns() + REPEAT_NS, running == count,
+                                       unanswered >= FROZEN_REPORTS};
 }
 
 void resource_report_end(const struct agent *agent)
 {
-    send_list(agent, json_array());
+    send_report(agent, json_array());
 }

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: MIT
-// Tells the agent the state of a service's resources, for the verdict and the status page.
+// Tells the agent the state of a service's resources, and the results of the inspection.
 #ifndef CTL_SERVICE_RESOURCE_REPORT_H
 #define CTL_SERVICE_RESOURCE_REPORT_H
 
 #include "ctl/client/http_request.h"
-#include "service.h"
+#include "inspection.h"
 
 // Zero-initialize before use.
 struct resource_report {
     uint64_t hash;  // of the last report
     int64_t due_ns; // when to repeat it
+    bool is_up;     // it said that all resources run
+    bool is_keeper_frozen;
 };
 
 // Sends a report if a state has changed or a repetition is due. Call in the standby process.
-void resource_report_update(struct resource_report *report, const struct service *service,
-                            const struct agent *agent);
+void resource_report_update(struct resource_report *report, struct service *service,
+                            const struct inspection *inspection, const struct agent *agent);
 
 // Withdraws the report.
 void resource_report_end(const struct agent *agent);

@@ -76,6 +76,14 @@ bool service_is_locked_by_other(const struct service *service, enum service_lock
     return fcntl(service->lock_fd, F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK;
 }
 
+json_t *service_plain_text(char *text)
+{
+    for (char *at = text; *at != '\0'; at++) {
+        *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
+    }
+    return json_string(text[0] != '\0' ? text : "?");
+}
+
 void service_log(const struct service *service, const char *format, ...)
 {
     char text[1024];

@@ -2,6 +2,7 @@
 // The state that the processes of one service share:
 //
 //   standby process   stops resources that run while this node does not lead (standby_watch.h)
+//     inspection      tests this host, and reads the compared files (inspection.h)
 //   runner            follows the role (ctl/run/runner.h)
 //     supervisor      enforces the lease
 //       keeper        starts, watches and stops the resources while this node leads (keeper.h)
@@ -10,14 +11,22 @@
 
 #include "ctl/resource/resource.h"
 
-enum { SERVICE_DEFINITION_BYTES = 1 << 18 };
+enum { SERVICE_DEFINITION_BYTES = 1 << 18, SERVICE_FINDING_BYTES = 201, SERVICE_FILES_MAX = 16 };
 
 // Lies in shared memory, of which only the used pages take space.
 struct service {
     char label[80]; // begins each log line: "group NAME: ", or ""
     int lock_fd;
     struct role_view view;
-    atomic_uint terms;   // the number of keepers so far
+    atomic_uint terms;      // the number of keepers so far
+    atomic_uint unanswered; // repeated reports since the keeper last went through its loop
+    struct {                // the results of an inspection's children (inspection.h)
+        char unready[SERVICE_FINDING_BYTES];
+        struct file_digest {
+            uint32_t digest;
+            int error;
+        } files[SERVICE_FILES_MAX];
+    } draft;
     atomic_uint version; // of `definition`; odd while that is being written
     char definition[SERVICE_DEFINITION_BYTES];
     struct resource leading[SEQUENCE_ITEMS_MAX], standing_by[SEQUENCE_ITEMS_MAX];
@@ -45,6 +54,10 @@ enum service_lock {
 bool service_lock(const struct service *service, enum service_lock lock);
 void service_unlock(const struct service *service, enum service_lock lock);
 bool service_is_locked_by_other(const struct service *service, enum service_lock lock);
+
+// Returns a new string for the agent, with "?" for each byte that is not printable ASCII. Changes
+// `text`.
+json_t *service_plain_text(char *text);
 
 // Writes one line to standard error.
 __attribute__((format(printf, 2, 3))) void service_log(const struct service *service,

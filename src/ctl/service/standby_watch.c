@@ -28,6 +28,7 @@ struct watch {
     int64_t start_ns;  // the earliest start of the next runner
     int64_t report_ns; // when to repeat the report of an obstacle; 0: none was reported
     struct resource_report resources;
+    struct inspection inspection;
     bool is_exiting;
 };
 
@@ -70,15 +71,17 @@ static int64_t watch_resources(struct watch *watch)
 static void watch_runner(struct watch *watch)
 {
     const struct sequence *sequence = &watch->executor.sequence;
-    bool is_wanted =
-        watch->settings != NULL && !watch->is_exiting && sequence_find_absent(sequence) < 0;
+    // A runner that leaves wakes a suspended keeper, and keeps the role until the service has
+    // stopped.
+    bool is_wanted = watch->settings != NULL && !watch->is_exiting &&
+                     sequence_find_absent(sequence) < 0 && !watch->resources.is_keeper_frozen;
     if (watch->runner != 0) {
         watch->start_ns = clock_boottime_ns() + REPLACE_NS;
         if (!is_wanted && !watch->is_dismissed) {
             watch->is_dismissed = true;
             kill(watch->runner, SIGTERM);
         }
-    } else if (is_wanted && sequence_is_probed(sequence) &&
+    } else if (is_wanted && sequence_is_probed(sequence) && watch->inspection.is_tested &&
                clock_boottime_ns() >= watch->start_ns) {
         pid_t pid = fork_dependent();
         if (pid == 0) {
@@ -137,14 +140,18 @@ static int run_standby(struct watch *watch)
     while (!is_done(watch)) {
         watch->is_exiting |= executor_wait(executor, next_ns, &watch->runner);
         next_ns = clock_boottime_ns() >= first_ns ? watch_resources(watch) : first_ns;
+        // The agent learns of a failed test before it gets a runner.
+        if (watch->settings != NULL) {
+            inspection_update(&watch->inspection, executor->service, watch->resources.is_up);
+            resource_report_update(&watch->resources, executor->service, &watch->inspection,
+                                   watch->agent);
+        }
         watch_runner(watch);
         report_obstacle(watch);
-        if (watch->settings != NULL) {
-            resource_report_update(&watch->resources, executor->service, watch->agent);
-        }
     }
     executor_cancel_monitors(executor);
     executor_close(executor);
+    inspection_close(&watch->inspection);
     if (watch->settings != NULL) {
         resource_report_end(watch->agent);
     }

@@ -113,23 +113,24 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
                           int64_t now_ns)
 {
     const json_t *resources = json_is_array(report) ? report : json_object_get(report, "resources");
-    bool may_compare = has_key || !json_is_true(json_object_get(report, "secret"));
-    const json_t *digests = may_compare ? json_object_get(report, "digests") : NULL, *item;
+    const json_t *digests = json_object_get(report, "digests"), *item;
     size_t i;
     if (!is_valid(resources, digests)) {
         return false;
     }
     service_state_free(state);
     state->resources = json_array_size(resources) > 0 ? json_deep_copy(resources) : NULL;
-    state->digests = json_deep_copy(digests);
+    state->digests = has_key || !json_is_true(json_object_get(report, "secret"))
+                         ? json_deep_copy(digests)
+                         : json_pack("[{s:s}]", "name", "files or arguments without `key-file`");
     state->expires_ns = now_ns + (resources == report ? LIST_LIFE_NS : REPORT_LIFE_NS);
     state->generation = json_integer_value(json_object_get(report, "generation"));
     state->is_up = state->resources != NULL;
     state->may_outlive = false;
     state->reported = (struct condition){.tests = number_of(report, "tests", INT32_MAX),
-                                         .digest_count = (int)json_array_size(digests)};
+                                         .digest_count = (int)json_array_size(state->digests)};
     read_text(report, "unready", state->reported.unready);
-    json_array_foreach(digests, i, item)
+    json_array_foreach(state->digests, i, item)
     {
         state->reported.digests[i] = (uint32_t)json_integer_value(json_object_get(item, "digest"));
     }

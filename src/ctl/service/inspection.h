@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: MIT
+// Finds out whether this host could take over a service: runs `ready` and OCF `validate-all` while
+// the host stands by, and reads the files of `compare` always. Each round is a child of the standby
+// process, because it may hang.
+#ifndef CTL_SERVICE_INSPECTION_H
+#define CTL_SERVICE_INSPECTION_H
+
+#include "service.h"
+
+// Zero-initialize before use.
+struct inspection {
+    json_t *definition;
+    unsigned version;
+    int64_t generation; // when the definition was read
+    struct round {
+        pid_t pid; // 0: none is in progress
+        int64_t due_ns;
+    } test, comparison;
+    unsigned requests;  // the agent's requests for a test that have been seen
+    unsigned answering; // those that had been seen when the last test began
+    unsigned results;   // grows whenever the results below may have changed
+    int tests;          // 1 plus the requests that a test has answered; 0: there is nothing to test
+    bool is_tested;     // the first test has ended
+    char unready[SERVICE_FINDING_BYTES]; // why the last test has failed; "": it has passed
+    json_t *digests;                     // of the last comparison, as the agent takes them
+};
+
+// Collects the rounds that have ended, and starts those that are due. Call several times a second.
+// `is_up` means that all resources run on this host.
+void inspection_update(struct inspection *inspection, struct service *service, bool is_up);
+
+void inspection_close(struct inspection *inspection);
+
+#endif
