@@ -55,6 +55,7 @@ class Shard:
         """The fencing token of this term. Send it with every write."""
         self._actor = actor
         self._has_ended = threading.Event()
+        self._refused_s: float | None = None  # the argument of the last may_act(), if that was false
 
     def has(self, key: Text) -> bool:
         """Returns whether the key belongs to this shard."""
@@ -62,6 +63,11 @@ class Shard:
 
     def may_act(self, seconds: float = 0) -> bool:
         """Returns whether this term lasts at least that long. Call it before each protected action."""
+        may_act = self._lasts(seconds)
+        self._refused_s = None if may_act else seconds
+        return may_act
+
+    def _lasts(self, seconds: float) -> bool:
         return (bool(self._actor._ask_roles(lib.actor_shard_may_act, self.number, nanoseconds(seconds)))
                 and lib.read_epoch(self._actor._shard_epochs + self.number) == self.epoch)
 
@@ -80,6 +86,7 @@ class _Crew:
         self._start = start
         self._workers: dict[int, tuple[Shard, Any]] = {}
         self._handled = [0] * len(self._names)  # the last state of each shard that has been acted on
+        self._paused: dict[int, Shard] = {}  # their workers start when enough of the lease remains
         self._changes = -1
         self._is_leaving = False
         self.error: BaseException | None = None
@@ -126,13 +133,19 @@ class _Crew:
                 self._end(shard, worker)
         elif state != self._handled[number]:
             self._handled[number] = state
+            self._paused.pop(number, None)
             if state & lib.SHARD_ENDED:
                 self._request(lib.actor_release_shard, number)
             elif not self._is_leaving:
-                shard = Shard(self._actor, self._names[number], number, len(self._names), state)
-                if shard.may_act():
-                    self._workers[number] = shard, self._start(shard)
-                    self._workers[number][1].add_done_callback(self._wake)
+                self._paused[number] = Shard(self._actor, self._names[number], number, len(self._names), state)
+
+    def _resume(self) -> None:
+        for number, shard in list(self._paused.items()):
+            if shard._lasts(shard._refused_s or 0):
+                del self._paused[number]
+                shard._refused_s = None
+                self._workers[number] = shard, self._start(shard)
+                self._workers[number][1].add_done_callback(self._wake)
 
     def _wake(self, _worker: Any) -> None:
         self._changes = -1
@@ -143,14 +156,18 @@ class _Crew:
         self._is_leaving |= not self._actor._handle
         if changes != self._changes or self._is_leaving:
             self._changes = changes
-            for number, (_, worker) in list(self._workers.items()):
+            for number, (shard, worker) in list(self._workers.items()):
                 if worker.done():
                     del self._workers[number]
+                    if shard._refused_s is not None and not shard._has_ended.is_set():
+                        self._paused[number] = shard
                     if not worker.cancelled() and worker.exception() is not None and self.error is None:
                         self.error = worker.exception()
                         self.leave()
             for number in range(len(self._names)):
                 self._update(number)
+        if not self._is_leaving:
+            self._resume()
         return bool(self._workers) or not self._is_leaving
 
 
