@@ -134,6 +134,7 @@ int actor_hand_over(struct actor *, const char *);
 int actor_hand_over_steady(struct actor *, const char *);
 int actor_retain_lease(struct actor *, bool);
 int actor_release_lease(struct actor *);
+int actor_suspend_preempt(struct actor *, bool);
 int actor_set_shards(struct actor *, const char *);
 const char *actor_shards_check(const char *, uint32_t *);
 int actor_retain_shards(struct actor *, bool);

@@ -12,6 +12,7 @@ import threading
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterator, Mapping, Sequence, overload
 
 from ._binding import ffi, lib
+from ._idle_role import IdleRole
 from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
 from ._waiting import in_thread
 from .events import Event, Value
@@ -106,6 +107,7 @@ class Actor:
         self._steady_epoch = ffi.new("uint64_t[]", lib.SHARDS_MAX + 2)  # see note_epoch_and_keep(); 0 without the role
         self._shard_epochs = self._steady_epoch + 1
         self._strict: Strict | None = None
+        self._idle_role = IdleRole(self)
         if self.link._handle:
             self._join()
         self.link._actors.append(self)
@@ -131,6 +133,7 @@ class Actor:
 
     def _abandon(self) -> None:
         self._handle.abandon()
+        self._idle_role = IdleRole(self)  # the workers and the watcher are threads of the parent
         if self._strict is not None:
             self._strict._handle.abandon()
 
@@ -205,6 +208,7 @@ class Actor:
 
         A plain function runs in a thread, and must return when shard.sleep() or shard.may_act() is false. For an
         `async def`, await the result on asyncio: each shard is a task, which is cancelled when the shard ends.
+        A worker that returns because may_act() was false runs again if the shard stays on this node.
         The call lasts until the actor is closed. An exception, also of a worker, first hands the shards over.
         """
         return (run_in_tasks if inspect.iscoroutinefunction(work) else run_in_threads)(self, shards, work)
@@ -219,6 +223,7 @@ class Actor:
 
     def may_act(self, roles: Role = Role.TURN, seconds: float = 0) -> bool:
         """Returns whether this node holds the roles for at least that long. Call it before each protected action."""
+        self._idle_role.note_use()
         return bool(self._ask_roles(lib.actor_may_act, roles, nanoseconds(seconds)))
 
     @property

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Iterator
 
 from ._binding import lib
 from ._native import Error
@@ -24,6 +24,9 @@ class Leadership:
     The end of the role cancels an `async with` block; a `with` block has to watch for it. After a hand-over or
     disable(), the successor waits until the block has ended. Leaving the block does not give up the role.
     A lost connection ends the term too, so a program that is to lead again repeats the block in a loop.
+
+    The node hands the role over while it has no worker, until the next leadership(). That is when the last thread or
+    task to use a block has died, has ended after its term, or has not checked the role for 20 s after an exception.
     """
 
     epoch = 0
@@ -53,7 +56,7 @@ class Leadership:
                 lib.actor_retain_lease(actor, True)
         self.epoch = self._actor.epoch or 0  # the role may have ended before the lease was retained
         if self.epoch == 0:
-            self.__exit__()
+            self._release()
         return self.epoch != 0
 
     def _entered(self, leads: bool) -> Leadership:
@@ -62,19 +65,37 @@ class Leadership:
             raise TimeoutError(f"this node did not become the steady leader within {self._timeout} s{cause}")
         return self
 
-    def __enter__(self) -> Leadership:
-        return self._entered(wait_until(self._try_begin, self._timeout))
+    @contextlib.contextmanager
+    def _waiting(self) -> Iterator[None]:
+        """A wait that times out is no failure: a program may poll for the role."""
+        self._actor._idle_role.begin()
+        try:
+            yield
+        except BaseException as error:
+            self._actor._idle_role.end(not isinstance(error, TimeoutError), False)
+            raise
 
-    def __exit__(self, *_: object) -> None:
+    def _release(self) -> None:
         with contextlib.suppress(Error), self._actor._handle as actor, self._actor._retaining:
             self._actor._leaderships.discard(self)
             if not self._actor._leaderships:
                 lib.actor_retain_lease(actor, False)
                 lib.actor_release_lease(actor)
 
+    def __enter__(self) -> Leadership:
+        with self._waiting():
+            return self._entered(wait_until(self._try_begin, self._timeout))
+
+    def __exit__(self, *exception: object) -> None:
+        has_raised = any(exception[:1])
+        was_interrupted = has_raised or not self.may_act()
+        self._release()
+        self._actor._idle_role.end(was_interrupted, has_raised)
+
     async def __aenter__(self) -> Leadership:
-        self._entered(await wait_until_async(self._try_begin, self._timeout))
-        self._scope.callback(self.__exit__)
+        with self._waiting():
+            self._entered(await wait_until_async(self._try_begin, self._timeout))
+        self._scope.push(self.__exit__)  # sees no cancellation that the end of the term has caused
         await self._scope.enter_async_context(cancel_when(lambda: not self.may_act()))
         return self
 

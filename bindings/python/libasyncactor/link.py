@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Iterator, Mapping, Sequenc
 
 from . import events
 from ._binding import ffi, lib
+from ._idle_role import current_worker
 from ._log_relay import LogRelay
 from ._names import claim_name
 from ._native import Error, FilePath, Handle, Text, check, configure, encode, nanoseconds, text
@@ -222,17 +223,23 @@ class Link:
                 raise
             return None
 
-    def __iter__(self) -> Iterator[Event]:
-        """Starts the link if necessary, and yields events until it is closed."""
+    def _begin_reading(self) -> None:
+        """In a program without leadership() blocks, the reader of the events does the leader's work."""
         self._open_if_unused()
         self._start_thread()
+        for actor in self._actors:
+            if not actor._idle_role.has_blocks:
+                actor._idle_role.watch(current_worker())
+
+    def __iter__(self) -> Iterator[Event]:
+        """Starts the link if necessary, and yields events until it is closed."""
+        self._begin_reading()
         while self._handle:
             if event := self._next_event(0.2):  # the timeout lets signal handlers run
                 yield event
 
     async def __aiter__(self) -> AsyncIterator[Event]:
-        self._open_if_unused()
-        self._start_thread()
+        self._begin_reading()
         with self._handle as link:
             fd = os.dup(check(lib.actor_link_events_fd(link)))  # close() must not take it from a waiting task
         try:
