@@ -85,6 +85,7 @@ static const struct field engine_fields[] = {
     FLAG(config.echoes),
     FLAG(config.lingers),
     FLAG(config.lacks_presence),
+    FLAG(config.has_ghosts),
     NUMBER(config.takeover, TAKEOVER_SLOT),
     FLAG(config.has_roster),
     NUMBER(config.crowd, ENGINE_NODES_MAX),

@@ -116,7 +116,7 @@ def members_serf(world: World) -> None:
     stays until somebody removes it: then it is lost. One that ends has left, and its tag goes. Both
     return."""
     cluster = start_agents(world, "abc")
-    nodes = world.group("abc", "--tag", "site=north")
+    nodes = world.group("abc", "--tag", "site=north", "--keepalive", "30")  # no heartbeats (H5) race with the tag
     world.await_all_tagged(nodes)
     for node in nodes:
         check_said(world, others_of(world, node), node.name, 0, "new")

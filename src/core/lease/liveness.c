@@ -11,7 +11,11 @@ enum {
     // itself was stalled or disconnected.
     ROUNDS_MAX = 9,
     MEMBERS_PER_INTERVAL = 16, // larger groups send proportionally less often
+    MEMBERS_PER_CYCLE = 32,    // the same on Serf
 };
+
+// A longer keepalive is chosen to save traffic.
+#define GOSSIP_KEEPALIVE_MAX_NS (10 * NS_PER_S)
 
 void liveness_init(struct engine *e)
 {
@@ -40,15 +44,22 @@ static bool may_send(const struct engine *e)
 // first list comes first (invariant I18).
 static bool makes_promises(const struct engine *e)
 {
+    if (e->config.has_ghosts) {
+        return may_send(e) && e->config.lease_ns <= GOSSIP_KEEPALIVE_MAX_NS;
+    }
     bool may_begin = !e->config.preference.never && e->config.lease_ns == 0;
     bool is_needed = may_begin || nodes_get(&e->nodes, SELF)->rank > 0 || e->liveness.is_volunteer;
     return e->config.lacks_presence && is_needed && may_send(e) &&
            lease_length_ns(e) < params_lease_ns(&e->params, 0);
 }
 
-// Longer than a lease, so that the deputy's confirmations (rule L11) keep its promise.
+// Longer than a lease, so that the deputy's confirmations (rule L11) keep its promise. Gossip
+// carries little, so there it is a cycle, which is longer than any leader's heartbeat interval.
 static int64_t interval_ns(const struct engine *e)
 {
+    if (e->config.has_ghosts) {
+        return e->params.cycle_ns * (1 + e->ranks.seen / MEMBERS_PER_CYCLE);
+    }
     return lease_length_ns(e) / 5 * 6 * (1 + e->ranks.seen / MEMBERS_PER_INTERVAL);
 }
 
@@ -57,7 +68,8 @@ static int64_t interval_ns(const struct engine *e)
 void liveness_complete(struct engine *e, struct message *m)
 {
     struct liveness *liveness = &e->liveness;
-    if (m->type == MESSAGE_RELEASE) {
+    // The longest lease outlasts a promise, so on Serf a leader makes one too.
+    if (m->type == MESSAGE_RELEASE || (m->type == MESSAGE_BEAT && e->config.has_ghosts)) {
         int64_t next_ms = makes_promises(e) ? interval_ns(e) / NS_PER_MS + 1 : 0;
         m->lease.next_ms = (uint32_t)earlier(next_ms, LEASE_MAX_MS);
         liveness->promised_ms = m->lease.next_ms;
@@ -75,18 +87,30 @@ static int64_t overdue_ns(const struct engine *e, const struct node *node)
     return node->last_message_ns + node->promised_ms * NS_PER_MS + round_ns(e);
 }
 
+// A newcomer cannot time a member out before it has that member's promise. On Serf the next
+// heartbeat may be a cycle away, so it is brought forward.
+static void hasten_for_newcomer(struct engine *e)
+{
+    if (e->config.has_ghosts && e->liveness.promised_ms > 0) {
+        int64_t promised_ns = e->liveness.promised_ms * NS_PER_MS;
+        int64_t at_ns = e->now_ns + random_up_to_ns(e, promised_ns / 8);
+        e->liveness.sent_ns = earlier(e->liveness.sent_ns, at_ns - promised_ns);
+    }
+}
+
 void liveness_received(struct engine *e, node_id sender, const struct message *m)
 {
     struct liveness *liveness = &e->liveness;
     struct node *node = nodes_get(&e->nodes, sender);
     if (m->type != MESSAGE_CLAIM) {
-        // A leader times out with its lease instead (rule L1).
-        node->promised_ms = m->type == MESSAGE_RELEASE ? m->lease.next_ms : 0;
+        // A leader without a promise times out with its lease (rule L1).
+        node->promised_ms = m->type != MESSAGE_INIT ? m->lease.next_ms : 0;
     }
     if (node->promised_ms > 0) {
         liveness->check_ns = earlier(liveness->check_ns, overdue_ns(e, node));
     }
     if (m->type == MESSAGE_INIT) {
+        hasten_for_newcomer(e);
         return;
     }
     liveness->is_asked |= name_equal(m->lease.asked, e->config.name);
@@ -160,6 +184,11 @@ int64_t liveness_send_ns(const struct engine *e)
     }
     if (e->lease.state == LEASE_IDLE && (makes_promises(e) || liveness->promised_ms > 0)) {
         at_ns = earlier(at_ns, liveness->sent_ns + liveness->promised_ms * NS_PER_MS);
+    }
+    // Gossip reorders, so this node's `init` may have withdrawn the promise that followed it.
+    int64_t repeat_ns = e->join.listen_start_ns + e->params.gap_ns / 2;
+    if (e->config.has_ghosts && liveness->promised_ms > 0 && liveness->sent_ns < repeat_ns) {
+        at_ns = earlier(at_ns, repeat_ns);
     }
     return at_ns;
 }

@@ -511,6 +511,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .echoes = link->ops->echoes,
         .lingers = link->ops->lingers,
         .lacks_presence = lacks_presence(link),
+        .has_ghosts = link->ops->ghosts,
         // On an encrypted link, replace a departed leader only when its time would have run out
         // anyway: the report of its departure is not authenticated, and could be forged.
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
