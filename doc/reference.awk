@@ -25,8 +25,9 @@ BEGIN {
     print ".nh"
     print ".TH LIBASYNCACTOR 3 \"\" \"libasyncactor " version "\""
     print ".SH NAME\nlibasyncactor \\- leader election, membership and replicated objects"
-    print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.B #include <asyncactor/sharding.h>\n.B #include <asyncactor/strict.h>"
-    print ".B #include <asyncactor/voting.h>\n.B #include <asyncactor/transport.h>\n.PP"
+    print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.B #include <asyncactor/member.h>"
+    print ".B #include <asyncactor/sharding.h>\n.B #include <asyncactor/strict.h>\n.B #include <asyncactor/voting.h>"
+    print ".B #include <asyncactor/transport.h>\n.B #include <asyncactor/core.h>\n.PP"
     print ".B cc program.c $(pkg\\-config \\-\\-cflags \\-\\-libs asyncactor)\n.fi\n.SH DESCRIPTION"
 }
 FNR == 1 && NR > 1 {
@@ -36,7 +37,7 @@ FNR == 1 && NR > 1 {
     sub(/.*\//, "", header)
     print ".SH " toupper(header)
 }
-FNR == 1 || NR == 2 || /^#/ || /^extern "C"/ || (/^}$/ && code == "") { next }
+FNR == 1 || NR == 2 || (/^#/ && !/^#define actor_/) || /^extern "C"/ || (/^}$/ && code == "") { next }
 /^\/\/ --- / {
     tell_code()
     tell_text()

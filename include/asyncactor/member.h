@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: MIT
+// The short path: one call joins a group and reports its changes, and one call leaves it.
+// Logins go into the URL. For keys, client certificates and other settings, use actor.h.
+#ifndef ASYNCACTOR_MEMBER_H
+#define ASYNCACTOR_MEMBER_H
+
+#include <asyncactor/actor.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// Any member may be NULL, and later releases add members at the end, so zero the whole struct.
+// The callbacks run one at a time in a thread of the library, possibly before actor_join() has
+// returned, and must not block. Their strings are valid during the call.
+struct actor_callbacks {
+    // The steady leader has changed. `name` is "" while none is known. A stalled process learns of
+    // a change late, so guard each protected action with actor_may_act().
+    void (*leader)(void *context, const char *name, bool is_self);
+    // Another node has joined, or was a member already when this node joined.
+    void (*join)(void *context, const char *name);
+    // Another node has left, or has failed.
+    void (*leave)(void *context, const char *name);
+    void *context;
+    // Receives warnings and errors. Default: they go to standard error.
+    actor_log_fn *log;
+};
+
+// actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:
+// the local bus, the group "default", the host name, or no callbacks. The callbacks are copied.
+// Returns NULL after logging the cause; an unreachable server is no error, and is retried. Any
+// thread may pass the result to the functions of actor.h, but only actor_leave() may free it.
+// The macro passes the size of the struct, so that the program runs with later libraries.
+struct actor *actor_join_sized(const char *url, const char *group, const char *name,
+                               const struct actor_callbacks *callbacks, size_t size);
+#define actor_join(...) actor_join_sized(__VA_ARGS__, sizeof(struct actor_callbacks))
+
+// Gives up all roles, tells the group, and frees an actor from actor_join(), within 2 s. Stop the
+// leader's work first. No callback runs afterwards. NULL is allowed. Returns ACTOR_EINVAL for
+// another actor, and ACTOR_EIO if the transport had failed permanently. In a callback, it only
+// starts to leave and returns ACTOR_ESTATE: call it again from another thread.
+int actor_leave(struct actor *actor);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

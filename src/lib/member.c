@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: MIT
+// actor_join() and actor_leave(): a link with one group and its own thread.
+#include "asyncactor/member.h"
+
+#include "lib/group/group.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct membership {
+    struct actor_callbacks callbacks;
+    char leader[NAME_MAX_BYTES + 1]; // as last reported
+};
+
+static void log_to_stderr(void *context, enum actor_log_level level, const char *line)
+{
+    (void)context;
+    (void)level;
+    fprintf(stderr, "libasyncactor: %s\n", line);
+}
+
+static void on_event(void *context, struct actor *actor, const struct actor_event *event)
+{
+    struct membership *membership = context;
+    const struct actor_callbacks *callbacks = &membership->callbacks;
+    if (event->type == ACTOR_EVENT_JOIN && callbacks->join != NULL) {
+        callbacks->join(callbacks->context, event->member);
+    } else if (event->type == ACTOR_EVENT_LEAVE && callbacks->leave != NULL) {
+        callbacks->leave(callbacks->context, event->member);
+    }
+    char leader[sizeof membership->leader] = "";
+    actor_steady_leader(actor, leader, sizeof leader);
+    if (callbacks->leader != NULL && strcmp(leader, membership->leader) != 0) {
+        memcpy(membership->leader, leader, sizeof leader);
+        callbacks->leader(callbacks->context, leader, strcmp(leader, event->node) == 0);
+    }
+}
+
+// Returns NULL after logging the cause.
+static struct actor *start(struct membership *membership, struct actor_link_config *node,
+                           struct actor_config *group)
+{
+    struct actor_link *link = NULL;
+    struct actor *actor = NULL;
+    const char *why = "cannot start a thread; check the limits of this process";
+    if (actor_link_new(&link, node) != ACTOR_OK) {
+        why = actor_link_config_why(node);
+    } else if (actor_new(&actor, link, group, on_event, membership) != ACTOR_OK) {
+        why = actor_config_why(group);
+    } else if (actor_link_start(link) == ACTOR_OK) {
+        return actor;
+    }
+    membership->callbacks.log(membership->callbacks.context, ACTOR_LOG_ERROR, why);
+    actor_free(actor);
+    actor_link_free(link);
+    return NULL;
+}
+
+struct actor *actor_join_sized(const char *url, const char *group, const char *name,
+                               const struct actor_callbacks *callbacks, size_t size)
+{
+    struct actor_callbacks known = {0};
+    if (callbacks != NULL) {
+        memcpy(&known, callbacks, size < sizeof known ? size : sizeof known);
+    }
+    if (known.log == NULL) {
+        known.log = log_to_stderr;
+    }
+    struct membership *membership = calloc(1, sizeof *membership);
+    struct actor_link_config *node = actor_link_config_new();
+    struct actor_config *config = actor_config_new();
+    struct actor *actor = NULL;
+    if (membership != NULL && node != NULL && config != NULL) {
+        membership->callbacks = known;
+        actor_link_config_set_log(node, ACTOR_LOG_WARNING, known.log, known.context);
+        actor_link_config_set_url(node, url != NULL ? url : "local:");
+        actor_config_set_group(config, group != NULL ? group : "default");
+        if (name != NULL) {
+            actor_link_config_set_name(node, name);
+        }
+        actor = start(membership, node, config);
+    } else {
+        known.log(known.context, ACTOR_LOG_ERROR, actor_strerror(ACTOR_ENOMEM));
+    }
+    actor_config_free(config);
+    actor_link_config_free(node);
+    if (actor == NULL) {
+        free(membership);
+    }
+    return actor;
+}
+
+int actor_leave(struct actor *actor)
+{
+    if (actor == NULL || actor->listener.on_event != on_event) {
+        return actor == NULL ? ACTOR_OK : ACTOR_EINVAL;
+    }
+    struct membership *membership = actor->listener.context;
+    struct actor_link *link = actor_get_link(actor);
+    actor_link_shutdown(link);
+    int error = actor_link_run(link);
+    if (error != ACTOR_ESTATE) {
+        actor_free(actor);
+        actor_link_free(link);
+        free(membership);
+    }
+    return error;
+}

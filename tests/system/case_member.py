@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: MIT
+"""The short path in C, with examples/member/member.c as the program."""
+
+import os
+
+import manual
+from case_presence import await_said
+from case_serf import start_agents
+from cases import case
+from clock import check, check_duration, now, wait_until
+from lan import Lan
+from processes import ACTORD, ROOT, Node
+from world import Timing, World
+
+MEMBER = ACTORD.parent / "examples/member/member"
+DEFAULTS = Timing(10.0, 1.5)
+SERF_LEAVE_MAX = 15.0
+LOSS_SECONDS = float(os.environ.get("SERF_LOSS_SECONDS", "0"))
+
+
+def start_member(world: World, name: str) -> Node:
+    """Its lines are in `log`. Its group is "default"."""
+    return world.spawn(name, [*world.places.get(name, ()), str(MEMBER), name, world.urls.get(name, world.url)])
+
+
+def await_lines(world: World, node: Node, *lines: str) -> None:
+    world.wait(f"{len(lines)} lines of {node.name}", 15, lambda: len(node.log) >= len(lines))
+    check(sorted(node.log) == sorted(lines), f"{node.name} has printed {node.log}")
+
+
+@case(seconds=12)
+def member_example(world: World) -> None:
+    """The callbacks report each change once, SIGTERM is a clean stop, and a bad URL is explained."""
+    source = (ROOT / "examples/member/member.c").read_text()
+    check(source.partition("\n")[2] == manual.block("library-member"), "doc/library.md shows another program")
+    world.timing = DEFAULTS
+    world.start_broker()
+    a = start_member(world, "a")
+    await_lines(world, a, "leader: me")
+    b, c = start_member(world, "b"), start_member(world, "c")
+    await_lines(world, b, "join: a", "join: c", "leader: a")
+    await_lines(world, a, "leader: me", "join: b", "join: c")
+    c.kill()
+    await_lines(world, a, "leader: me", "join: b", "join: c", "leave: c")
+    a.terminate()
+    check(a.wait(3) == 0 and a.log[-1] == "leader: ", f"a has ended with {a.process.returncode} after {a.log}")
+    await_lines(world, b, "join: a", "join: c", "leader: a", "leave: c", "leave: a", "leader: ", "leader: me")
+    world.url = "nonsense://host"
+    bad = start_member(world, "bad")
+    bad.may_end = True
+    check(bad.wait(3) == 1 and bad.said("^libasyncactor: .*nonsense"), f"a bad URL gives {bad.log}")
+
+
+@case(seconds=35)
+def member_crashes_on_serf(world: World) -> None:
+    """With default settings, programs that are killed leave within 15 s: the steady leader, a follower, and one that
+    has only just joined. A successor leads when the lease has ended."""
+    start_agents(world, "ab")
+    world.timing = DEFAULTS
+    world.urls |= {name: world.urls["b"] for name in ("leader", "follower", "new")}
+    members = [start_member(world, "leader")]
+    await_lines(world, members[0], "leader: me")
+    members.append(start_member(world, "follower"))
+    agent = world.node("a", groups=["default"])
+    for member in members:
+        await_said(world, [agent], "join", None, member.name, 0, 10)
+    members.append(start_member(world, "new"))
+    wait_until(await_said(world, [agent], "join", None, "new", 0) + DEFAULTS.gap)
+    killed = min(member.kill() for member in members)
+    for member in members:
+        seconds = await_said(world, [agent], "leave", "expired", member.name, killed, SERF_LEAVE_MAX) - killed
+        check_duration(seconds, SERF_LEAVE_MAX, f"{member.name} has left after {seconds:.1f} s")
+        world.note(f"{member.name} {seconds:.1f} s")
+    world.await_event("steady", 15, node=agent)
+
+
+def member_stays_under_loss(world: World) -> None:
+    """Eight programs on eight hosts that lose a fifth of their packets: nobody expires."""
+    lan, names = Lan(8), "abcdefgh"
+    world.stack.callback(lan.close)
+    start_agents(world, names, lan.hosts)
+    world.timing = DEFAULTS
+    world.places = {name: host.prefix for name, host in zip(names, lan.hosts, strict=True)}
+    members = [start_member(world, name) for name in names[1:]]
+    agent = world.node("a", "--lease", "longest", groups=["default"])
+    world.wait("all joins", 30, lambda: all(sum("join: " in line for line in one.log) == 7 for one in members))
+    lan.loss(20)
+    wait_until(now() + LOSS_SECONDS)
+    check(lan.lost() > 0, "the bridge has dropped no packet")
+    leaves = [f"{one.name}: {line}" for one in members for line in one.log if "leave: " in line]
+    check(not leaves and not world.events("leave", node=agent), f"{leaves} {world.events('leave')}")
+    world.note(f"{lan.lost()} packets lost")
+
+
+if LOSS_SECONDS > 0:  # ./check long_serf_loss
+    case(seconds=LOSS_SECONDS, partitioned=True)(member_stays_under_loss)

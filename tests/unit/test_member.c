@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MIT
+// The arguments and the lifetime of actor_join() and actor_leave(), on a bus in a new directory.
+// tests/system/case_member.py covers the reported changes.
+#include "asyncactor/member.h"
+
+#include <check.h>
+#include <ftw.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static char directory[64], url[80], logged[512];
+static struct actor *_Atomic self;
+static sem_t called;
+static int result;
+
+static void set_up(void)
+{
+    snprintf(directory, sizeof directory, "/tmp/test_member.XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    snprintf(url, sizeof url, "local:%s", directory);
+    logged[0] = '\0';
+    sem_init(&called, 0, 0);
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *at)
+{
+    (void)status, (void)type, (void)at;
+    return remove(path);
+}
+
+static void tear_down(void)
+{
+    sem_destroy(&called);
+    nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+}
+
+static void note_log(void *context, enum actor_log_level level, const char *line)
+{
+    (void)level;
+    snprintf(context, sizeof logged, "%s", line);
+}
+
+static void leave_in_callback(void *context, const char *name)
+{
+    (void)context, (void)name;
+    result = actor_leave(self);
+    sem_post(&called);
+}
+
+START_TEST(bad_argument_is_logged)
+{
+    const struct actor_callbacks callbacks = {.context = logged, .log = note_log};
+    const char *arguments[] = {url, "g", "a"}, *subjects[] = {"url", "group", "name"};
+    arguments[_i] = "+/#";
+    ck_assert_ptr_null(actor_join(arguments[0], arguments[1], arguments[2], &callbacks));
+    ck_assert_msg(strcasestr(logged, subjects[_i]) != NULL, "%s", logged);
+}
+END_TEST
+
+START_TEST(null_selects_defaults)
+{
+    struct actor *actor = actor_join(url, NULL, NULL, NULL);
+    ck_assert_str_eq(actor_group(actor), "default");
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+    ck_assert_int_eq(actor_leave(NULL), ACTOR_OK);
+}
+END_TEST
+
+// A program of an earlier release has a shorter struct, and one of a later release a longer one.
+START_TEST(members_beyond_the_size_are_ignored)
+{
+    struct actor_callbacks callbacks[2] = {{.context = logged, .log = note_log}};
+    size_t size = _i == 0 ? offsetof(struct actor_callbacks, log) : sizeof callbacks;
+    ck_assert_ptr_null(actor_join_sized(url, "g", "", callbacks, size));
+    ck_assert_int_eq(logged[0] != '\0', _i == 1);
+}
+END_TEST
+
+START_TEST(leaving_in_a_callback_needs_a_second_call)
+{
+    self = actor_join(url, "g", "a", &(struct actor_callbacks){.join = leave_in_callback});
+    struct actor *other = actor_join(url, "g", "b", NULL);
+    sem_wait(&called);
+    ck_assert_int_eq(result, ACTOR_ESTATE);
+    ck_assert_int_eq(actor_leave(self), ACTOR_OK);
+    ck_assert_int_eq(actor_leave(other), ACTOR_OK);
+}
+END_TEST
+
+START_TEST(other_actor_is_refused)
+{
+    struct actor *joined = actor_join(url, "g", "a", NULL), *other = NULL;
+    struct actor_config *config = actor_config_new();
+    ck_assert_int_eq(actor_new(&other, actor_get_link(joined), config, NULL, NULL), ACTOR_OK);
+    ck_assert_int_eq(actor_leave(other), ACTOR_EINVAL);
+    actor_free(other);
+    actor_config_free(config);
+    ck_assert_int_eq(actor_leave(joined), ACTOR_OK);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("member");
+    TCase *tests = tcase_create("the short path");
+    tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_loop_test(tests, bad_argument_is_logged, 0, 3);
+    tcase_add_test(tests, null_selects_defaults);
+    tcase_add_loop_test(tests, members_beyond_the_size_are_ignored, 0, 2);
+    tcase_add_test(tests, leaving_in_a_callback_needs_a_second_call);
+    tcase_add_test(tests, other_actor_is_refused);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
