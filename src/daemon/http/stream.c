@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <uv.h>
@@ -103,6 +104,22 @@ void stream_send_event(struct stream *stream, const char *json)
     stream_write(stream, "data: ", 6);
     stream_write(stream, json, strlen(json));
     stream_write(stream, "\n\n", 2);
+}
+
+bool stream_has_unread(const struct stream *stream)
+{
+    int bytes = 0;
+    return stream->watch != NULL && ioctl(stream->watch->fd, TIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
+
+pid_t stream_reader(const struct stream *stream)
+{
+    struct ucred peer = {0};
+    socklen_t len = sizeof peer;
+    if (stream->watch != NULL) {
+        getsockopt(stream->watch->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
+    }
+    return peer.pid;
 }
 
 void stream_withhold(struct stream *stream)

@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 struct uv_loop_s;
 struct MHD_Connection;
@@ -24,6 +25,12 @@ void stream_write(struct stream *stream, const char *text, size_t len);
 
 // Writes a server-sent event without an ID.
 void stream_send_event(struct stream *stream, const char *json);
+
+// Whether a reader on a Unix socket has yet to read some of what was sent.
+bool stream_has_unread(const struct stream *stream);
+
+// Returns the process that has connected, or 0 if that is unknown.
+pid_t stream_reader(const struct stream *stream);
 
 // Limits the buffer to its current length plus `bytes`. An overflow disconnects the reader.
 void stream_limit(struct stream *stream, size_t bytes);
