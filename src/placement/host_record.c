@@ -46,10 +46,14 @@ enum hindrance host_hindrance(const struct host_record *host, int runners, int64
 {
     const bool applies[] = {
         [HINDRANCE_NONE] = true,
+        [HINDRANCE_FAILED] = (host->troubles & TROUBLE_FAILED) != 0,
+        [HINDRANCE_FAILED_START] = (host->troubles & TROUBLE_FAILED_START) != 0,
         [HINDRANCE_BACKOFF] = (now_ns < host->backoff_end_ns),
+        [HINDRANCE_NOT_READY] = host->condition.unready[0] != '\0',
         [HINDRANCE_UNHEARD] = host->is_unheard && !host->has_announced,
         [HINDRANCE_DISABLED] = host->is_unready,
         [HINDRANCE_RUNNERS] = !host->is_unknown && host_runners(host, now_ns) < runners,
+        [HINDRANCE_UNRESPONSIVE] = (host->troubles & TROUBLE_UNRESPONSIVE) != 0,
         [HINDRANCE_OBSTACLE] = host->condition.obstacle[0] != '\0',
         [HINDRANCE_CHECK] = host->condition.check > 0,
         [HINDRANCE_OBSERVER] = host->is_observer,
@@ -70,12 +74,16 @@ static int64_t rate(const struct host_record *host, enum criterion criterion, in
         return host->is_off_transport;
     case CRITERION_CONFIRMATION: // dead members must not keep a live one from being asked
         return host->retry_ns;
-    case CRITERION_NEWCOMER: // it cannot lead yet (rule L1)
-        return now_ns < host->new_until_ns;
+    case CRITERION_READINESS:
+        return host->condition.unready[0] != '\0';
     case CRITERION_BACKOFF:
         return MAX(host->backoff_end_ns, now_ns);
     case CRITERION_RUNNERS:
         return -host_runners(host, now_ns);
+    case CRITERION_FAILED_START:
+        return host->troubles & TROUBLE_FAILED_START;
+    case CRITERION_NEWCOMER: // it cannot lead yet (rule L1)
+        return now_ns < host->new_until_ns;
     case CRITERION_OPTIONAL_CHECKS:
         return -host->fewer_failures;
     case CRITERION_PREFER:
@@ -93,9 +101,27 @@ struct comparison host_compare(const struct host_record *first, const struct hos
 {
     for (enum criterion criterion = 0; criterion < CRITERION_NONE; criterion++) {
         int64_t a = rate(first, criterion, now_ns), b = rate(second, criterion, now_ns);
-        if (a != b && (criterion != CRITERION_NEWCOMER || first->runners == second->runners)) {
+        if (a != b) {
             return (struct comparison){criterion, a < b};
         }
     }
     return (struct comparison){CRITERION_NONE, false};
+}
+
+const char *criterion_text(enum criterion criterion)
+{
+    static const char *const texts[] = {
+        [CRITERION_TRANSPORT] = "has left the transport",
+        [CRITERION_CONFIRMATION] = "has not confirmed a hand-over",
+        [CRITERION_READINESS] = "is not ready",
+        [CRITERION_BACKOFF] = "is in backoff",
+        [CRITERION_RUNNERS] = "has fewer runners",
+        [CRITERION_FAILED_START] = "has failed to start the service",
+        [CRITERION_NEWCOMER] = "has only just connected",
+        [CRITERION_OPTIONAL_CHECKS] = "fails more optional checks",
+        [CRITERION_PREFER] = "has a lower priority",
+        [CRITERION_SENIORITY] = "has been a standby for a shorter time",
+        [CRITERION_NONE] = "is no better",
+    };
+    return texts[criterion];
 }

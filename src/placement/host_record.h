@@ -16,16 +16,24 @@ enum host_presence {
     HOST_ONE_WAY // it does not receive this node's messages
 };
 
+// What has gone wrong with a host's runners.
+enum trouble {
+    TROUBLE_FAILED = 1,       // a command has failed, and the service has not run for 10 s since
+    TROUBLE_FAILED_START = 2, // it had not run for 10 s before either
+    TROUBLE_UNRESPONSIVE = 4  // a runner does not respond
+};
+
 struct host_record {
     char name[65];
     // From its announcements and responses:
     bool has_announced;
+    bool is_settled;              // `runners` has not grown within RUNNER_START_NS
     int runners;                  // those that are able to run their command; see host_runners()
     char names[HOST_NAMES_BYTES]; // of the runners; a newline ends each
     struct condition condition;
+    int troubles; // a bit mask of enum trouble
     int prefer;
     int fewer_failures;     // fewer optional checks fail there than here, by its last response
-    bool is_settled;        // `runners` has not grown within RUNNER_START_NS
     int64_t backoff_end_ns; // a command has failed there, and others are preferred until then
     int64_t expires_ns;     // when its announcement expires; 0: never
     int64_t known_ns;       // since when it has had a runner
@@ -56,10 +64,18 @@ const char *host_missing_runner(const struct host_record *host, const struct hos
 // Why a host cannot serve, from the mildest reason to the gravest.
 enum hindrance {
     HINDRANCE_NONE,
+    // From here on, the role goes to the host only if it must, or on request.
+    HINDRANCE_FAILED,
+    // From here on, the verdict does not count the host as a standby.
+    HINDRANCE_FAILED_START,
+    // From here on, a requested hand-over is refused.
     HINDRANCE_BACKOFF,
+    HINDRANCE_NOT_READY,
+    // From here on, the host cannot run the whole service even in an emergency.
     HINDRANCE_UNHEARD,
     HINDRANCE_DISABLED,
     HINDRANCE_RUNNERS,
+    HINDRANCE_UNRESPONSIVE,
     HINDRANCE_OBSTACLE,
     HINDRANCE_CHECK,
     HINDRANCE_OBSERVER,
@@ -73,9 +89,11 @@ enum hindrance host_hindrance(const struct host_record *host, int runners, int64
 enum criterion {
     CRITERION_TRANSPORT,
     CRITERION_CONFIRMATION,
-    CRITERION_NEWCOMER,
+    CRITERION_READINESS,
     CRITERION_BACKOFF,
     CRITERION_RUNNERS,
+    CRITERION_FAILED_START,
+    CRITERION_NEWCOMER,
     CRITERION_OPTIONAL_CHECKS,
     CRITERION_PREFER,
     CRITERION_SENIORITY,
@@ -89,5 +107,8 @@ struct comparison {
 
 struct comparison host_compare(const struct host_record *first, const struct host_record *second,
                                int64_t now_ns);
+
+// Says of the worse host why the criterion has decided against it.
+const char *criterion_text(enum criterion criterion);
 
 #endif

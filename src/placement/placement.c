@@ -92,23 +92,25 @@ static bool is_serving(const struct placement *placement, int64_t now_ns)
            !lacks_runners(placement, MAX(placement_most_runners(placement, now_ns), 1));
 }
 
-static void reset_backoff(struct placement *placement)
+void placement_forgive(struct placement *placement)
 {
+    placement->self.troubles &= ~(TROUBLE_FAILED | TROUBLE_FAILED_START);
     placement->failures = 0;
     placement->self.backoff_end_ns = 0;
     placement->has_counted = false;
 }
 
-static void reset_backoff_if_stable(struct placement *placement, int64_t now_ns)
+static void forgive_if_stable(struct placement *placement, int64_t now_ns)
 {
-    if (placement->serving_ns != 0 && now_ns - placement->serving_ns >= SUCCESS_NS) {
-        reset_backoff(placement);
+    if (placement->up_ns != 0 && now_ns - placement->up_ns >= SUCCESS_NS) {
+        placement->has_run = true;
+        placement_forgive(placement);
     }
 }
 
 static void update_times(struct placement *placement, int64_t now_ns)
 {
-    reset_backoff_if_stable(placement, now_ns);
+    forgive_if_stable(placement, now_ns);
     if (!placement->is_leader) {
         placement->serving_ns = placement->degraded_ns = 0;
     } else if (is_serving(placement, now_ns)) {
@@ -121,6 +123,11 @@ static void update_times(struct placement *placement, int64_t now_ns)
         }
         placement->serving_ns = 0;
     }
+    if (placement->serving_ns == 0 || placement->self.condition.is_starting) {
+        placement->up_ns = 0;
+    } else if (placement->up_ns == 0) {
+        placement->up_ns = now_ns;
+    }
 }
 
 void placement_set_leader(struct placement *placement, bool is_leader, int64_t now_ns)
@@ -131,6 +138,7 @@ void placement_set_leader(struct placement *placement, bool is_leader, int64_t n
     placement->is_leader = is_leader;
     placement->is_broken = placement->has_counted = false;
     placement->finished = 0;
+    placement->has_run &= !is_leader;
     FOR_MEMBERS (member, placement) {
         member->retry_ns = 0;
     }
@@ -140,7 +148,7 @@ void placement_set_leader(struct placement *placement, bool is_leader, int64_t n
 void placement_set_runners(struct placement *placement, int runners, int64_t now_ns)
 {
     if (runners > placement->self.runners) {
-        placement->is_broken = false;
+        placement->is_broken = placement->has_run = false;
         placement->finished = MAX(placement->finished - (runners - placement->self.runners), 0);
     }
     placement->self.runners = runners;
@@ -150,12 +158,12 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
 
 void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns)
 {
-    reset_backoff_if_stable(placement, now_ns);
+    forgive_if_stable(placement, now_ns);
     if (!has_failed) {
         placement->finished += placement->is_leader;
         placement->expected = MAX(placement->expected - 1, 0);
         if (!placement->is_broken) {
-            reset_backoff(placement);
+            placement_forgive(placement);
         }
         return;
     }
@@ -166,6 +174,7 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
         placement->failures = MIN(placement->failures + 1, DOUBLINGS_MAX + 1);
     }
     placement->has_counted = true;
+    placement->self.troubles |= TROUBLE_FAILED | (placement->has_run ? 0 : TROUBLE_FAILED_START);
     placement->self.backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
 }
 
@@ -205,7 +214,10 @@ static enum motive motive_for(const struct placement *placement, const struct ho
     if (is_in_backoff && !placement->is_broken && runners > 0 && hindrance == HINDRANCE_NONE) {
         return MOTIVE_BACKOFF;
     }
-    if (placement->is_ranked && member->fewer_failures > 0 && hindrance < HINDRANCE_RUNNERS) {
+    if (now_ns < placement->passing_ns && runners > 0 && hindrance < HINDRANCE_FAILED_START) {
+        return MOTIVE_NOT_READY;
+    }
+    if (placement->is_ranked && member->fewer_failures > 0 && hindrance == HINDRANCE_NONE) {
         return MOTIVE_OPTIONAL_CHECKS;
     }
     return MOTIVE_NONE;
@@ -214,7 +226,7 @@ static enum motive motive_for(const struct placement *placement, const struct ho
 struct choice placement_choose(struct placement *placement, int64_t now_ns)
 {
     struct choice choice = {0};
-    reset_backoff_if_stable(placement, now_ns);
+    forgive_if_stable(placement, now_ns);
     FOR_MEMBERS (member, placement) {
         enum motive motive = motive_for(placement, member, now_ns);
         if (!placement->is_leader || motive == MOTIVE_NONE || now_ns < member->retry_ns) {
@@ -222,7 +234,10 @@ struct choice placement_choose(struct placement *placement, int64_t now_ns)
         }
         if (choice.successor == NULL ||
             host_compare(member, choice.successor, now_ns).is_first_better) {
-            choice = (struct choice){member, motive};
+            choice = (struct choice){member, motive, choice.successor};
+        } else if (choice.second == NULL ||
+                   host_compare(member, choice.second, now_ns).is_first_better) {
+            choice.second = member;
         }
     }
     return choice;
@@ -240,7 +255,7 @@ enum hindrance placement_refusal(const struct placement *placement, const char *
                                                                  : HINDRANCE_NONE;
     }
     enum hindrance hindrance = host_hindrance(member, placement->self.runners, now_ns);
-    return hindrance >= HINDRANCE_RUNNERS ? hindrance : HINDRANCE_NONE;
+    return hindrance >= HINDRANCE_BACKOFF ? hindrance : HINDRANCE_NONE;
 }
 
 const char *placement_next_substitute(const struct placement *placement, uint64_t *tried,
@@ -265,11 +280,11 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
 {
     return placement->is_leader && placement_most_runners(placement, now_ns) > 0 &&
-           (placement->serving_ns == 0 || now_ns < placement->self.backoff_end_ns);
+           (placement->serving_ns == 0 ||
+            now_ns < MAX(placement->self.backoff_end_ns, placement->passing_ns));
 }
 
-bool placement_may_preempt(const struct placement *placement, int64_t now_ns)
+enum hindrance placement_withheld_preemption(const struct placement *placement, int64_t now_ns)
 {
-    return placement->failures == 0 &&
-           !lacks_runners(placement, placement_most_runners(placement, now_ns));
+    return host_hindrance(&placement->self, placement_most_runners(placement, now_ns), now_ns);
 }

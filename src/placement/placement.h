@@ -21,6 +21,7 @@ enum motive {
     MOTIVE_DEPARTURE,
     MOTIVE_RUNNERS,
     MOTIVE_BACKOFF,
+    MOTIVE_NOT_READY,
     MOTIVE_OPTIONAL_CHECKS,
 };
 
@@ -37,8 +38,12 @@ struct placement {
     bool is_departing;   // the agent is stopping, so any member with a runner is better
     bool is_broken;      // a command has failed in this term, and no runner has registered since
     bool has_counted;    // `failures` already counts the current leadership term
+    bool has_run;        // the service has been up for 10 s since it was last started here
     bool is_ranked;      // the members have had the time to report their optional checks
     int64_t serving_ns;  // since when this node has led and run all its commands, or 0
+    int64_t up_ns;       // since when all resources have run too, or 0
+    int64_t passing_ns;  // this node was elected although it is not ready, and passes the role on
+                         // until then
     int64_t degraded_ns; // since when some commands cannot run here, ignoring short recoveries
 };
 
@@ -64,9 +69,13 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
 // placement_set_runners() next.
 void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns);
 
+// Forgets the failures and the backoff of this node.
+void placement_forgive(struct placement *placement);
+
 struct choice {
     struct host_record *successor; // NULL: none
     enum motive motive;
+    const struct host_record *second; // the next best; NULL: none
 };
 
 // Returns the member to which this node should hand the role now.
@@ -86,8 +95,8 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
 // caller should then call placement_choose() again soon.
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns);
 
-// Whether this node may take the role from a leader with a lower priority. False if that could stop
-// the service: a command has failed here, or this node lacks a runner that another member has.
-bool placement_may_preempt(const struct placement *placement, int64_t now_ns);
+// Returns why this node must not take the role from a leader with a lower priority, or
+// HINDRANCE_NONE.
+enum hindrance placement_withheld_preemption(const struct placement *placement, int64_t now_ns);
 
 #endif

@@ -37,6 +37,27 @@ static void count_runners(struct placer *placer, const struct runner_table *tabl
     placement_set_runners(&placer->placement, count, group->now_ns);
 }
 
+// Updates this node's record. A sign that the operator has repaired the host ends its failures.
+static void examine_self(struct placer *placer, const struct runner_table *table,
+                         const struct group_view *group)
+{
+    struct host_record *self = &placer->placement.self;
+    bool has_recovered = self->condition.unready[0] != '\0' && group->condition.unready[0] == '\0';
+    if (group->generation != placer->generation || (has_recovered && !group->is_steady)) {
+        placement_forgive(&placer->placement);
+    }
+    placer->generation = group->generation;
+    self->condition = group->condition;
+    self->troubles &= ~TROUBLE_UNRESPONSIVE;
+    for (int i = -1; (i = runner_table_next(table, group->name, i)) >= 0;) {
+        const struct runner_entry *item = &table->list[i];
+        if (!item->is_once && (item->is_unresponsive || item->is_stalled)) {
+            self->troubles |= TROUBLE_UNRESPONSIVE;
+        }
+    }
+    count_runners(placer, table, group);
+}
+
 static void list_names(const struct runner_table *table, const struct group_view *group,
                        char names[HOST_NAMES_BYTES])
 {
@@ -84,7 +105,7 @@ static void announce_now(struct placer *placer)
 
 static bool has_news(const struct placer *placer)
 {
-    return placer->announced > 0 || placer->cause != 0;
+    return placer->announced > 0 || placer->cause != 0 || placer->troubles != 0;
 }
 
 // The leader has forgotten the runners of a member that left, and the member may not know that.
@@ -111,7 +132,8 @@ static void announce(struct placer *placer, const struct runner_table *table,
 {
     int64_t now_ns = group->now_ns;
     int count = group->is_enabled ? placer->placement.self.runners : 0;
-    if (count != placer->announced || group->cause != placer->cause) {
+    if (count != placer->announced || group->cause != placer->cause ||
+        placer->placement.self.troubles != placer->troubles) {
         announce_now(placer);
     }
     if (now_ns < placer->announce_ns) {
@@ -134,12 +156,14 @@ static void announce(struct placer *placer, const struct runner_table *table,
         .is_new = (now_ns < placer->linked_ns + newcomer_ns(group)),
         .is_settled = now_ns - placer->raised_ns >= RUNNER_START_NS,
         .asks = placer->asks != 0,
-        .condition = group->condition};
+        .condition = group->condition,
+        .troubles = placer->placement.self.troubles};
     list_names(table, group, fx->announcement.names);
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
     placer->asks -= placer->asks > 0;
     placer->announced = count;
     placer->cause = group->cause;
+    placer->troubles = placer->placement.self.troubles;
     placer->sent_ns = now_ns;
     placer->announce_ns = placer->repeats ? now_ns + group->gap_ns / 2
                           : count > 0     ? now_ns + period_ns
@@ -164,6 +188,7 @@ static void update_record(struct host_record *member, const struct announcement 
     member->runners = heard->count;
     memcpy(member->names, heard->names, sizeof member->names);
     member->condition = heard->condition;
+    member->troubles = heard->troubles;
     member->prefer = heard->prefer;
     member->is_settled = heard->is_settled;
     member->is_off_transport = false;
@@ -239,8 +264,9 @@ static int64_t review_preemption(struct placer *placer, const struct group_view 
     }
     bool is_delayed =
         group->preempt_delay_ns > 0 && group->now_ns - group->preempt_delay_ns < placer->preempt_ns;
-    fx->is_suspended = is_delayed || group->optional_failures != 0 ||
-                       !placement_may_preempt(&placer->placement, group->now_ns);
+    fx->is_suspended =
+        is_delayed || group->optional_failures != 0 ||
+        placement_withheld_preemption(&placer->placement, group->now_ns) != HINDRANCE_NONE;
     fx->changes_preemption = fx->is_suspended != placer->is_suspended;
     placer->is_suspended = fx->is_suspended;
     return is_delayed && placer->preempt_ns != PLACEMENT_NEVER
@@ -254,6 +280,9 @@ static const char *hand_over_cause(const struct placer *placer, int64_t now_ns)
 {
     if (placer->motive == MOTIVE_DEPARTURE) {
         return "this agent is stopping";
+    }
+    if (placer->motive == MOTIVE_NOT_READY) {
+        return "this node is not ready";
     }
     if (placer->motive == MOTIVE_OPTIONAL_CHECKS) {
         return "an optional check fails on this node";
@@ -284,6 +313,10 @@ static void seek_successor(struct placer *placer, const struct group_view *group
     fx->hands_over = true;
     fx->cause = hand_over_cause(placer, group->now_ns);
     memcpy(fx->successor, choice.successor->name, sizeof fx->successor);
+    if (choice.second != NULL) {
+        fx->second = choice.second->name;
+        fx->criterion = host_compare(choice.successor, choice.second, group->now_ns).criterion;
+    }
 }
 
 // Returns how long the leader waits for a confirmation before it asks the next member.
@@ -353,7 +386,7 @@ static void review(struct placer *placer, struct runner_table *table,
                    const struct group_view *group, uint32_t members, struct placer_effects *fx)
 {
     int64_t next_ns = runner_table_expire(table, group, fx->unresponsive);
-    count_runners(placer, table, group);
+    examine_self(placer, table, group);
     announce(placer, table, group, members, fx);
     int64_t query_ns = query(placer, group, fx);
     placer->may_ask_any = false;
@@ -377,8 +410,12 @@ static void review(struct placer *placer, struct runner_table *table,
 static void follow_role(struct placer *placer, struct runner_table *table,
                         const struct group_view *group, int64_t until_ns)
 {
+    if (group->is_steady && !placer->placement.is_leader) {
+        bool is_ready = group->condition.unready[0] == '\0';
+        placer->is_elected = true;
+        placer->placement.passing_ns = is_ready ? 0 : group->now_ns + group->gap_ns;
+    }
     if (group->is_steady) {
-        placer->is_elected |= !placer->placement.is_leader;
         placer->until_ns = until_ns;
     } else {
         placer->move_ns = placer->pending_ns = 0;
@@ -481,6 +518,9 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
         break;
     case PLACER_ASK:
         ask_member(placer, input->node);
+        break;
+    case PLACER_RELOAD:
+        placement_forgive(&placer->placement);
         break;
     case PLACER_RUNNERS_CHANGED:
         break;

@@ -19,6 +19,7 @@ struct announcement {
     char asked[65];  // "": every member
     char names[HOST_NAMES_BYTES];
     struct condition condition;
+    int troubles;
 };
 
 struct placer {
@@ -35,6 +36,8 @@ struct placer {
     int announced;      // number of local runners, as last announced
     int64_t raised_ns;  // when that number last grew
     uint64_t cause;     // as in struct group_view, when it was last announced
+    int troubles;       // as last announced
+    int64_t generation; // as in struct group_view, at the last review
     int asks;           // so many further announcements ask `asked`
     char asked[65];
     int64_t announce_ns;   // when the next announcement is due
@@ -61,6 +64,7 @@ enum placer_input_type {
     PLACER_RUNNERS_CHANGED, // a runner has registered, reported or disconnected, or the view
                             // changed
     PLACER_ASK,             // request the announcement of a member; field: node ("": of all)
+    PLACER_RELOAD,          // the operator has reloaded the agent
     PLACER_COMMAND_FINISHED,
     PLACER_COMMAND_FAILED,
     // Events of the group.
@@ -93,8 +97,10 @@ struct placer_effects {
     // Request a hand-over to `successor` ("": any candidate), and answer with the next input.
     bool hands_over;
     char successor[65];
-    const char *cause; // static text for the log
-    bool cancels;      // withdraw the last hand-over, unless it has taken place
+    const char *cause;        // static text for the log
+    const char *second;       // the member that was passed over, until the next step; NULL: none
+    enum criterion criterion; // which decided against that member
+    bool cancels;             // withdraw the last hand-over, unless it has taken place
 };
 
 // Before an announcement or a response, `placement` needs the memory for at least one member.

@@ -54,6 +54,7 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     memcpy(item->id, runner->id, sizeof item->id);
     memcpy(item->group, group->name, MIN(strlen(group->name), sizeof item->group - 1));
     memcpy(item->name, runner->name, sizeof item->name);
+    item->is_confined = runner->is_confined;
     item->order = runner->order;
     item->grace_ns = runner->grace_ns;
     item->is_once = runner->is_once;
@@ -61,7 +62,8 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->has_started = item->is_held = false; // both hold for one connection
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
-    item->is_unresponsive = false;
+    item->is_unresponsive = item->is_stalled = item->is_inert = false;
+    item->unread_ns = 0;
     int index = (int)(item - table->list);
     table->used = MAX(table->used, index + 1);
     return index;
@@ -73,6 +75,7 @@ void runner_table_disconnect(struct runner_entry *runner, const struct group_vie
 {
     if (runner->is_engaged && group != NULL) {
         runner->connection = NULL;
+        runner->unread_ns = 0;
         runner->expires_ns = group->now_ns + group->gap_ns;
     } else {
         *runner = (struct runner_entry){0};
@@ -129,11 +132,35 @@ void runner_table_follow_role(struct runner_table *table, const struct group_vie
         struct runner_entry *item = &table->list[i];
         item->is_engaged |= group->is_steady;
         item->stop_by_ns = until_ns;
-        if (item->has_started) {
+        if (item->has_started && !item->is_inert) {
             int64_t span_ns = item->order == RUNNER_ADDRESS ? address_grace_ns(table, group, item)
                                                             : grace_ns(item, group);
             item->stop_by_ns = MAX(until_ns, group->now_ns + span_ns + group->gap_ns);
         }
+    }
+}
+
+// A runner gets this long to respond. The work waits meanwhile, and then for a lease, in which it
+// may have started after all.
+static int64_t response_ns(const struct group_view *group, bool is_prompt)
+{
+    int64_t unit_ns = MAX(group->gap_ns, NS_PER_S);
+    return is_prompt ? unit_ns : 2 * unit_ns;
+}
+
+void runner_table_probe(struct runner_entry *runner, const struct group_view *group,
+                        bool has_unread, bool is_inert, int64_t retained_ns)
+{
+    if (!has_unread) {
+        runner->unread_ns = 0;
+    } else if (runner->unread_ns == 0) {
+        runner->unread_ns = group->now_ns;
+    }
+    runner->is_inert = has_unread && runner->is_stalled && is_inert;
+    runner->is_stalled =
+        has_unread && group->now_ns - runner->unread_ns >= response_ns(group, false);
+    if (runner->is_inert && retained_ns != 0) {
+        runner->stop_by_ns = MIN(runner->stop_by_ns, retained_ns);
     }
 }
 
@@ -151,9 +178,7 @@ static int64_t expire(struct runner_entry *runner, const struct group_view *grou
         return PLACEMENT_NEVER;
     }
     if (runner->confirm_by_ns == 0) {
-        // The work waits meanwhile, and then for a lease, in which it may have started after all.
-        int64_t unit_ns = MAX(group->gap_ns, NS_PER_S);
-        runner->confirm_by_ns = group->now_ns + (runner->is_prompt ? 1 : 2) * unit_ns;
+        runner->confirm_by_ns = group->now_ns + response_ns(group, runner->is_prompt);
     }
     runner->is_unresponsive = group->now_ns >= runner->confirm_by_ns;
     return runner->confirm_by_ns;
@@ -167,6 +192,9 @@ int64_t runner_table_expire(struct runner_table *table, const struct group_view 
         bool was_unresponsive = table->list[i].is_unresponsive;
         int64_t item_ns = expire(&table->list[i], group);
         next_ns = MIN(next_ns, item_ns);
+        if (table->list[i].unread_ns != 0) { // for the next probe
+            next_ns = MIN(next_ns, group->now_ns + response_ns(group, true));
+        }
         unresponsive[i] = table->list[i].is_unresponsive && !was_unresponsive;
     }
     return next_ns;
@@ -174,7 +202,10 @@ int64_t runner_table_expire(struct runner_table *table, const struct group_view 
 
 bool runner_table_is_able(const struct runner_entry *runner)
 {
-    return !runner->is_once && !runner->is_unresponsive;
+    if (runner->is_once || runner->is_unresponsive || runner->is_inert) {
+        return false;
+    }
+    return !runner->is_stalled || runner->has_started;
 }
 
 int runner_table_count(const struct runner_table *table, const char *group, int before)

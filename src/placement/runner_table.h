@@ -27,6 +27,7 @@ struct group_view {
     int64_t hooks_stop_ns;      // how long the hooks may take to stop the service
     const char *leader;         // the steady leader's name, or ""
     struct condition condition; // of this node
+    int64_t generation;         // changes when `actorctl serve` restarts or reloads
     uint64_t cause;             // a hash of that; 0: there is nothing to announce
 };
 
@@ -53,6 +54,7 @@ struct runner_entry {
     int64_t grace_ns; // time for the command to stop; negative: the gap
     bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
     bool is_prompt;   // it reports its start within one gap instead of two
+    bool is_confined; // nothing of its command acts while its processes are frozen
     enum runner_order order;
     void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
     int64_t expires_ns;
@@ -60,6 +62,9 @@ struct runner_entry {
     bool is_engaged;       // the runner was told that this node leads; its command may be running
     bool has_started;      // the runner has reported that it started its command
     bool is_unresponsive;  // the runner did not report the start of its command in time
+    bool is_stalled;       // it has long read no events
+    bool is_inert;         // it has stalled, and nothing of its command can act
+    int64_t unread_ns;     // since when it has had unread events; 0: it has none
     int64_t confirm_by_ns; // deadline for reporting the command's start; 0: none is expected
     int64_t stop_by_ns;    // deadline for the command to stop after the leadership ends
 };
@@ -95,11 +100,18 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
 void runner_table_follow_role(struct runner_table *table, const struct group_view *group,
                               int64_t until_ns);
 
+// Records whether a connected runner has events that it has not read. Call before sending it an
+// event of the group, and before each review while its `unread_ns` is set. `is_inert` matters only
+// if it has stalled. `retained_ns` is the end of a retained lease that is about to be sent, or 0.
+void runner_table_probe(struct runner_entry *runner, const struct group_view *group,
+                        bool has_unread, bool is_inert, int64_t retained_ns);
+
 // Removes the runners that have stayed disconnected, and marks those that have not started their
 // commands in time, also in `unresponsive`. Returns the time of the next check.
 int64_t runner_table_expire(struct runner_table *table, const struct group_view *group,
                             bool unresponsive[RUNNERS_MAX]);
 
+// A stalled runner whose command may be active counts as able, so that the role stays.
 bool runner_table_is_able(const struct runner_entry *runner);
 
 // Returns how many of the group's runners are able to run their command. A disconnected one counts

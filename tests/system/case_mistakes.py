@@ -6,6 +6,7 @@ import math
 import os
 import threading
 from collections.abc import Callable
+from pathlib import Path
 
 from cases import case
 from clock import check, check_duration, now
@@ -346,12 +347,23 @@ def resource_cannot_be_stopped(site: Site) -> Mistake:
     return Mistake(symptoms, (site.dir / f"{standby}.stop").unlink)
 
 
+def repair_and_reload(site: Site, flag: Path) -> None:
+    """The standby cannot know of the repair, so its failed start counts until a reload."""
+    flag.touch()
+    site.world.wait(
+        "only the failed start remains", 60,
+        lambda: all([cause["code"] for cause in verdict_of(agent)["causes"]] == ["no-standby"]
+                    and "has failed there" in verdict_of(agent)["summary"] for agent in site.agents.values()))
+    for agent in site.agents.values():
+        check(ctl(agent, "reload").returncode == 0, "the reload was refused")
+
+
 @mistake
 def command_crashes_everywhere(site: Site) -> Mistake:
     flag = site.dir / "flag"
     site.start("ab", service=f'exec = {{ "sh", "-c", "test -e {flag} && exec sleep 7200" }}')
     site.serve("ab")
-    return Mistake(dict.fromkeys("ab", (2, "service-down", "the service")), flag.touch)
+    return Mistake(dict.fromkeys("ab", (2, "service-down", "the service")), lambda: repair_and_reload(site, flag))
 
 
 @mistake
@@ -360,7 +372,7 @@ def service_check_never_passes(site: Site) -> Mistake:
     probe = f'check {{ exec = {{ "test", "-e", "{flag}" }} interval = 1 fall = 1 }}'
     site.start("ab", service=f"{COMMAND}\nstartup = 3\n{probe}")
     site.serve("ab")
-    return Mistake(dict.fromkeys("ab", (2, "service-down", "the service")), flag.touch)
+    return Mistake(dict.fromkeys("ab", (2, "service-down", "the service")), lambda: repair_and_reload(site, flag))
 
 
 # --- The test ------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define S INT64_C(1000000000)
 
@@ -36,6 +37,11 @@ static const char *successor(void)
 {
     const struct host_record *member = placement_choose(placement, now_ns).successor;
     return member != NULL ? member->name : "";
+}
+
+static bool may_preempt(void)
+{
+    return placement_withheld_preemption(placement, now_ns) == HINDRANCE_NONE;
 }
 
 static bool is_refused(const char *node)
@@ -108,7 +114,7 @@ START_TEST(crash_after_a_long_run_starts_the_backoff)
     placement_set_leader(placement, false, now_ns);
     placement_set_runners(placement, 1, now_ns);
     ck_assert_int_eq(placement->self.backoff_end_ns, now_ns + 10 * S);
-    ck_assert(!placement_may_preempt(placement, now_ns));
+    ck_assert(!may_preempt());
 }
 END_TEST
 
@@ -198,7 +204,7 @@ START_TEST(leader_leaves_for_a_member_with_a_runner_that_it_never_had)
     ck_assert(placement_is_unsettled(placement, now_ns));
     now_ns++;
     ck_assert_str_eq(successor(), "b");
-    ck_assert(!placement_may_preempt(placement, now_ns));
+    ck_assert(!may_preempt());
 }
 END_TEST
 
@@ -291,20 +297,20 @@ START_TEST(the_backoff_doubles_until_the_command_succeeds)
     lead_with(1);
     hear("b", 1, 0, 0);
     ck_assert_str_eq(successor(), "b");
-    ck_assert(!placement_may_preempt(placement, now_ns));
+    ck_assert(!may_preempt());
     now_ns += 10 * S;
     ck_assert_str_eq(successor(), "");
-    ck_assert(placement_may_preempt(placement, now_ns));
+    ck_assert(may_preempt());
 }
 END_TEST
 
 START_TEST(a_node_without_a_runner_does_not_preempt_one_with)
 {
-    ck_assert(placement_may_preempt(placement, now_ns));
+    ck_assert(may_preempt());
     hear("b", 1, 0, 0);
-    ck_assert(!placement_may_preempt(placement, now_ns));
+    ck_assert(!may_preempt());
     placement_set_runners(placement, 1, now_ns);
-    ck_assert(placement_may_preempt(placement, now_ns));
+    ck_assert(may_preempt());
 }
 END_TEST
 
@@ -439,6 +445,106 @@ START_TEST(preempt_delay_restarts_after_each_interruption)
 }
 END_TEST
 
+// Each row is worse than the plain host in its own criterion, and better in the last one.
+static const struct host_record worse_hosts[] = {
+    [CRITERION_TRANSPORT] = {.runners = 2, .is_off_transport = true},
+    [CRITERION_CONFIRMATION] = {.runners = 2, .retry_ns = 1},
+    [CRITERION_READINESS] = {.runners = 2, .condition.unready = "no"},
+    [CRITERION_BACKOFF] = {.runners = 2, .backoff_end_ns = 101 * S},
+    [CRITERION_RUNNERS] = {.fewer_failures = 2},
+    [CRITERION_FAILED_START] = {.runners = 1, .troubles = TROUBLE_FAILED_START},
+    [CRITERION_NEWCOMER] = {.runners = 1, .new_until_ns = 101 * S},
+    [CRITERION_OPTIONAL_CHECKS] = {.runners = 1, .prefer = 9},
+    [CRITERION_PREFER] = {.runners = 1, .fewer_failures = 1},
+    [CRITERION_SENIORITY] = {.runners = 1, .fewer_failures = 1, .prefer = 1, .known_ns = 2},
+};
+
+START_TEST(first_criterion_that_differs_decides)
+{
+    const struct host_record plain = {
+        .runners = 1, .fewer_failures = 1, .prefer = 1, .known_ns = 1};
+    const struct comparison result = host_compare(&plain, &worse_hosts[_i], now_ns);
+    ck_assert_int_eq(result.criterion, _i);
+    ck_assert(result.is_first_better);
+    ck_assert(!host_compare(&worse_hosts[_i], &plain, now_ns).is_first_better);
+}
+END_TEST
+
+START_TEST(missing_runner_is_named_only_if_all_have_names)
+{
+    const struct host_record leader = {.runners = 3, .names = "run a\nrun\nrun\n"};
+    struct host_record host = {.runners = 2, .names = "run a\nrun\n"};
+    ck_assert_str_eq(host_missing_runner(&host, &leader), "run\nrun\n");
+    host.runners = 3;
+    ck_assert_ptr_null(host_missing_runner(&host, &leader));
+    for (int i = 0; i < HOST_NAMES_BYTES; i++) {
+        host_add_name(host.names, "xy");
+    }
+    ck_assert_str_eq(strrchr(host.names, 'x'), "xy\n");
+}
+END_TEST
+
+static void hear_troubled(int troubles, int backoff_ms, const char *unready)
+{
+    struct placer_input input = {
+        PLACER_ANNOUNCEMENT, .node = "b",
+        .announcement = {
+            .count = 1, .for_ms = 1000000, .backoff_ms = backoff_ms, .troubles = troubles}};
+    snprintf(input.announcement.condition.unready, CONDITION_TEXT_MAX, "%s", unready);
+    step(input);
+}
+
+START_TEST(hand_over_is_refused_during_backoff_and_without_readiness)
+{
+    lead_with(1);
+    hear_troubled(TROUBLE_FAILED | TROUBLE_FAILED_START, 10000, "");
+    ck_assert_int_eq(placement_refusal(placement, "b", now_ns), HINDRANCE_BACKOFF);
+    now_ns += 10 * S;
+    ck_assert(!is_refused("b"));
+    hear_troubled(0, 0, "no");
+    ck_assert_int_eq(placement_refusal(placement, "b", now_ns), HINDRANCE_NOT_READY);
+    ck_assert_str_eq(successor(), "");
+    end_command(true);
+    ck_assert_str_eq(successor(), "b");
+}
+END_TEST
+
+START_TEST(optional_check_moves_nothing_to_a_host_that_has_failed)
+{
+    struct runner_entry runner = {.id = "r", .connection = &table};
+    int index = runner_table_add(&table, &group, &runner);
+    runner_table_report(&table.list[index], &group, RUNNER_STARTED);
+    lead_with_optional_failures(1);
+    hear_troubled(_i == 0 ? TROUBLE_FAILED : 0, 0, _i == 1 ? "no" : "");
+    review_at(1);
+    now_ns += S / 2;
+    ck_assert(!HANDS_OVER_AFTER(.type = PLACER_RESPONSE, .node = "b"));
+    hear_troubled(0, 0, "");
+    ck_assert(HANDS_OVER_AFTER(.type = PLACER_OTHER_EVENT));
+}
+END_TEST
+
+START_TEST(failed_start_is_remembered_until_a_repair)
+{
+    strcpy(group.condition.unready, "no");
+    placement->self.condition.is_starting = true;
+    lead_with(1);
+    now_ns += 60 * S;
+    end_command(true);
+    placement_set_leader(placement, false, now_ns);
+    ck_assert_int_eq(review_at(1000)->announcement.troubles, TROUBLE_FAILED | TROUBLE_FAILED_START);
+    if (_i == 0) {
+        STEP(PLACER_RELOAD);
+    } else if (_i == 1) {
+        group.generation++;
+    } else {
+        group.condition.unready[0] = '\0';
+    }
+    ck_assert(review_at(1001)->announces);
+    ck_assert_int_eq(effects.announcement.troubles, 0);
+}
+END_TEST
+
 // The role ends at once. The runner is frozen, or its report was still on its way.
 START_TEST(grace_period_needs_a_reported_start)
 {
@@ -511,6 +617,11 @@ int main(void)
     tcase_add_test(tests, queries_slow_down_and_end_with_the_failure);
     tcase_add_loop_test(tests, only_a_better_eligible_member_responds, 0, 4);
     tcase_add_test(tests, preempt_delay_restarts_after_each_interruption);
+    tcase_add_loop_test(tests, first_criterion_that_differs_decides, 0, CRITERION_NONE);
+    tcase_add_test(tests, missing_runner_is_named_only_if_all_have_names);
+    tcase_add_test(tests, hand_over_is_refused_during_backoff_and_without_readiness);
+    tcase_add_loop_test(tests, optional_check_moves_nothing_to_a_host_that_has_failed, 0, 2);
+    tcase_add_loop_test(tests, failed_start_is_remembered_until_a_repair, 0, 3);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -57,6 +57,7 @@ int cmd_run(const struct agent *agent, const struct args *args)
                                           .grace_ns = args->grace_ns,
                                           .timeout_ns = ns_of(timeout_s),
                                           .never_waits = args->never_waits,
+                                          .is_confined = true,
                                           .task = task_from_command(args->arguments)};
     if (!is_local(agent)) {
         return STATUS_USAGE;

@@ -500,7 +500,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .idle_ns = clock_boottime_ns()};
     if (settings->kind == ROLE_STEADY) {
         runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits,
-                                 settings->is_address);
+                                 settings->is_address, settings->is_confined);
         runner_registration_name(&runner.registration, settings->command, settings->subject);
         runner.subscription.query = runner.registration.query;
     }

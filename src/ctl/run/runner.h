@@ -22,6 +22,7 @@ struct run_settings {
     int64_t timeout_ns; // how long to wait for leadership or the lock; 0: indefinitely
     bool never_waits;   // run the task once if the node leads or has the lock now, else exit
     bool is_address;    // the task holds addresses, and has a `view`
+    bool is_confined;   // the task has only processes and addresses, or reports its resources
     struct task task;
 };
 

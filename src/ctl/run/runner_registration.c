@@ -16,7 +16,7 @@ enum { NAME_MAX_BYTES = 64, CAUSE_MAX_BYTES = 200 }; // the agent's limits
 // Builds this process's ID from the pid and the current time, because processes in different
 // containers may have the same pid.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
-                              bool is_once, bool is_address)
+                              bool is_once, bool is_address, bool is_confined)
 {
     char grace[32] = "";
     if (grace_ns >= 0) {
@@ -24,8 +24,8 @@ void runner_registration_init(struct runner_registration *registration, int64_t 
     }
     snprintf(registration->id, sizeof registration->id, "%d.%" PRIx64, (int)getpid(),
              (uint64_t)clock_boottime_ns());
-    snprintf(registration->query, sizeof registration->query, "runner=%s%s%s", registration->id,
-             grace,
+    snprintf(registration->query, sizeof registration->query, "runner=%s%s%s%s", registration->id,
+             grace, is_confined ? "&confined=1" : "",
              is_once      ? "&once=1"
              : is_address ? "&order=address"
                           : "&order=service&prompt=1");

@@ -26,9 +26,10 @@ struct runner_registration {
 // Prepares this process's registration with the agent. `grace_ns` is the time that the command gets
 // to stop; if negative, the group's maximum message latency (--gap) is used. With `is_once`, this
 // process never causes the leadership to move to another node. With `is_address`, other runners
-// start after it and stop before it.
+// start after it and stop before it. With `is_confined`, the agent may give up the role if all
+// processes freeze.
 void runner_registration_init(struct runner_registration *registration, int64_t grace_ns,
-                              bool is_once, bool is_address);
+                              bool is_once, bool is_address, bool is_confined);
 
 // Names the runner "COMMAND SUBJECT", or "COMMAND" if `subject` is NULL or too long.
 void runner_registration_name(struct runner_registration *registration, const char *command,

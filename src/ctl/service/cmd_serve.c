@@ -158,6 +158,7 @@ static bool start_entry(const struct server *server, struct entry *entry, const 
                                     .command = "serve",
                                     .group = entry->group,
                                     .grace_ns = RETAIN_NS,
+                                    .is_confined = true,
                                     .task = keeper_task(entry->service)};
     settings.task.follows_epoch = true;
     agent.group = entry->group;

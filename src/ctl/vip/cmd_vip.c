@@ -134,6 +134,7 @@ int cmd_vip(const struct agent *agent, const struct args *args)
         .group = args->group,
         .grace_ns = -1,
         .is_address = true,
+        .is_confined = true,
         .timeout_ns = (int64_t)(args->timeout_s * 1e9),
         .task = {
             .run = hold_address, .clean_up = remove_address, .context = vip, .view = &vip->view}};

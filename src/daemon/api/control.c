@@ -5,6 +5,7 @@
 #include "daemon/agent/maintenance.h"
 #include "daemon/failover/runners.h"
 #include "daemon/verdict/verdict_rules.h"
+#include "os/clock.h"
 
 #include "asyncactor/voting.h"
 
@@ -92,6 +93,16 @@ static void refuse(const struct agent_group *group, const char *node, struct res
     const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
     const char *missing = host_missing_runner(&host, &self);
     char cause[SENTENCE_BYTES] = "";
+    enum hindrance hindrance = runners_refusal(group, node);
+    if (hindrance != HINDRANCE_RUNNERS && host.condition.obstacle[0] == '\0') {
+        verdict_explain(&host, hindrance, &self, cause);
+        if (hindrance == HINDRANCE_BACKOFF) {
+            sentence_add(cause, "; ", "try again in %d s",
+                         (int)((host.backoff_end_ns - clock_boottime_ns()) / NS_PER_S) + 1);
+        }
+        response_error(response, CONFLICT, "%.64s cannot take the steady role: %s", node, cause);
+        return;
+    }
     if (host.condition.obstacle[0] != '\0') {
         sentence_add(cause, "", "is known there, because %s", host.condition.obstacle);
     } else if (missing != NULL) {

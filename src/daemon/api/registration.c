@@ -53,6 +53,7 @@ static const char *add(struct agent_group *group, const struct request *request,
     struct runner_entry runner = {.grace_ns = grace_ms * NS_PER_MS,
                                   .is_once = request_query(request, "once") != NULL,
                                   .is_prompt = request_query(request, "prompt") != NULL,
+                                  .is_confined = request_query(request, "confined") != NULL,
                                   .connection = stream};
     snprintf(runner.id, sizeof runner.id, "%s", id);
     snprintf(runner.name, sizeof runner.name, "%s", name_of(request));

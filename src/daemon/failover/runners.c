@@ -7,6 +7,7 @@
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/http/stream.h"
+#include "frozen.h"
 #include "os/clock.h"
 #include "placement/placer.h"
 #include "service_state.h"
@@ -164,6 +165,7 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .prefer = actor_config_prefer(group->settings->config),
         .leader = leader,
         .condition = condition,
+        .generation = state_of(group) != NULL ? state_of(group)->service.generation : 0,
         .cause = condition_hash(&condition)};
 }
 
@@ -181,6 +183,9 @@ static void announce(const struct agent_group *group, const struct announcement 
     json_t *names = runners_names(status->names);
     json_object_set(message, "names", names);
     condition_write(&status->condition, message);
+    if (status->troubles != 0) {
+        json_object_set_new(message, "troubles", json_integer(status->troubles));
+    }
     if (status->is_new) {
         json_object_set_new(message, "new", json_true());
     }
@@ -200,13 +205,19 @@ static void announce(const struct agent_group *group, const struct announcement 
 
 static void step(struct agent_group *group, struct placer_input input);
 
-static void hand_over(struct agent_group *group, const char *node, const char *cause)
+static void hand_over(struct agent_group *group, const struct placer_effects *effects)
 {
+    const char *node = effects->successor;
     bool is_named = node[0] != '\0';
     bool is_accepted = actor_hand_over_steady(group->actor, is_named ? node : NULL) == ACTOR_OK;
+    char choice[160] = "";
+    if (effects->second != NULL) {
+        snprintf(choice, sizeof choice, " (%s %s)", effects->second,
+                 criterion_text(effects->criterion));
+    }
     if (is_accepted && is_named) {
-        log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s",
-                   group->settings->name, cause, node);
+        log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s%s",
+                   group->settings->name, effects->cause, node, choice);
     }
     step(group,
          (struct placer_input){is_accepted ? PLACER_ACCEPTED : PLACER_REFUSED, .node = node});
@@ -243,7 +254,38 @@ static void step(struct agent_group *group, struct placer_input input)
         actor_cancel_hand_over(group->actor);
     }
     if (effects.hands_over) {
-        hand_over(group, effects.successor, effects.cause);
+        hand_over(group, &effects);
+    }
+}
+
+// Whether nothing that a stalled runner has started can still act. An address expires by itself.
+static bool is_inert(const struct agent_group *group, const struct runner_entry *runner)
+{
+    const struct service_state *service = runners_service(group);
+    if (strcmp(runner->name, "serve") == 0 &&
+        (service->resources == NULL || service->may_outlive)) {
+        return false;
+    }
+    return runner->is_confined && frozen_is_tree(stream_reader(runner->connection));
+}
+
+// See runner_table_probe(). Just after an event every runner has something to read, so a review
+// does not begin a suspicion.
+static void probe(const struct agent_group *group, bool is_review, int64_t retained_ns)
+{
+    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
+        if (state_of(group) == NULL || (is_review && item->unread_ns == 0)) {
+            continue;
+        }
+        const struct group_view view = {.now_ns = clock_boottime_ns(),
+                                        .gap_ns = group->state.gap_ns};
+        bool was_stalled = item->is_stalled;
+        runner_table_probe(item, &view, stream_has_unread(item->connection),
+                           was_stalled && item->has_started && is_inert(group, item), retained_ns);
+        if (item->is_stalled && !was_stalled) {
+            log_printf(ACTOR_LOG_WARNING, "group %s: runner %s reads no events: is it frozen?",
+                       item->group, item->id);
+        }
     }
 }
 
@@ -253,6 +295,7 @@ static void review(uv_timer_t *timer)
     int64_t next_ns = PLACEMENT_NEVER;
     for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
          group = agent_next_group(runners->agent, group)) {
+        probe(group, true, 0);
         step(group, (struct placer_input){PLACER_REVIEW,
                                           .members = actor_members(group->actor, NULL, NULL)});
         next_ns = MIN(next_ns, placer_of(group)->review_ns);
@@ -291,6 +334,11 @@ enum hindrance runners_refusal(const struct agent_group *group, const char *node
     const struct placer *placer = placer_of(group);
     return placer != NULL ? placement_refusal(&placer->placement, node, clock_boottime_ns())
                           : HINDRANCE_NONE;
+}
+
+enum hindrance runners_withheld_preemption(const struct agent_group *group)
+{
+    return placement_withheld_preemption(&placer_of(group)->placement, clock_boottime_ns());
 }
 
 bool runners_hand_over(const struct agent_group *group)
@@ -444,6 +492,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 {
     (void)self;
     (void)json;
+    probe(group, false, 0);
     notify(group, (struct placer_input){input_type_of(event->type), .node = event->member,
                                         .epoch = event->epoch, .until_ns = event->until_ns});
 }
@@ -518,6 +567,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
                                   .for_ms = number_of(json, "for"),
                                   .is_new = json_is_true(json_object_get(json, "new")),
                                   .is_settled = json_is_true(json_object_get(json, "settled")),
+                                  .troubles = number_of(json, "troubles"),
                                   .asks = asked != NULL,
                                   .condition = condition_read(json)};
     snprintf(status.asked, sizeof status.asked, "%s", asked != NULL ? asked : "");
@@ -538,6 +588,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;
+    probe(group, false, until_ns);
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
         int64_t stop_ns = runner_table_stop_ns(item, until_ns);
         if (stop_ns != 0) {
@@ -581,7 +632,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     if (runners_count(group) > 0) {
         service_state_add_runner(service);
     }
-    runners_reconsider(group);
+    notify(group, (struct placer_input){.type = PLACER_RELOAD});
 }
 
 static void on_part(void *self, struct agent_group *group)

@@ -68,6 +68,9 @@ const struct service_state *runners_service(const struct agent_group *group);
 // here. HINDRANCE_NONE: it is safe.
 enum hindrance runners_refusal(const struct agent_group *group, const char *node);
 
+// Returns why this node would not preempt a leader, or HINDRANCE_NONE.
+enum hindrance runners_withheld_preemption(const struct agent_group *group);
+
 // Hands the steady role to the best member that can run everything that runs here. Returns false if
 // there is none.
 bool runners_hand_over(const struct agent_group *group);

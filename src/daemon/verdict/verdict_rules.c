@@ -56,6 +56,11 @@ void verdict_explain(const struct host_record *host, enum hindrance hindrance,
     };
     const char *const texts[] = {
         [HINDRANCE_NONE] = "",
+        [HINDRANCE_FAILED] = "the service has failed there, and has not run there since",
+        [HINDRANCE_FAILED_START] =
+            "a start has failed there; after a repair, run `actorctl reload` there",
+        [HINDRANCE_NOT_READY] = host->condition.unready,
+        [HINDRANCE_UNRESPONSIVE] = "a runner does not respond",
         [HINDRANCE_BACKOFF] = "it is in backoff, because the service has failed there",
         [HINDRANCE_UNHEARD] = "it has not been heard, and may be disabled",
         [HINDRANCE_DISABLED] = "it is disabled, unhealthy or not ready",
@@ -83,7 +88,7 @@ bool verdict_is_able(const struct service_facts *service, const struct host_reco
     enum hindrance hindrance = host_hindrance(host, service->runners, service->now_ns);
     reason[0] = '\0';
     verdict_explain(host, hindrance, service->leader, reason);
-    return hindrance <= HINDRANCE_BACKOFF;
+    return hindrance < (service->runners > 0 ? HINDRANCE_FAILED_START : HINDRANCE_UNHEARD);
 }
 
 // Release 0.4.0 announces only `is_starting`.
