@@ -131,6 +131,7 @@ class Member:
         self.agent: subprocess.Popen[bytes]
         self.runner: subprocess.Popen[bytes]
         self.serf: serf.Agent | None = None
+        self.variables: tuple[str, ...] = ()  # NAME=VALUE, for its agent and `actorctl serve`
         self.started = 0.0
         self.offset = 0
         self.parsed: list[dict[str, Any]] = []
@@ -247,7 +248,7 @@ class Fleet:
             os.chown(self.directory / "key", NOBODY, NOBODY)
             copy = self.directory / f"actord-{len(self.processes)}"
             command[:1] = [*AS_NOBODY, copy_program(build / "actord", copy)]
-        member.agent = self.spawn(member.host, command, member.log, member.event_file)
+        member.agent = self.spawn(member.host, ["env", *member.variables, *command], member.log, member.event_file)
 
     def start_server(self, member: Member, build: pathlib.Path) -> None:
         file = self.directory / f"{member.name}.service"
@@ -255,7 +256,10 @@ class Fleet:
         words = ", ".join(map(json.dumps, self.job_command(member)))
         file.write_text(f"group g {{ service {{ exec = {{ {words} }} {grace} }} }}\n")
         file.chmod(0o644)
-        command = ["env", f"RUNTIME_DIRECTORY={self.directory}", str(build / "actorctl"), "-s", str(member.socket)]
+        if "service" in member.config.read_text():  # the trial has declared its own
+            file = member.config
+        command = ["env", *member.variables, f"RUNTIME_DIRECTORY={self.directory}"]
+        command += [str(build / "actorctl"), "-s", str(member.socket)]
         member.runner = self.spawn(member.host, [*command, "serve", "-c", str(file)], member.log)
 
     def start_runner(self, member: Member, build: pathlib.Path) -> None:
@@ -321,7 +325,7 @@ class Fleet:
         (self.directory / "key").write_text(os.urandom(32).hex() + "\n")
         self.start_transport()
         check = [*self.agent_command(self.members[0], build), "--check"]
-        self.promise = read_promise(self.members[0].host.run(*check))
+        self.promise = read_promise(self.members[0].host.run("env", *self.members[0].variables, *check))
 
     def start(self, build: pathlib.Path | None = None) -> None:
         """Returns when the group has settled and the job runs."""

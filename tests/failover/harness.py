@@ -15,6 +15,7 @@ import time
 
 import address
 import builds
+import prediction
 import role_ends
 import shard_faults
 import targets
@@ -76,6 +77,9 @@ def rerun_inconclusive(setup: Setup, results: list[Result], phases: int) -> None
 def describe(results: list[Result]) -> str:
     outcomes = [r.outcome for r in results if isinstance(r.outcome, Outcome)]
     parts = [f"{r.outcome.value:.3g} {r.outcome.unit}" for r in results if isinstance(r.outcome, Figure)]
+    if warned := sum(outcome.note == prediction.WARNED for outcome in outcomes):
+        parts.append(f"the verdict has warned in {warned} trials")
+        outcomes = [outcome for outcome in outcomes if outcome.note != prediction.WARNED]
     if outcomes:
         outages = [outcome.outage for outcome in outcomes]
         parts.append(
@@ -106,7 +110,9 @@ def report(cells: list[Cell], results: list[Result]) -> bool:
 def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     cells = trials.matrix() + trials.services()
     if options.mode == "sample":
-        cells = [cell for cell in cells + trials.votes() if cell.name in SAMPLE]
+        cells = [cell for cell in cells + trials.votes() if cell.name in SAMPLE] + trials.short_episodes()
+    elif options.mode == "predict":
+        cells = trials.episodes()
     elif options.mode == "voting":
         cells = trials.votes()
     elif options.mode == "soak":
@@ -124,7 +130,7 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
             builds.release(builds.PREVIOUS_RELEASE)  # now, so that the compiler does not disturb the fleets
         except Skip:
             pass  # the cells report it
-    count = options.trials or (12 if options.mode in ("long", "voting") else 1)
+    count = options.trials or {"long": 12, "voting": 12, "predict": 40}.get(options.mode, 1)
     phases = max(count, SAMPLE_PHASES) if options.mode == "sample" else count
     results = run_side_by_side(setup, cells, count, phases, options.jobs)
     rerun_inconclusive(setup, results, phases)
@@ -139,15 +145,16 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
     """A planted fault is caught when a trial shows an overlap or misses its bound."""
     passed = True
     for mutant in builds.MUTANTS:
-        if re.search(options.k, mutant.name):
+        if re.search(options.k, mutant.name) and (options.k or not mutant.is_slow):
             build = builds.mutated(mutant, setup.directory / mutant.name)
-            cells = [c for c in trials.matrix() + trials.services() if re.search(mutant.cells, c.name)]
+            cells = trials.matrix() + trials.services() + trials.short_episodes()
+            cells = [cell for cell in cells if re.search(mutant.cells, cell.name)]
             count = options.trials or 3
             results = run_side_by_side(dataclasses.replace(setup, build=build), cells, count, count, options.jobs)
             caught = [
                 f"{r.cell.name}: {r.problem.partition(' (files')[0]}"
                 for r in results
-                if r.problem and not r.is_inconclusive and (r.outcome is not None or r.overlap > 0)
+                if r.problem and not r.is_inconclusive and (r.outcome or r.overlap > 0 or "false alarm" in r.problem)
             ]
             if results and all(r.skipped for r in results):
                 print(f"skip mutant/{mutant.name} # {results[0].skipped}")
@@ -160,7 +167,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
 
 def main(description: str) -> int:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    modes = ("sample", "all", "long", "voting", "soak", "shards", "ends", "mutants")
+    modes = ("sample", "all", "long", "voting", "predict", "soak", "shards", "ends", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
     parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")

@@ -11,6 +11,7 @@ import zlib
 from collections.abc import Callable
 
 import builds
+import prediction
 import soak
 import timeline
 import voting
@@ -47,6 +48,11 @@ VOTING_ROWS = (
 VOTING_CABLE = Row("vote-cable", "cable", (2,), votes=True, witness=True)  # a host's death removes the carrier
 HOOK_ROWS = tuple(dataclasses.replace(row, name=f"{row.name}-hooks", hooks=True) for row in ROWS)
 SERVE_ROWS = (Row("udp-serve", "udp", (2,), is_declared=True), Row("mqtt-serve", "mqtt", (2,), is_declared=True))
+PREDICTION_ROWS = (
+    Row("udp-predict", "udp", (2, 3), KEY, is_declared=True),
+    Row("mqtt-predict", "mqtt", (2, 3), KEY, is_declared=True),
+    Row("vote-predict", "unicast", (2,), KEY, is_declared=True, votes=True, witness=True),
+)
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
 KEEPALIVED = Row("keepalived", "vrrp", advert=1.0)
 KEEPALIVED_FAST = Row("keepalived-fast", "vrrp", advert=0.1)
@@ -192,6 +198,21 @@ def votes() -> list[Cell]:
         for fault in own
         if fault.applies_to(row)
     ]
+
+
+def episodes() -> list[Cell]:
+    return [
+        Cell(row, size, "random", lambda fleet, number, _: prediction.play(fleet, number), repeats=True)
+        for row in PREDICTION_ROWS
+        for size in row.sizes
+    ]
+
+
+def short_episodes() -> list[Cell]:
+    def cell(kind: str, *names: str) -> Cell:
+        return Cell(PREDICTION_ROWS[0], 2, kind, lambda fleet, number, _: prediction.play(fleet, number, names), True)
+
+    return [cell("sound"), cell("unready", "unready"), cell("dead-runner", "dead-runner")]
 
 
 def soaks() -> list[Cell]:
