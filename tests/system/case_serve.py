@@ -3,7 +3,10 @@
 
 tests/systemd/services.py covers units, and tests/containers covers containers."""
 
+import contextlib
 import os
+import pathlib
+import re
 import signal
 import subprocess
 
@@ -13,15 +16,19 @@ from cases import case
 from clock import check, deadline, now, wait_until
 from ctl import ACTORCTL, ask, ctl, start_agent
 from processes import ACTORD
+from site_of_hosts import verdict_of
 from world import STEADY, World
 
-# Each logs "HOST WHAT NUMBER-OF-FLOATING-ADDRESSES". A file HOST.NAME.ACTION makes that action of the agent fail.
+# Each logs "HOST WHAT NUMBER-OF-FLOATING-ADDRESSES". A file HOST.NAME.ACTION makes that action of the agent fail,
+# HOST.NAME.ACTION.hangs makes it wait, and HOST.NAME.lacks stands for a missing program.
 NOTE = 'note() { echo "$HOST $1 $(ip -o address | grep -c deprecated)" >>"$DIR/log"; }\n'
 AGENT = (
     NOTE
     + """state=$DIR/$HOST.$OCF_RESOURCE_INSTANCE
 [ "$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE $OCF_RA_VERSION_MAJOR" = "test:Agent 1" ] || exit 6
 [ ! -e "$state.$1" ] || exit 1
+[ ! -e "$state.lacks" ] || [ "$1" = monitor ] || exit 5
+while [ -e "$state.$1.hangs" ]; do sleep 0.2; done
 case $1 in
 start) touch "$state"; note "start:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
 stop) rm -f "$state"; note "stop:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
@@ -47,8 +54,11 @@ def ocf(name: str, more: str = "") -> str:
 class Pair:
     """Hosts a and b, each with an agent and `actorctl serve`. The service starts on `first`."""
 
-    def __init__(self, world: World, *lines: str, ocf_root: str = "") -> None:
+    def __init__(self, world: World, *lines: str, ocf_root: str = "", has_key: bool = False) -> None:
         require_vip()
+        self.head = f'key-file = "{world.dir}/key"' if has_key else ""
+        (world.dir / "key").touch(0o600)
+        (world.dir / "key").write_text(os.urandom(32).hex())
         self.ocf_root = ocf_root or str(world.dir)
         self.world, self.log = world, world.dir / "log"
         self.hosts = dict(zip("ab", start_lan(world, "ab").hosts, strict=True))
@@ -76,7 +86,7 @@ class Pair:
 
     def write(self, name: str, *lines: str) -> None:
         file = self.world.dir / f"{name}.conf"
-        file.write_text("\n".join(("group g {", "service {", *lines, "}", "}")))
+        file.write_text("\n".join((self.head, "group g {", "service {", *lines, "}", "}")).replace("HOSTNAME", name))
         file.chmod(0o644)
 
     def serve(self, name: str) -> subprocess.Popen:
@@ -119,6 +129,17 @@ class Pair:
         self.world.wait(
             "a hand-over", 10, lambda: "no waiting" not in ctl(leader, "handover", "--steady", self.second).stderr
         )
+
+    def await_cause(self, name: str, code: str, words: str, seconds: float = 10) -> None:
+        def has_cause() -> bool:
+            causes = verdict_of(self.agents[name]).get("causes", [])
+            return any(cause["code"] == code and re.search(words, cause["sentence"]) for cause in causes)
+
+        self.world.wait(f"{code} with `{words}` on {name}", seconds, has_cause)
+
+    def await_ok(self, seconds: float = 10) -> None:
+        agents = self.agents.values()
+        self.world.wait("ok", seconds, lambda: all(verdict_of(agent).get("state") == "ok" for agent in agents))
 
     def pid(self, name: str) -> int:
         return int((self.world.dir / f"{name}.pid").read_text().split()[0])
@@ -269,6 +290,93 @@ def serve_holds_many_addresses(world: World) -> None:
     check(pair.addresses(pair.first) == 0, "the old leader keeps an address")
 
 
+@case(seconds=30, timing=STEADY)
+def serve_names_slow_transitions(world: World) -> None:
+    """A stop and a start that hang are named on both hosts, with the resource, the host and the time so far."""
+    pair = Pair(world, ocf("disk"), ocf("route"))
+    pair.await_ok()
+    stop, start = world.dir / f"{pair.first}.route.stop.hangs", world.dir / f"{pair.second}.disk.start.hangs"
+    stop.touch()
+    start.touch()
+    ctl(pair.agents[pair.first], "handover", "--steady", "--timeout", "1", pair.second)
+    for file, words in ((stop, f"{pair.first}, where ocf route is stop"), (start, f"{pair.second}, where ocf disk is start")):
+        for name in "ab":
+            pair.await_cause(name, "service-down", rf"{words}\w+ \(\d+ s so far\)")
+        file.unlink()
+    pair.await_ok()
+
+
+@case(seconds=25, timing=STEADY)
+def serve_gives_up_a_frozen_keeper(world: World) -> None:
+    """The process that watches the resources is suspended. The service stops in order, and moves."""
+    pair = Pair(world, ocf("disk"))
+    pair.await_log((pair.first, ["start:disk"], 0))
+    for pid in family_of(pair.servers[pair.first].pid):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{pid}/comm").read_text() == "actorctl-keep\n":
+                os.kill(pid, signal.SIGSTOP)
+    pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0), seconds=15)
+
+
+@case(seconds=45, timing=STEADY)
+def serve_tests_the_standby(world: World) -> None:
+    """A hand-over tests the standby first. One that is not ready is named and avoided, but serves in an emergency."""
+    script = '[ ! -e "$DIR/$HOST.broken" ] && { [ ! -e "$DIR/$HOST.slow" ] || sleep 60; }'
+    pair = Pair(world, ADDRESSES, ocf("disk"), ocf("route"), f"ready {{ exec = {{ sh, -c, '{script}' }} timeout = 2 }}")
+    leader, standby = pair.agents[pair.first], pair.agents[pair.second]
+    pair.await_log((pair.first, STARTS[:2], 2))
+    for harmless in (f"{pair.first}.broken", f"{pair.second}.route.validate-all", f"{pair.second}.disk.validate-all"):
+        (world.dir / harmless).touch()
+    for defect, words in (("disk.lacks", "ocf disk fails"), ("slow", "timed out"), ("broken", "number 1 fails")):
+        ctl(standby, "reload")
+        world.wait("a ready standby", 10, lambda: "unready" not in ask(leader, "-g", "g", "status")["standbys"][pair.second])
+        pair.await_ok()
+        (file := world.dir / f"{pair.second}.{defect}").touch()
+        for attempt in ("tests it", "knows the result"):
+            done = ctl(leader, "handover", "--steady", pair.second)
+            check(done.returncode == 1 and words in done.stderr, f"a hand-over that {attempt}: {done}")
+        if defect != "broken":
+            file.unlink()
+    for name in "ab":
+        pair.await_cause(name, "no-standby", f"{pair.second} .*`ready` check number 1 fails")
+    check(not pair.log.read_text(), f"the service was touched: {pair.log.read_text()}")
+    ctl(leader, "disable")
+    pair.await_log((pair.first, STOPS[1:], 2), (pair.second, STARTS[:2], 2))
+    (world.dir / f"{pair.first}.broken").unlink()
+    ctl(leader, "enable")
+    pair.await_ok()
+
+
+@case(seconds=50, timing=STEADY)
+def serve_compares_hosts(world: World) -> None:
+    """Other addresses, arguments and files are named after 30 s; another order, spelling or device is no difference."""
+    for name in "ab":
+        for folder in ("same", "other"):
+            (world.dir / name / folder / "sub").mkdir(parents=True)
+            (world.dir / name / folder / "sub/file").write_text("text")
+        os.mkfifo(world.dir / name / "same/fifo")
+        (world.dir / name / "same/link").symlink_to(world.dir / name / "same/sub/file")
+    files = f'compare = {{ "{world.dir}/HOSTNAME/same", "{world.dir}/HOSTNAME/other" }} compare-arguments = true'
+    pair = Pair(world, ADDRESSES, ocf("disk"), ocf("route"), files, has_key=True)
+    pair.await_log((pair.first, STARTS[:2], 2))
+    pair.await_ok()
+    addresses = 'vip = { "FD77:0::99/64", "10.77.0.99/24" } device = eth0'
+    pair.write(pair.second, addresses, ocf("disk"), ocf("route", 'params = "mark=2"'), files)
+    file = world.dir / pair.second / "other/sub/file"
+    file.write_text("test")
+    start = now()
+    ctl(pair.agents[pair.second], "reload")
+    words = f"^{pair.second} differs from {pair.first} in ocf route, {world.dir}/{pair.first}/other$"
+    pair.await_cause(pair.first, "hosts-differ", words, 35)
+    check(now() - start >= 30, "there was no allowance for editing")
+    check("digest" not in ctl(pair.agents[pair.first], "--json", "status").stdout, "the API shows digests")
+    file.write_text("text")
+    pair.write(pair.second, *pair.lines)
+    ctl(pair.agents[pair.second], "reload")
+    pair.await_ok()
+    check(not pair.log.read_text(), f"the service was touched: {pair.log.read_text()}")
+
+
 @case(seconds=3)
 def serve_refuses_wrong_blocks(world: World) -> None:
     """`actord --check` names what the host lacks, and `serve` refuses a file that others can write."""
@@ -292,6 +400,11 @@ def serve_refuses_wrong_blocks(world: World) -> None:
         ('vip = "10.77.0.99"', "vip 10.77.0.99 is already in the service of group g"),
         ("container = web engine = no-such-engine", "no program no-such-engine"),
         ("exec = no-such-program", "no such program"),
+        ("exec = sh ready { exec = no-such-program }", "ready no-such-program: there is no such program"),
+        ('exec = sh compare = "etc"', "absolute paths"),
+        ('exec = sh compare = "/etc"', "need key-file"),
+        ("exec = sh compare-arguments = yes", "need key-file"),
+        ("exec = sh compare-hosts = maybe", "must be true or false"),
         ("exec = sh user = no-such-user", "no such user"),
     ):
         done = run(right + f"group h {{ service {{ {lines} }} }}", ACTORD, "--check")

@@ -134,6 +134,48 @@ def reboots(pair: Pair) -> None:
         check(pair.roles()[1] is guest, "the rebooted host leads")
 
 
+def standby_is_tested(pair: Pair) -> None:
+    """`ready` reports a broken nginx.conf on the standby, `compare` a changed one, and rolling changes interrupt nothing"""
+    conf, key = "/etc/nginx/nginx.conf", pair.guests[0].run("actorctl keygen")
+    for guest in pair.guests:
+        guest.write("/etc/actord/key", key)
+        guest.write(CONFIG, manual.block("service-ready"))
+    pair.everywhere("chown actord /etc/actord/key; chmod 600 /etc/actord/key; actord --check; systemctl stop actord")
+    pair.everywhere("systemctl start actord")
+    leader, standby = pair.roles()
+    show = "systemctl show --value --property=InvocationID nginx; journalctl -u actord-serve | grep -c ': added'"
+    before = leader.run(show)
+
+    def await_verdict(words: str, seconds: float) -> None:
+        start = now()
+        wait(f"`{words}` on the leader", seconds, lambda: words in leader.attempt("actorctl check").stdout)
+        print(f"# `{words}` after {now() - start:.0f} s", flush=True)
+
+    await_verdict("1 standby can take over", 30)
+    standby.run(f"echo nonsense >>{conf}")
+    await_verdict("`ready` check number 1 fails", 70)
+    standby.run(f"sed -i '$d' {conf}")
+    await_verdict("1 standby can take over", 45)
+    standby.run(f"echo nonsense >>{conf}")
+    leader.run(f"! actorctl handover --steady {standby.name}")  # at once, so only a new test can know
+    standby.run(f"sed -i '$d' {conf}")
+    time.sleep(15)
+    await_verdict("1 standby can take over", 45)
+    standby.run(f"echo '# changed' >>{conf}")
+    await_verdict(f"{standby.name} differs from {leader.name} in /etc/nginx", 70)
+    leader.run(f"echo '# changed' >>{conf}; systemctl reload nginx")
+    await_verdict("1 standby can take over", 45)
+
+    change = f"""echo '# again' >>{conf}; sed -i 's|"-t"|&, "-q"|; s|"/etc/nginx"|&, "/var/www"|' {CONFIG}; actorctl reload"""
+    for guest, seconds in ((standby, 15), (leader, 40)):
+        guest.run(change)
+        end = now() + seconds
+        while now() < end:
+            leader.run(f"actorctl check; curl -fsm 1 http://{ADDRESS}/")
+            time.sleep(0.5)
+    check(leader.run(show) == before, "the service was interrupted")
+
+
 def tied_units(pair: Pair) -> None:
     """a unit of actord-role@ moves the role when it exits or keeps crashing, but not when it is stopped by hand"""
     unit = manual.block("service-unit") + "[Service]\nExecStart=/bin/sleep 600\nRestart=on-failure\nRestartSec=3"
@@ -168,5 +210,6 @@ STEPS: tuple[Callable[[Pair], None], ...] = (
     reload_adds_address,
     actord_is_replaced,
     reboots,
+    standby_is_tested,
     tied_units,
 )

@@ -4,6 +4,7 @@
 #include "handlers.h"
 #include "rest.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
@@ -54,7 +55,21 @@ int cmd_handover_steady(const struct agent *agent, const struct args *args)
     double gap_s = number_of(json_object_get(group, "parameters"), "gap");
     double timeout_s = args->timeout_s > 0 ? args->timeout_s : MAX(TIMEOUT_S, TIMEOUT_GAPS * gap_s);
     double deadline = number_of(group, "mono") + timeout_s;
+    char tested[65] = "";
     while (group != NULL && !has_moved(group, target) && number_of(group, "mono") < deadline) {
+        const char *testing = text_of(json_object_get(group, "service"), "testing");
+        const char *unready =
+            text_of(json_object_get(json_object_get(group, "standbys"), tested), "unready");
+        if (testing[0] != '\0') { // the default timeout begins after the successor's test
+            snprintf(tested, sizeof tested, "%s", testing);
+            deadline = args->timeout_s > 0 ? deadline : number_of(group, "mono") + timeout_s;
+        } else if (unready[0] != '\0') {
+            status =
+                fail(STATUS_REFUSED, "%s cannot take the steady role, because it is not ready: %s",
+                     tested, unready);
+            json_decref(group);
+            return status;
+        }
         json_decref(group);
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
         group = rest_call(agent, "GET", path, NULL, &status);

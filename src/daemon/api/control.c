@@ -56,6 +56,9 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
     } else if (drained && serves_bloc(group)) {
         response_error(response, CONFLICT, "cannot drain: this group serves the --bloc listener");
     } else {
+        if (json_is_true(body) && agent_group_participation(group) == PARTICIPATION_DISABLED) {
+            runners_retest(group, true); // maintenance may have broken the service
+        }
         agent_group_set_disabled(group, DISABLED_BY_OPERATOR, !json_is_true(body));
         runners_reconsider(group);
         if (!group->agent->set_drained(group, drained)) {
@@ -136,7 +139,7 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
         }
         return;
     }
-    int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
+    int error = runners_move(group, node);
     if (error == ACTOR_ESTATE) {
         response_error(response, CONFLICT,
                        "this node is not the steady leader: send the request to the steady "

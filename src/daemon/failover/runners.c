@@ -27,10 +27,19 @@ static const char message_prefix[] = "runners:";
 // Each of these is followed by the sender's number of failing optional checks.
 static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 
+// A planned move waits this long for the successor's test: an OCF action may take 60 s.
+#define TEST_WAIT_NS (70 * NS_PER_S)
+
 struct group_runners {
     struct placer placer;
     struct service_state service;
     char obstacle[CONDITION_TEXT_MAX + 1];
+    int stale_tests; // this host is not ready while its condition has this value of `tests`
+    struct planned_move {
+        char node[65];
+        int tests; // of its condition, when it was asked to test itself
+        int64_t until_ns;
+    } move;
 };
 
 struct runners {
@@ -133,6 +142,13 @@ static struct condition condition_of(const struct agent_group *group)
     if (placement->self.runners > 0 && check != NULL && !check->is_optional) {
         condition.check = group->failing_check;
     }
+    if (condition.tests != 0 && condition.tests == state->stale_tests && !group->is_steady) {
+        snprintf(condition.unready, sizeof condition.unready, "it is being tested");
+    }
+    // A node that is configured as disabled, and has no service, only listens.
+    condition.is_disabled =
+        (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 &&
+        (!group->settings->is_disabled || context.is_declared || context.runners > 0);
     snprintf(condition.obstacle, sizeof condition.obstacle, "%s", cause != NULL ? cause : "");
     return condition;
 }
@@ -209,12 +225,15 @@ static void hand_over(struct agent_group *group, const struct placer_effects *ef
 {
     const char *node = effects->successor;
     bool is_named = node[0] != '\0';
-    bool is_accepted = actor_hand_over_steady(group->actor, is_named ? node : NULL) == ACTOR_OK;
     char choice[160] = "";
     if (effects->second != NULL) {
         snprintf(choice, sizeof choice, " (%s %s)", effects->second,
                  criterion_text(effects->criterion));
     }
+    bool is_planned = is_named && placer_of(group)->motive == MOTIVE_OPTIONAL_CHECKS;
+    bool is_accepted =
+        (is_planned ? runners_move(group, node)
+                    : actor_hand_over_steady(group->actor, is_named ? node : NULL)) == ACTOR_OK;
     if (is_accepted && is_named) {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s%s",
                    group->settings->name, effects->cause, node, choice);
@@ -341,13 +360,64 @@ enum hindrance runners_withheld_preemption(const struct agent_group *group)
     return placement_withheld_preemption(&placer_of(group)->placement, clock_boottime_ns());
 }
 
-bool runners_hand_over(const struct agent_group *group)
+void runners_retest(struct agent_group *group, bool is_stale)
+{
+    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
+        if (state_of(group) != NULL && strcmp(item->name, "serve") == 0) {
+            runners_send(item, json_pack("{s:s, s:s}", "event", "test", "group", item->group));
+            if (is_stale) {
+                state_of(group)->stale_tests = state_of(group)->service.reported.tests;
+            }
+        }
+    }
+}
+
+int runners_move(struct agent_group *group, const char *node)
+{
+    const struct host_record *host =
+        group->is_steady ? placement_find(&placer_of(group)->placement, node) : NULL;
+    if (host == NULL || host->condition.tests == 0) {
+        return actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
+    }
+    struct planned_move *move = &state_of(group)->move;
+    *move = (struct planned_move){.tests = host->condition.tests,
+                                  .until_ns = clock_boottime_ns() + TEST_WAIT_NS};
+    snprintf(move->node, sizeof move->node, "%s", node);
+    runners_ask(group, move->node);
+    return ACTOR_OK;
+}
+
+const char *runners_tested_successor(const struct agent_group *group)
+{
+    const struct planned_move *move = &state_of(group)->move;
+    return clock_boottime_ns() < move->until_ns ? move->node : NULL;
+}
+
+// Completes or drops a planned move once the successor has announced the result of its test.
+static void continue_move(struct agent_group *group)
+{
+    const char *node = state_of(group) != NULL ? runners_tested_successor(group) : NULL;
+    const struct host_record *host =
+        node != NULL ? placement_find(&placer_of(group)->placement, node) : NULL;
+    if (node == NULL || (host != NULL && host->condition.tests == state_of(group)->move.tests)) {
+        return;
+    }
+    state_of(group)->move.until_ns = 0;
+    if (runners_refusal(group, node) != HINDRANCE_NONE ||
+        actor_hand_over_steady(group->actor, node) != ACTOR_OK) {
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: the steady role stays, because %s is not ready; see actorctl status",
+                   group->settings->name, node);
+    }
+}
+
+bool runners_hand_over(struct agent_group *group)
 {
     const char *node = NULL;
     uint64_t tried = 0;
     while ((node = placement_next_substitute(&placer_of(group)->placement, &tried,
                                              clock_boottime_ns())) != NULL &&
-           actor_hand_over_steady(group->actor, node) != ACTOR_OK) {
+           runners_move(group, node) != ACTOR_OK) {
     }
     return node != NULL;
 }
@@ -388,6 +458,9 @@ bool runners_set_resources(struct agent_group *group, const json_t *report)
     bool has_key = raw_values_text(group->agent->settings->raw_values, "key-file") != NULL;
     bool is_valid =
         service_state_report(&state_of(group)->service, report, has_key, clock_boottime_ns());
+    if (state_of(group)->service.reported.tests != state_of(group)->stale_tests) {
+        state_of(group)->stale_tests = 0;
+    }
     runners_reconsider(group);
     return is_valid;
 }
@@ -493,6 +566,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     (void)self;
     (void)json;
     probe(group, false, 0);
+    if (event->type == ACTOR_EVENT_UNSTEADY && state_of(group) != NULL) {
+        state_of(group)->move.until_ns = 0;
+    }
     notify(group, (struct placer_input){input_type_of(event->type), .node = event->member,
                                         .epoch = event->epoch, .until_ns = event->until_ns});
 }
@@ -582,6 +658,11 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     json_decref(json);
     receive(group,
             (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
+    continue_move(group);
+    if (status.asks && (status.asked[0] == '\0' ||
+                        strcmp(status.asked, actor_link_name(group->agent->link)) == 0)) {
+        runners_retest(group, false);
+    }
 }
 
 // Sends each runner a `stopping` event with the deadline for stopping its command.

@@ -71,8 +71,19 @@ enum hindrance runners_refusal(const struct agent_group *group, const char *node
 // Returns why this node would not preempt a leader, or HINDRANCE_NONE.
 enum hindrance runners_withheld_preemption(const struct agent_group *group);
 
+// Has `actorctl serve` test this host and read the compared files now. With `is_stale`, the host is
+// not ready until then, so that it does not preempt.
+void runners_retest(struct agent_group *group, bool is_stale);
+
+// Hands the steady role to `node`, or with "" to any candidate. A host that can test its readiness
+// does that first, and the role stays if it fails. Returns the result of actor_hand_over_steady().
+int runners_move(struct agent_group *group, const char *node);
+
+// Returns the host whose test a planned move is waiting for, or NULL.
+const char *runners_tested_successor(const struct agent_group *group);
+
 // Hands the steady role to the best member that can run everything that runs here. Returns false if
 // there is none.
-bool runners_hand_over(const struct agent_group *group);
+bool runners_hand_over(struct agent_group *group);
 
 #endif

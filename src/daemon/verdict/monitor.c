@@ -18,6 +18,7 @@
 #define DELAY_MIN_NS (5 * NS_PER_S)
 #define ASK_AFTER_NS (2 * NS_PER_S)
 #define ASK_EVERY_NS (30 * NS_PER_S)
+#define CONFIRM_AFTER_NS (27 * NS_PER_S) // shortly before a difference counts
 
 enum { SOON_MS = 100 }; // lets a burst of events share one assessment
 
@@ -29,7 +30,8 @@ struct watched {
     struct recollection past;
     char summary[SENTENCE_BYTES];
     bool has_asked_all, is_leaving;
-    int64_t ask_ns; // the earliest time of the next request for announcements
+    int64_t ask_ns;       // the earliest time of the next request for announcements
+    int64_t confirmed_ns; // when the files were last read because of a difference
 };
 
 struct monitor {
@@ -116,12 +118,12 @@ static json_t *service_json(const struct agent_group *group, const struct servic
     }
     const struct service_state *own = runners_service(group);
     const char *node = service->is_running ? service->leader->name : NULL;
-    return json_pack("{s:s?, s:b, s:o, s:o}", "node", node, "starting",
-                     node != NULL && service->leader->condition.is_starting, "runners",
-                     runners_names(node != NULL ? service->leader->names : ""), "resources",
-                     service_state_is_reported(own, clock_boottime_ns())
-                         ? json_incref(own->resources)
-                         : json_array());
+    return json_pack(
+        "{s:s?, s:s?, s:b, s:o, s:o}", "node", node, "testing", runners_tested_successor(group),
+        "starting", node != NULL && service->leader->condition.is_starting, "runners",
+        runners_names(node != NULL ? service->leader->names : ""), "resources",
+        service_state_is_reported(own, clock_boottime_ns()) ? json_incref(own->resources)
+                                                            : json_array());
 }
 
 void monitor_describe(const struct agent_group *group, json_t *state)
@@ -204,6 +206,17 @@ static void ask_for_runners(struct agent_group *group, const struct facts *facts
     }
 }
 
+// The same edit may be on this host already, unread.
+static void confirm_difference(struct agent_group *group, int64_t now_ns)
+{
+    struct watched *watched = watched_of(group);
+    int64_t since_ns = watched->verdict.states[CAUSE_HOSTS_DIFFER].since_ns;
+    if (since_ns > watched->confirmed_ns && now_ns - since_ns >= CONFIRM_AFTER_NS) {
+        watched->confirmed_ns = now_ns;
+        runners_retest(group, false);
+    }
+}
+
 static struct verdict_timing timing_of(const struct agent_group *group)
 {
     const struct group_state *state = &group->state;
@@ -228,6 +241,7 @@ static void assess(struct monitor *monitor, struct agent_group *group)
     watched->past.has_service = verdict_service(facts).runners > 0;
     const struct verdict_changes changes = verdict_update(&watched->verdict, &causes, &timing);
     ask_for_runners(group, facts, timing.now_ns);
+    confirm_difference(group, timing.now_ns);
     log_changes(group, &changes);
     if (changes.is_any) {
         publish(group);
