@@ -121,7 +121,8 @@ def crash_once(episode: Episode, member: Member) -> None:
 
 
 def block(direction: str) -> Callable[[Episode, Member], object]:
-    rules = f"table inet way {{ chain one {{ type filter hook {direction} priority 0; meta l4proto {{ udp, tcp }} drop; }}; }}\n"
+    chain = f"type filter hook {direction} priority 0; meta l4proto {{ udp, tcp }} drop;"
+    rules = f"table inet way {{ chain one {{ {chain} }}; }}\n"
     return lambda _, member: member.host.run("nft", "-f", "-", given=rules)
 
 

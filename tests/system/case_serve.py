@@ -299,9 +299,9 @@ def serve_names_slow_transitions(world: World) -> None:
     stop.touch()
     start.touch()
     ctl(pair.agents[pair.first], "handover", "--steady", "--timeout", "1", pair.second)
-    for file, words in ((stop, f"{pair.first}, where ocf route is stop"), (start, f"{pair.second}, where ocf disk is start")):
+    for file, host, words in ((stop, pair.first, "route is stopping"), (start, pair.second, "disk is starting")):
         for name in "ab":
-            pair.await_cause(name, "service-down", rf"{words}\w+ \(\d+ s so far\)")
+            pair.await_cause(name, "service-down", rf"on {host}, where ocf {words} \(\d+ s so far\)")
         file.unlink()
     pair.await_ok()
 
@@ -329,7 +329,7 @@ def serve_tests_the_standby(world: World) -> None:
         (world.dir / harmless).touch()
     for defect, words in (("disk.lacks", "ocf disk fails"), ("slow", "timed out"), ("broken", "number 1 fails")):
         ctl(standby, "reload")
-        world.wait("a ready standby", 10, lambda: "unready" not in ask(leader, "-g", "g", "status")["standbys"][pair.second])
+        world.wait("a ready standby", 10, lambda: "unready" not in ctl(leader, "--json", "status").stdout)
         pair.await_ok()
         (file := world.dir / f"{pair.second}.{defect}").touch()
         for attempt in ("tests it", "knows the result"):

@@ -135,7 +135,7 @@ def reboots(pair: Pair) -> None:
 
 
 def standby_is_tested(pair: Pair) -> None:
-    """`ready` reports a broken nginx.conf on the standby, `compare` a changed one, and rolling changes interrupt nothing"""
+    """`ready` reports a standby's broken nginx.conf and `compare` a changed one; rolling changes interrupt nothing"""
     conf, key = "/etc/nginx/nginx.conf", pair.guests[0].run("actorctl keygen")
     for guest in pair.guests:
         guest.write("/etc/actord/key", key)
@@ -166,7 +166,8 @@ def standby_is_tested(pair: Pair) -> None:
     leader.run(f"echo '# changed' >>{conf}; systemctl reload nginx")
     await_verdict("1 standby can take over", 45)
 
-    change = f"""echo '# again' >>{conf}; sed -i 's|"-t"|&, "-q"|; s|"/etc/nginx"|&, "/var/www"|' {CONFIG}; actorctl reload"""
+    change = f"echo '# again' >>{conf}\n"
+    change += f"""sed -i 's|"-t"|&, "-q"|; s|"/etc/nginx"|&, "/var/www"|' {CONFIG}; actorctl reload"""
     for guest, seconds in ((standby, 15), (leader, 40)):
         guest.run(change)
         end = now() + seconds
