@@ -347,6 +347,27 @@ def serve_tests_the_standby(world: World) -> None:
     pair.await_ok()
 
 
+@case(seconds=45, timing=STEADY)
+def serve_says_what_it_withholds(world: World) -> None:
+    """A preferred host on which the start has failed says that it does not preempt. Disabled, it is never silent."""
+    pair = Pair(world, ocf("disk"))
+    standby = pair.agents[pair.second]
+    pair.await_log((pair.first, ["start:disk"], 0))
+    (world.dir / f"{pair.second}.disk.start").touch()
+    pair.head = "prefer = 90 preempt = true"
+    pair.write(pair.second, *pair.lines)
+    ctl(standby, "reload")
+    pair.await_cause(pair.second, "move-withheld", f"^{pair.second} does not preempt {pair.first}, because", 20)
+    pair.await_cause(pair.first, "no-standby", "has failed there")
+    ctl(standby, "disable")
+    pair.await_cause(pair.first, "no-standby", "it is disabled")
+    standby.kill()
+    left = world.await_event("leave", 15, node=pair.agents[pair.first], after=now() - 1)
+    wait_until(now() + 8)
+    verdict = verdict_of(pair.agents[pair.first])
+    check("it is disabled" in verdict["summary"] and "silent" not in str(verdict), f"after {left}: {verdict}")
+
+
 @case(seconds=50, timing=STEADY)
 def serve_compares_hosts(world: World) -> None:
     """Other addresses, arguments and files are named after 30 s; another order, spelling or device is no difference."""

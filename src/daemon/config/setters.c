@@ -111,6 +111,13 @@ const char *option_set_never(const struct option_value *value)
                                                                     : actor_config_why(config);
 }
 
+const char *option_set_preempt(const struct option_value *value)
+{
+    value->group->preempts = value->is_on;
+    actor_config_set_preempt(value->group->config, value->is_on);
+    return NULL;
+}
+
 const char *option_check_shards(const struct option_value *value)
 {
     struct shard_layout layout;

@@ -61,6 +61,7 @@ struct group_settings {
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     bool never_leads;                 // --never
     const char *shards;               // a count or names; NULL: none
+    bool preempts;
     int64_t preempt_delay_ns;
     struct hook *hooks;
     int hook_count;

@@ -71,14 +71,18 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_CHECK_FAILING] =
         {"check-failing", LEVEL_DEGRADED, false,
          "the log names the check; repair what it tests, or try it as the agent's user"},
-    [CAUSE_HOST_UNABLE] = {"host-unable", LEVEL_DEGRADED, false,
-                           "start the missing runner, or install the missing resource"},
+    [CAUSE_HOST_UNABLE] =
+        {"host-unable", LEVEL_DEGRADED, false,
+         "start the missing runner, or repair the service; its log has the cause"},
     [CAUSE_NO_STANDBY] = {"no-standby", LEVEL_DEGRADED, false,
                           "repair the standby or start one, and compare its group, prefix and "
                           "transport; after removing a host for good, run `actorctl reload`"},
     [CAUSE_HOSTS_DIFFER] = {"hosts-differ", LEVEL_DEGRADED, false,
                             "make the hosts equal and run `actorctl reload`, or set "
                             "`compare-hosts = false` if they differ on purpose"},
+    [CAUSE_MOVE_WITHHELD] = {"move-withheld", LEVEL_DEGRADED, false,
+                             "repair that host and run `actorctl reload` there, or move the "
+                             "service with `actorctl handover --steady`"},
     [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
                               "bring the missing voters back, or add voters until there are three"},
     [CAUSE_VOTING_REDUCED] = {"voting-reduced", LEVEL_DEGRADED, false,

@@ -191,6 +191,9 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
         facts->failing_check = group->failing_check;
         facts->is_check_optional = check->is_optional;
     }
+    facts->preempts_below = settings->preempts ? actor_config_prefer(settings->config) : 0;
+    facts->withheld = runners_withheld_preemption(group);
+    facts->is_preemption_delayed = settings->preempt_delay_ns > 0;
     // A leader that is stopping its service still holds the lease.
     facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
     facts->has_turn_holder = agent_group_has_turn(group) ||

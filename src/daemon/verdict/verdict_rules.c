@@ -72,7 +72,9 @@ void verdict_explain(const struct host_record *host, enum hindrance hindrance,
         [HINDRANCE_ABSENT] = absences[host->presence],
     };
     const char *missing = leader != NULL ? host_missing_runner(host, leader) : NULL;
-    if (hindrance == HINDRANCE_CHECK) {
+    if (hindrance >= HINDRANCE_UNHEARD && host->condition.is_disabled) {
+        sentence_add(reason, "", "it is disabled"); // and may therefore be silent
+    } else if (hindrance == HINDRANCE_CHECK) {
         sentence_add(reason, "", "health check number %d fails", host->condition.check);
     } else if (hindrance == HINDRANCE_RUNNERS && missing != NULL) {
         sentence_add(reason, "", "the runner `%.*s` is missing", (int)strcspn(missing, "\n"),
@@ -91,10 +93,16 @@ bool verdict_is_able(const struct service_facts *service, const struct host_reco
     return hindrance < (service->runners > 0 ? HINDRANCE_FAILED_START : HINDRANCE_UNHEARD);
 }
 
-// Release 0.4.0 announces only `is_starting`.
-static bool is_in_transition(const struct host_record *leader)
+// Returns what the leader's service is waiting for, or NULL. Release 0.4.0 names no resource.
+static const char *transition_of(const struct host_record *leader)
 {
-    return leader->condition.pending[0] != '\0' || leader->condition.is_starting;
+    if (leader->condition.pending[0] != '\0') {
+        return leader->condition.pending;
+    }
+    if ((leader->troubles & TROUBLE_UNRESPONSIVE) != 0) {
+        return "a runner does not respond";
+    }
+    return leader->condition.is_starting ? "a resource does not run" : NULL;
 }
 
 static void assess_service(const struct facts *facts, const struct service_facts *service,
@@ -117,11 +125,10 @@ static void assess_service(const struct facts *facts, const struct service_facts
         causes_add(causes, CAUSE_SERVICE_DOWN,
                    "the service keeps failing, and no host is known to do better");
     }
-    causes->is_in_transition = is_in_transition(leader);
+    causes->is_in_transition = transition_of(leader) != NULL;
     if (causes->is_in_transition) {
         causes_add(causes, CAUSE_SERVICE_DOWN, "the service is not up on %s, where %s",
-                   leader->name,
-                   condition->pending[0] != '\0' ? condition->pending : "a resource does not run");
+                   leader->name, transition_of(leader));
     } else if (!service->is_running && !condition->is_failing) {
         verdict_is_able(service, leader, reason);
         causes_add(causes, CAUSE_SERVICE_DOWN, "%sthe service runs nowhere; on the leader %s, %s",
@@ -210,6 +217,49 @@ static void assess_standbys(const struct facts *facts, const struct service_fact
     }
 }
 
+// --- Moves that are held back --------------------------------------------------------------------
+
+// The leader's priority is known from its announcement.
+static bool would_preempt(const struct facts *facts, const struct service_facts *service)
+{
+    const struct host_record *leader = service->leader;
+    return leader != NULL && leader != facts->hosts && leader->has_announced &&
+           facts->preempts_below > leader->prefer && !facts->hosts[0].is_unready;
+}
+
+// Lists the standbys that would serve in an emergency, but get no voluntary move.
+static void list_avoided(const struct facts *facts, const struct service_facts *service,
+                         char list[SENTENCE_BYTES])
+{
+    FOR_HOSTS(host, facts)
+    {
+        char reason[SENTENCE_BYTES] = "";
+        enum hindrance hindrance = host_hindrance(host, service->runners, service->now_ns);
+        if (host != service->leader && hindrance != HINDRANCE_NONE &&
+            hindrance < HINDRANCE_UNHEARD) {
+            verdict_explain(host, hindrance, service->leader, reason);
+            sentence_add(list, ", ", "%s (%s)", host->name, reason);
+        }
+    }
+}
+
+static void assess_moves(const struct facts *facts, const struct service_facts *service,
+                         struct causes *causes)
+{
+    char text[SENTENCE_BYTES] = "";
+    if (would_preempt(facts, service) && facts->withheld != HINDRANCE_NONE) {
+        verdict_explain(facts->hosts, facts->withheld, service->leader, text);
+        causes_add(causes, CAUSE_MOVE_WITHHELD, "%s does not preempt %s, because %s",
+                   facts->hosts[0].name, service->leader->name, text);
+    } else if (service->leader == facts->hosts && facts->is_check_optional) {
+        list_avoided(facts, service, text);
+        if (text[0] != '\0') {
+            causes_add(causes, CAUSE_MOVE_WITHHELD,
+                       "despite the optional check, the service does not move to %s", text);
+        }
+    }
+}
+
 // --- Differences ---------------------------------------------------------------------------------
 
 bool verdict_is_compared(const struct facts *facts, const struct host_record *host)
@@ -267,7 +317,7 @@ static void assess_hosts(const struct facts *facts, struct causes *causes)
             causes_add(causes, CAUSE_SERVICE_STUCK, "%s cannot be stopped on %s",
                        host->condition.stuck, host->name);
         }
-        if (host->presence == HOST_SILENT) {
+        if (host->presence == HOST_SILENT && !host->condition.is_disabled) {
             causes_add(causes, CAUSE_MEMBER_SILENT, "the member %s is silent", host->name);
         } else if (host->presence == HOST_ONE_WAY) {
             causes_add(causes, CAUSE_ONE_WAY, "the member %s does not receive this node's messages",
@@ -338,6 +388,7 @@ void verdict_assess(const struct facts *facts, struct causes *causes)
     assess_service(facts, &service, causes);
     assess_shards(facts, causes);
     assess_standbys(facts, &service, causes);
+    assess_moves(facts, &service, causes);
     assess_differences(facts, causes);
     assess_voters(facts, causes);
 }
@@ -354,7 +405,7 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
                          : "no steady leader is known at the moment");
         return;
     }
-    bool is_up = service.is_running && !is_in_transition(service.leader);
+    bool is_up = service.is_running && transition_of(service.leader) == NULL;
     int able = list_obstacles(facts, &service, list);
     sentence_add(sentence, "", "%s %s",
                  service.runners == 0 ? "the steady leader is"
@@ -368,6 +419,14 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
                      able > 1 ? "standbys" : "standby");
     } else if (facts->host_count == 1) {
         sentence_add(sentence, "; ", "it is the only member");
+    }
+    list[0] = '\0';
+    list_avoided(facts, &service, list);
+    if (list[0] != '\0') {
+        sentence_add(sentence, "; ", "no voluntary move goes to %s", list);
+    }
+    if (would_preempt(facts, &service) && facts->is_preemption_delayed) {
+        sentence_add(sentence, "; ", "%s waits for its preempt-delay", facts->hosts[0].name);
     }
     FOR_HOSTS(host, facts)
     {

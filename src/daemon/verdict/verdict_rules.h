@@ -24,6 +24,9 @@ struct facts {
     bool is_disabled;    // by `actorctl disable`
     int failing_check;   // the number of one of this node's health checks; 0: all pass
     bool is_check_optional;
+    int preempts_below;         // with `preempt`, this node's priority; otherwise 0
+    enum hindrance withheld;    // why it would not preempt now
+    bool is_preemption_delayed; // it has a `preempt-delay`
     bool has_local_broker, has_remote_members;
     char vacant_shard[65];        // the first shard without an owner; "": none
     char failing_shard[65];       // a shard whose command keeps failing here; "": none
