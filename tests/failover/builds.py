@@ -34,6 +34,7 @@ class Mutant:
     path: str
     script: str
     cells: str
+    is_slow: bool = False  # only the long tier runs it
 
 
 MUTANTS = (
@@ -50,6 +51,22 @@ MUTANTS = (
         "src/ctl/run/deadline.c",
         r"s/until_ns - kill_margin_ns/until_ns + 100 * kill_margin_ns/",
         r"^(udp|mqtt)/3/frozen$",
+    ),
+    Mutant(
+        "prediction-false-promise",
+        "actord",
+        "src/daemon/failover/service_state.c",
+        r'/read_text(report, "unready"/d',
+        r"/unready$",
+        is_slow=True,
+    ),
+    Mutant(
+        "prediction-false-alarm",
+        "actord",
+        "src/daemon/failover/service_state.c",
+        r"s/state->is_up &= is_running;/state->is_up = false;/",
+        r"/sound$",
+        is_slow=True,
     ),
 )
 

@@ -225,7 +225,8 @@ def play(fleet: Fleet, seed: int, names: tuple[str, ...] | None = None) -> Outco
     story = f"seed {FIRST_SEED + seed}, defects {' '.join(names) or 'none'}, fault {fault}"
     try:
         fleet.start()
-        fleet.expect("verdicts that are ok", FORMING, lambda: are_ok(episode.verdicts()), poll=1.0)
+        if not fleet.wait(FORMING, lambda: are_ok(episode.verdicts()), poll=1.0):
+            raise Failure(f"a false alarm from the start: {list(episode.verdicts().values())}")
         leader = fleet.leader()
         for defect in defects:
             defect.plant(episode, chance.choice([member for member in fleet.members if member is not leader]))

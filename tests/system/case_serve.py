@@ -26,8 +26,8 @@ AGENT = (
     NOTE
     + """state=$DIR/$HOST.$OCF_RESOURCE_INSTANCE
 [ "$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE $OCF_RA_VERSION_MAJOR" = "test:Agent 1" ] || exit 6
-[ ! -e "$state.$1" ] || exit 1
 [ ! -e "$state.lacks" ] || [ "$1" = monitor ] || exit 5
+[ ! -e "$state.$1" ] || exit 1
 while [ -e "$state.$1.hangs" ]; do sleep 0.2; done
 case $1 in
 start) touch "$state"; note "start:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
@@ -343,8 +343,10 @@ def serve_tests_the_standby(world: World) -> None:
     ctl(leader, "disable")
     pair.await_log((pair.first, STOPS[1:], 2), (pair.second, STARTS[:2], 2))
     (world.dir / f"{pair.first}.broken").unlink()
+    pair.await_cause(pair.second, "no-standby", "it is disabled")
     ctl(leader, "enable")
     pair.await_ok()
+    check(not pair.log.read_text(), f"the leader's own `ready` has stopped it: {pair.log.read_text()}")
 
 
 @case(seconds=45, timing=STEADY)
@@ -356,6 +358,7 @@ def serve_says_what_it_withholds(world: World) -> None:
     (world.dir / f"{pair.second}.disk.start").touch()
     pair.head = "prefer = 90 preempt = true"
     pair.write(pair.second, *pair.lines)
+    standby.left_at.append(now())
     ctl(standby, "reload")
     pair.await_cause(pair.second, "move-withheld", f"^{pair.second} does not preempt {pair.first}, because", 20)
     pair.await_cause(pair.first, "no-standby", "has failed there")

@@ -60,8 +60,8 @@ struct group_settings {
     enum participation participation; // the state set by actorctl, kept across reloads
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     bool never_leads;                 // --never
-    const char *shards;               // a count or names; NULL: none
     bool preempts;
+    const char *shards; // a count or names; NULL: none
     int64_t preempt_delay_ns;
     struct hook *hooks;
     int hook_count;

@@ -233,10 +233,10 @@ static void list_avoided(const struct facts *facts, const struct service_facts *
 {
     FOR_HOSTS(host, facts)
     {
-        char reason[SENTENCE_BYTES] = "";
         enum hindrance hindrance = host_hindrance(host, service->runners, service->now_ns);
         if (host != service->leader && hindrance != HINDRANCE_NONE &&
             hindrance < HINDRANCE_UNHEARD) {
+            char reason[SENTENCE_BYTES] = "";
             verdict_explain(host, hindrance, service->leader, reason);
             sentence_add(list, ", ", "%s (%s)", host->name, reason);
         }
