@@ -64,9 +64,11 @@ def requests(release: Release, socket: pathlib.Path) -> Iterator[tuple[str, list
 
 
 def expected_fields(release: Release, source: str) -> dict[str, list[str]]:
-    """The fields that each event of a source has in any group. streams.txt overrides events.txt."""
+    """The fields that each event of a source has in any group. streams.txt overrides events.txt. From 0.4.0
+    on it has every observed event, and events.txt also has optional fields, so only streams.txt counts."""
     printed = {name: [key.split(":")[0] for key in keys if not key.startswith("term:")]
-               for name, *keys in map(str.split, release.rows("events.txt"))}
+               for name, *keys in map(str.split, release.rows("events.txt"))
+               if release.version in ("0.2.0", "0.3.0")}
     return printed | {name: keys for stream, name, *keys in map(str.split, release.rows("streams.txt"))
                       if stream == source}
 
