@@ -24,23 +24,23 @@ enum trouble {
 };
 
 struct host_record {
-    char name[65];
-    // From its announcements and responses:
-    bool has_announced;
-    bool is_settled;              // `runners` has not grown within RUNNER_START_NS
-    int runners;                  // those that are able to run their command; see host_runners()
-    char names[HOST_NAMES_BYTES]; // of the runners; a newline ends each
-    struct condition condition;
-    int troubles; // a bit mask of enum trouble
-    int prefer;
-    int fewer_failures;     // fewer optional checks fail there than here, by its last response
+    // Derived from its announcements and responses:
     int64_t backoff_end_ns; // a command has failed there, and others are preferred until then
     int64_t expires_ns;     // when its announcement expires; 0: never
     int64_t known_ns;       // since when it has had a runner
     int64_t raised_ns;      // when `runners` last grew
     int64_t new_until_ns;   // it has just connected, and may be unable to lead until then
     int64_t retry_ns;       // the earliest time to offer it the role again
-    bool is_off_transport;  // it has left the transport, which a strict group does not need
+    struct condition condition;
+    int runners;  // those that are able to run their command; see host_runners()
+    int troubles; // a bit mask of enum trouble
+    int prefer;
+    int fewer_failures; // fewer optional checks fail there than here, by its last response
+    char name[65];
+    char names[HOST_NAMES_BYTES]; // of the runners; a newline ends each
+    bool has_announced;
+    bool is_settled;       // `runners` has not grown within RUNNER_START_NS
+    bool is_off_transport; // it has left the transport, which a strict group does not need
     // From the membership. The verdict sets these in its copy; for the placer, the library applies
     // them, by refusing the hand-over.
     enum host_presence presence;

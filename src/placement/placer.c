@@ -338,7 +338,9 @@ static void await_hand_over(struct placer *placer, const struct group_view *grou
 {
     struct host_record *member = placement_find(&placer->placement, node);
     placer->move_ns = group->now_ns + confirmation_ns(placer, group);
-    placer->pending_ns = group->now_ns + PENDING_GAPS * group->gap_ns;
+    // Only a missing runner and a backoff are causes that end and withdraw the request.
+    bool may_withdraw = placer->motive == MOTIVE_RUNNERS || placer->motive == MOTIVE_BACKOFF;
+    placer->pending_ns = may_withdraw ? group->now_ns + PENDING_GAPS * group->gap_ns : 0;
     if (member != NULL) {
         member->retry_ns = placer->placement.is_departing
                                ? placer->move_ns
@@ -346,7 +348,7 @@ static void await_hand_over(struct placer *placer, const struct group_view *grou
     }
     if (placer->motive == MOTIVE_OPTIONAL_CHECKS) {
         placer->query_ns = group->now_ns + QUIET_NS;
-        placer->pause_ns = placer->pending_ns = 0;
+        placer->pause_ns = 0;
     }
 }
 

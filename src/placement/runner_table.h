@@ -101,8 +101,9 @@ void runner_table_follow_role(struct runner_table *table, const struct group_vie
                               int64_t until_ns);
 
 // Records whether a connected runner has events that it has not read. Call before sending it an
-// event of the group, and before each review while its `unread_ns` is set. `is_inert` matters only
-// if it has stalled. `retained_ns` is the end of a retained lease that is about to be sent, or 0.
+// event of the group, and before each review. Just after an event every runner has something to
+// read, so call then only if `unread_ns` is set. `is_inert` matters only if it has stalled.
+// `retained_ns` is the end of a retained lease that is about to be sent, or 0.
 void runner_table_probe(struct runner_entry *runner, const struct group_view *group,
                         bool has_unread, bool is_inert, int64_t retained_ns);
 

@@ -288,12 +288,11 @@ static bool is_inert(const struct agent_group *group, const struct runner_entry 
     return runner->is_confined && frozen_is_tree(stream_reader(runner->connection));
 }
 
-// See runner_table_probe(). Just after an event every runner has something to read, so a review
-// does not begin a suspicion.
-static void probe(const struct agent_group *group, bool is_review, int64_t retained_ns)
+// See runner_table_probe().
+static void probe(const struct agent_group *group, bool follows_event, int64_t retained_ns)
 {
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        if (state_of(group) == NULL || (is_review && item->unread_ns == 0)) {
+        if (state_of(group) == NULL || (follows_event && item->unread_ns == 0)) {
             continue;
         }
         const struct group_view view = {.now_ns = clock_boottime_ns(),
@@ -314,7 +313,7 @@ static void review(uv_timer_t *timer)
     int64_t next_ns = PLACEMENT_NEVER;
     for (struct agent_group *group = agent_next_group(runners->agent, NULL); group != NULL;
          group = agent_next_group(runners->agent, group)) {
-        probe(group, true, 0);
+        probe(group, placer_of(group)->review_ns == 0, 0);
         step(group, (struct placer_input){PLACER_REVIEW,
                                           .members = actor_members(group->actor, NULL, NULL)});
         next_ns = MIN(next_ns, placer_of(group)->review_ns);
