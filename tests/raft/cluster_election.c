@@ -273,11 +273,10 @@ static bool hand_over(struct job_election *base, int host, int successor)
     return is_accepted;
 }
 
-static void announce(struct job_election *base, int host, const struct announcement *announcement)
+static void tell(struct job_election *base, int host, const struct placer_input *message)
 {
     const struct cluster_election *self = state_of(base);
-    const struct agent_event event = {.input = {PLACER_ANNOUNCEMENT, .announcement = *announcement},
-                                      .peer = host};
+    const struct agent_event event = {.input = *message, .peer = host};
     for (uint32_t peer = 0; peer < cluster_size(self->cluster); peer++) {
         if ((int)peer != host && is_reachable(self, (uint32_t)host) && is_reachable(self, peer)) {
             fleet_post(base->fleet, (int)peer, event);
@@ -322,7 +321,7 @@ struct job_election *cluster_election_new(const struct cluster_config *config, i
     struct cluster_election *self = xcalloc(1, sizeof *self + config->nodes * sizeof(struct voter));
     self->base = (struct job_election){.request = request,
                                        .hand_over = hand_over,
-                                       .announce = announce,
+                                       .tell = tell,
                                        .next_ns = next_ns,
                                        .run = run,
                                        .free = free_election,

@@ -2,7 +2,8 @@
 // Runs a job in random fleets under random faults, and lets the job's referee judge it.
 //
 //   job_swarm [--runs WORLDS] [--first SEED] [--only KIND]
-//       runs WORLDS (500) worlds of each kind, from SEED (1) on, and lists those with a violation
+//       runs WORLDS (500) worlds of each kind, from SEED (1) on, and lists those with a violation;
+//       without --only, the four kinds of prediction share that number
 //   job_swarm -t KIND SEED
 //       prints the trace of one world
 //   job_swarm -i VIOLATION KIND WORLDS
@@ -14,12 +15,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { WORLDS = 500 };
 
 static const struct kind {
     const char *name;
-    bool has_acks, has_presence, is_strict, is_declared;
+    bool has_acks, has_presence, is_strict, is_declared, is_predicted;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
@@ -28,6 +30,14 @@ static const struct kind {
     {.name = "strict", .is_strict = true},
     {.name = "service-udp", .is_declared = true},
     {.name = "service-broker", .has_acks = true, .has_presence = true, .is_declared = true},
+    {.name = "predict-udp", .is_predicted = true},
+    {.name = "predict-strict", .is_strict = true, .is_predicted = true},
+    {.name = "predict-service-udp", .is_declared = true, .is_predicted = true},
+    {.name = "predict-service-broker",
+     .has_acks = true,
+     .has_presence = true,
+     .is_declared = true,
+     .is_predicted = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
@@ -70,12 +80,16 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
     }
     plan.latency = (struct latency){.min_ns = NS_PER_MS / 10, .max_ns = plan.params.gap_ns / 50};
     plan.has_preemption = !kind->is_strict && prng_below(&prng, 5) == 0;
+    plan.has_companion = prng_below(&prng, 3) == 0;
+    if (kind->is_strict && kind->is_predicted) {
+        plan.hosts = MAX(plan.hosts, 3); // the verdict of two voters is never ok
+    }
     plan.strict = kind->is_strict ? draw_strict(&plan, &prng) : NULL;
     if (trace != NULL) {
         fprintf(trace, "%d hosts, gap %g s%s\n", plan.hosts, (double)plan.params.gap_ns / 1e9,
                 plan.has_preemption ? ", a preempts" : "");
     }
-    return episode_run(&plan, prng_bits(&prng));
+    return (kind->is_predicted ? episode_predict : episode_run)(&plan, prng_bits(&prng));
 }
 
 // Returns whether there was a violation.
@@ -94,15 +108,16 @@ static bool print_violations(const struct kind *kind, uint64_t seed,
 
 static bool run_kind(const struct kind *kind, uint64_t first, uint64_t runs)
 {
-    uint64_t broken = 0, stops = 0;
+    uint64_t broken = 0, count = 0;
     for (uint64_t seed = first; seed < first + runs; seed++) {
         const struct job_verdict verdict = play(kind, seed, NULL);
         broken += print_violations(kind, seed, &verdict);
-        stops += (uint64_t)verdict.stops;
+        count += kind->is_predicted ? verdict.was_ok : (uint64_t)verdict.stops;
     }
-    printf("%s %" PRIu64 " %s worlds with a job from %" PRIu64 " on: %" PRIu64 " stops, %" PRIu64
+    printf("%s %" PRIu64 " %s worlds with a job from %" PRIu64 " on: %" PRIu64 " %s, %" PRIu64
            " worlds with a violation\n",
-           broken == 0 ? "ok" : "not ok", runs, kind->name, first, stops, broken);
+           broken == 0 ? "ok" : "not ok", runs, kind->name, first, count,
+           kind->is_predicted ? "promises" : "stops", broken);
     return broken == 0;
 }
 
@@ -153,8 +168,9 @@ int main(int argc, char **argv)
     bool ok = true;
     for (const struct kind *kind = kinds; kind < kinds + KINDS; kind++) {
         if (only == NULL || only == kind) {
+            uint64_t runs = campaign.runs > 0 ? campaign.runs : WORLDS;
             ok &= run_kind(kind, campaign.first > 0 ? campaign.first : 1,
-                           campaign.runs > 0 ? campaign.runs : WORLDS);
+                           kind->is_predicted && only == NULL ? (runs + 3) / 4 : runs);
         }
     }
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;

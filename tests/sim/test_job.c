@@ -20,6 +20,10 @@ enum { SEEDS = 40 };
 #define PROMPT_NS (2800 * MS) // the failover bounds of doc/failures.md
 #define SILENT_NS (5800 * MS)
 
+// A case may change these before it calls serve().
+static bool is_declared;
+static int64_t grace_ns;
+
 static struct prng prng;
 static struct fleet *fleet;
 static struct referee *referee;
@@ -56,9 +60,10 @@ static void serve(int seed, int hosts, bool has_broker)
     const struct episode_plan plan = {.hosts = hosts,
                                       .params = params_default,
                                       .latency = {.min_ns = MS, .max_ns = 20 * MS},
+                                      .is_declared = is_declared,
                                       .has_acks = has_broker,
                                       .has_presence = has_broker};
-    const struct job_rules rules = episode_rules(&plan, GRACE_NS);
+    const struct job_rules rules = episode_rules(&plan, grace_ns);
     prng.state = (uint64_t)seed + 1;
     struct world_config world = episode_world(&plan, &prng);
     world.skew_ppm = 0;
@@ -76,7 +81,10 @@ static void serve(int seed, int hosts, bool has_broker)
                                              .gap_ns = params_default.gap_ns,
                                              .cycle_ns = params_default.cycle_ns,
                                              .prefer = {90, 80, 70, 60},
-                                             .grace_ns = GRACE_NS,
+                                             .is_declared = is_declared,
+                                             .has_verdicts = is_declared,
+                                             .crash_ns = 3 * S,
+                                             .grace_ns = grace_ns,
                                              .stop_ns = seed % 4 < 2 ? 0 : draw_ns(5 * S),
                                              .restart_ns = S,
                                              .watch = job_referee_observe,
@@ -85,6 +93,12 @@ static void serve(int seed, int hosts, bool has_broker)
     pass(40 * S + draw_ns(20 * S));
     ck_assert_int_eq(fleet_job_host(fleet), 0);
     before = *verdict();
+}
+
+static void set_up(void)
+{
+    is_declared = false;
+    grace_ns = GRACE_NS;
 }
 
 static void tear_down(void)
@@ -332,6 +346,68 @@ START_TEST(runner_that_is_suspended_between_two_starts_is_given_up)
 }
 END_TEST
 
+START_TEST(frozen_runner_and_job_lose_the_role)
+{
+    serve(_i, 2, _i % 2);
+    fleet_inject(fleet, FAULT_FREEZE, 0, FOR_GOOD);
+    expect(0, 9 * S);
+    ck_assert_int_eq(fleet_job_host(fleet), 1);
+}
+END_TEST
+
+START_TEST(runner_that_freezes_while_its_job_stops_loses_its_grace_period)
+{
+    grace_ns = FOR_GOOD;
+    serve(4 * _i + 2, 2, _i % 2);
+    fleet_hand_over(fleet, 0, 1);
+    pass(100 * MS);
+    fleet_inject(fleet, FAULT_FREEZE, 0, FOR_GOOD);
+    pass(10 * S);
+    ck_assert_int_eq(fleet_job_host(fleet), 1);
+}
+END_TEST
+
+START_TEST(frozen_service_with_an_ocf_resource_keeps_the_role)
+{
+    is_declared = true;
+    serve(_i, 2, _i % 2);
+    fleet_inject(fleet, FAULT_FREEZE, 0, FOR_GOOD);
+    pass(60 * S);
+    ck_assert_int_eq(fleet_job_host(fleet), NO_HOST);
+    ck_assert(!fleet_says_ok(fleet, 0) && !fleet_says_ok(fleet, 1));
+}
+END_TEST
+
+// The deputy is elected, and passes the role on if it can.
+START_TEST(host_that_is_not_ready_is_the_last_choice)
+{
+    int hosts = 2 + _i / 2 % 2;
+    is_declared = true;
+    serve(4 * _i, hosts, _i % 2);
+    fleet_inject(fleet, FAULT_UNREADY, 1, FOR_GOOD);
+    pass(S);
+    fleet_hand_over(fleet, 0, 1);
+    expect(0, 0);
+    fleet_inject(fleet, FAULT_POWER, 0, FOR_GOOD);
+    pass(2 * SILENT_NS);
+    ck_assert_int_eq(fleet_job_host(fleet), hosts - 1);
+}
+END_TEST
+
+START_TEST(optional_check_tries_a_broken_host_once_until_serve_restarts)
+{
+    is_declared = true;
+    serve(_i, 2, _i % 2);
+    fleet_inject(fleet, FAULT_BROKEN, 1, 300 * S);
+    fleet_inject(fleet, FAULT_OPTIONAL, 0, FOR_GOOD);
+    pass(300 * S);
+    expect(2, S);
+    suffer(FAULT_STOP_RUNNER, 1, S);
+    pass(20 * S);
+    ck_assert_int_eq(fleet_job_host(fleet), 1);
+}
+END_TEST
+
 // Kills, restarts, hand-overs and maintenance follow each other faster than the group settles.
 START_TEST(job_never_overlaps_under_random_faults)
 {
@@ -374,13 +450,18 @@ int main(void)
         isolated_standby_yields_to_the_incumbent,
         isolated_leader_yields_to_the_successor_of_the_majority,
         runner_that_is_suspended_between_two_starts_is_given_up,
+        frozen_runner_and_job_lose_the_role,
+        runner_that_freezes_while_its_job_stops_loses_its_grace_period,
+        frozen_service_with_an_ocf_resource_keeps_the_role,
+        host_that_is_not_ready_is_the_last_choice,
+        optional_check_tries_a_broken_host_once_until_serve_restarts,
         job_never_overlaps_under_random_faults,
     };
     const char *wanted = getenv("SEEDS"); // more seeds for a campaign
     int seeds = wanted != NULL ? (int)strtol(wanted, NULL, 10) : SEEDS;
     Suite *suite = suite_create("job");
     TCase *faults = tcase_create("faults");
-    tcase_add_checked_fixture(faults, NULL, tear_down);
+    tcase_add_checked_fixture(faults, set_up, tear_down);
     tcase_set_timeout(faults, 120);
     for (size_t i = 0; i < sizeof tests / sizeof *tests; i++) {
         tcase_add_loop_test(faults, tests[i], 0, seeds);

@@ -246,7 +246,7 @@ static void disturb(struct run *r, int count)
         int leader = fleet_job_host(r->fleet);
         int host = leader != NO_HOST && below(r, 2) == 0 ? leader : below(r, r->hosts);
         if (below(r, 5) < 2) {
-            enum fault fault = (enum fault)below(r, FAULTS);
+            enum fault fault = (enum fault)below(r, FAULT_LINK_DOWN + 1);
             inject(r, fault, host, up_to(r, 10) >> below(r, 4));
         } else {
             disturb_network(r, host);

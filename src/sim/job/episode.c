@@ -5,6 +5,11 @@
 
 #include <sys/param.h>
 
+#define FOR_EVER_NS (100000 * NS_PER_S)
+#define CALM_NS (500 * NS_PER_S)  // shows a job that is stopped every minute
+#define NOTICE_NS (90 * NS_PER_S) // the verdict has noticed any defect by then
+#define RESOURCES_NS \
+    (400 * NS_PER_MS) // to find a declared service dead, and to stop and start its other resources
 #define KEEPALIVE_NS (5 * NS_PER_S) // the default of actord
 
 struct episode {
@@ -13,6 +18,8 @@ struct episode {
     struct fleet *fleet;
     int first;           // the job's host before the faults
     int64_t repaired_ns; // when the last fault ends
+    bool has_crashed[JOB_HOSTS_MAX], has_lost_runner[JOB_HOSTS_MAX];
+    bool is_lost[JOB_HOSTS_MAX][JOB_HOSTS_MAX]; // the messages from one host to another
 };
 
 static bool is_prompt(const struct episode_plan *plan)
@@ -26,6 +33,8 @@ struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns
     int64_t gap_ns = params->gap_ns, lease_ns = params_lease_ns(params, 1);
     struct job_rules rules = {.hosts = plan->hosts,
                               .gap_ns = gap_ns,
+                              .cycle_ns = params->cycle_ns,
+                              .trace = plan->trace,
                               .grace_ns = grace_ns >= 0 ? grace_ns : gap_ns,
                               .confirm_ns = (plan->is_declared ? 2 : 1) * MAX(gap_ns, NS_PER_S),
                               .is_strict = plan->strict != NULL,
@@ -80,10 +89,12 @@ static int64_t draw_ns(struct episode *e, int64_t least, int64_t most)
 static enum fault draw_fault(struct episode *e)
 {
     static const int weights[FAULTS] = {
-        [FAULT_POWER] = 6, [FAULT_PAUSE] = 2,       [FAULT_KILL_AGENT] = 4,  [FAULT_STOP_AGENT] = 4,
-        [FAULT_STALL] = 3, [FAULT_KILL_RUNNER] = 2, [FAULT_STOP_RUNNER] = 2, [FAULT_SUSPEND] = 1,
-        [FAULT_CRASH] = 4, [FAULT_DISABLE] = 2,     [FAULT_UNHEALTHY] = 3,   [FAULT_HAND_OVER] = 3,
-        [FAULT_CUT] = 2,   [FAULT_LINK_DOWN] = 2,
+        [FAULT_POWER] = 6,       [FAULT_PAUSE] = 2,     [FAULT_KILL_AGENT] = 4,
+        [FAULT_STOP_AGENT] = 4,  [FAULT_STALL] = 3,     [FAULT_KILL_RUNNER] = 2,
+        [FAULT_STOP_RUNNER] = 2, [FAULT_SUSPEND] = 1,   [FAULT_CRASH] = 4,
+        [FAULT_DISABLE] = 2,     [FAULT_UNHEALTHY] = 3, [FAULT_HAND_OVER] = 3,
+        [FAULT_CUT] = 2,         [FAULT_LINK_DOWN] = 2, [FAULT_FREEZE] = 2,
+        [FAULT_OPTIONAL] = 2,    [FAULT_UNREADY] = 2,
     };
     int total = 0, fault = 0;
     for (int i = 0; i < FAULTS; i++) {
@@ -116,16 +127,37 @@ static void pass(struct episode *e, int64_t span_ns)
     fleet_run(e->fleet, fleet_now_ns(e->fleet) + span_ns);
 }
 
-// A suspended runner does not learn that its agent's connection has closed, while presence
-// notifications let a successor start early. doc/failures.md lists that among the limits.
+static bool has_any(const struct episode *e, enum fault fault, int host, const enum fault faults[])
+{
+    bool has = false;
+    for (int i = 0; faults[i] != FAULTS; i++) {
+        has |= fault == faults[i] || fleet_has_fault(e->fleet, faults[i], host);
+    }
+    return has;
+}
+
+// A suspended runner does not learn that its agent's connection has closed, nor a frozen one that
+// its agent has ended, while presence notifications let a successor start early. doc/failures.md
+// lists that among the limits. A declared service that is frozen keeps the role on purpose.
 static bool is_beyond_limits(const struct episode *e, enum fault fault, int host)
 {
-    bool closes = fault == FAULT_CUT || fault == FAULT_LINK_DOWN;
-    bool is_closing = fleet_has_fault(e->fleet, FAULT_CUT, host) ||
-                      fleet_has_fault(e->fleet, FAULT_LINK_DOWN, host);
+    static const enum fault closings[] = {FAULT_CUT, FAULT_LINK_DOWN, FAULTS};
+    static const enum fault endings[] = {FAULT_KILL_AGENT, FAULTS};
+    static const enum fault suspensions[] = {FAULT_SUSPEND, FAULT_FREEZE, FAULTS};
+    static const enum fault freezes[] = {FAULT_FREEZE, FAULTS};
+    if (fault == FAULT_FREEZE && e->plan->is_declared) {
+        return true;
+    }
     return is_prompt(e->plan) &&
-           (fault == FAULT_SUSPEND ? is_closing
-                                   : closes && fleet_has_fault(e->fleet, FAULT_SUSPEND, host));
+           ((has_any(e, fault, host, closings) && has_any(e, fault, host, suspensions)) ||
+            (has_any(e, fault, host, endings) && has_any(e, fault, host, freezes)));
+}
+
+static int draw_part(struct episode *e, enum fault fault)
+{
+    bool is_of_runner = fault == FAULT_KILL_RUNNER || fault == FAULT_STOP_RUNNER ||
+                        fault == FAULT_SUSPEND || fault == FAULT_CRASH || fault == FAULT_FREEZE;
+    return is_of_runner && e->plan->has_companion ? draw_below(e, PARTS_MAX) : PART_JOB;
 }
 
 static void inject(struct episode *e, enum fault fault, int host, int64_t span_ns)
@@ -134,7 +166,7 @@ static void inject(struct episode *e, enum fault fault, int host, int64_t span_n
         int successor = draw_below(e, e->plan->hosts);
         fleet_hand_over(e->fleet, host, successor != host ? successor : NO_HOST);
     } else if (!is_beyond_limits(e, fault, host)) {
-        fleet_inject(e->fleet, fault, host, span_ns);
+        fleet_inject_part(e->fleet, fault, host, draw_part(e, fault), span_ns);
         e->repaired_ns = MAX(e->repaired_ns, fleet_now_ns(e->fleet) + span_ns);
     }
 }
@@ -194,6 +226,19 @@ static void inject_faults(struct episode *e)
     }
 }
 
+// The job does not run on one host, and the others have a reason to move it there.
+static void break_host(struct episode *e)
+{
+    int broken = draw_below(e, e->plan->hosts);
+    fleet_inject(e->fleet, FAULT_BROKEN, broken, FOR_EVER_NS);
+    for (int host = 0; host < e->plan->hosts; host++) {
+        if (host != broken && draw_below(e, 4) > 0) {
+            fleet_inject(e->fleet, FAULT_OPTIONAL, host, FOR_EVER_NS);
+        }
+    }
+    e->repaired_ns = MAX(e->repaired_ns, fleet_now_ns(e->fleet)) + CALM_NS;
+}
+
 // --- An episode ----------------------------------------------------------------------------------
 
 static struct fleet_config draw_fleet(struct episode *e)
@@ -207,6 +252,8 @@ static struct fleet_config draw_fleet(struct episode *e)
                                   .election_ns = plan->strict != NULL ? plan->election_ns : 0,
                                   .prefer = {plan->has_preemption ? 50 : 0},
                                   .is_declared = plan->is_declared,
+                                  .has_companion = plan->has_companion,
+                                  .crash_ns = draw_ns(e, 0, 30),
                                   .watch = job_referee_observe,
                                   .trace = plan->trace};
     config.grace_ns = draw_below(e, 2) == 0 ? -1 : 4 * gap_ns;
@@ -214,6 +261,15 @@ static struct fleet_config draw_fleet(struct episode *e)
     // RestartSec of the project's units, or systemd's default.
     config.restart_ns = draw_below(e, 3) > 0 ? NS_PER_S : NS_PER_S / 10;
     return config;
+}
+
+static int64_t choose_latency(void *context, int from, int to)
+{
+    struct episode *e = context;
+    if (from >= 0 && to >= 0 && e->is_lost[from][to]) {
+        return -1;
+    }
+    return prng_between(&e->prng, e->plan->latency.min_ns, e->plan->latency.max_ns);
 }
 
 static struct job_election *new_election(struct episode *e, const struct fleet_config *fleet)
@@ -224,8 +280,28 @@ static struct job_election *new_election(struct episode *e, const struct fleet_c
     if (plan->strict != NULL) {
         return plan->strict;
     }
-    const struct world_config world = episode_world(plan, &e->prng);
+    struct world_config world = episode_world(plan, &e->prng);
+    if (!plan->has_acks && fleet->has_verdicts) {
+        world.choose_latency = choose_latency;
+        world.choose_context = e;
+    }
     return lease_election_new(&world, preferences, plan->hosts, plan->trace);
+}
+
+static int64_t cold_start_ns(const struct job_rules *rules)
+{
+    return rules->silent_ns + MAX(rules->silent_ns, 5 * NS_PER_S);
+}
+
+static void boot(struct episode *e, const struct fleet_config *config,
+                 const struct job_rules *rules)
+{
+    e->fleet = fleet_new(config, new_election(e, config));
+    for (int host = 0; host < e->plan->hosts; host++) {
+        fleet_inject(e->fleet, FAULT_POWER, host, draw_ns(e, 0, 10));
+    }
+    pass(e, cold_start_ns(rules) + draw_ns(e, 60, 160));
+    e->first = MAX(fleet_job_host(e->fleet), 0);
 }
 
 struct job_verdict episode_run(const struct episode_plan *plan, uint64_t seed)
@@ -234,20 +310,169 @@ struct job_verdict episode_run(const struct episode_plan *plan, uint64_t seed)
     struct fleet_config config = draw_fleet(&e);
     const struct job_rules rules = episode_rules(plan, config.grace_ns);
     struct job_referee *referee = job_referee_new(&rules);
-    int64_t cold_ns = rules.silent_ns + MAX(rules.silent_ns, 5 * NS_PER_S);
     config.watch_context = referee;
-    e.fleet = fleet_new(&config, new_election(&e, &config));
-    for (int host = 0; host < plan->hosts; host++) {
-        fleet_inject(e.fleet, FAULT_POWER, host, draw_ns(&e, 0, 10));
+    boot(&e, &config, &rules);
+    if (draw_below(&e, 16) == 0) {
+        break_host(&e);
     }
-    pass(&e, cold_ns + draw_ns(&e, 60, 160));
-    e.first = MAX(fleet_job_host(e.fleet), 0);
     inject_faults(&e);
     // A member that has returned can disturb the job for some turns.
-    fleet_run(e.fleet, MAX(e.repaired_ns, fleet_now_ns(e.fleet)) + rules.grace_ns + cold_ns +
+    fleet_run(e.fleet, MAX(e.repaired_ns, fleet_now_ns(e.fleet)) + rules.grace_ns +
+                           cold_start_ns(&rules) +
                            (rules.is_strict ? NS_PER_S : 2 * plan->params.cycle_ns));
     const struct job_verdict verdict = *job_referee_verdict(referee, fleet_now_ns(e.fleet));
     fleet_free(e.fleet);
     job_referee_free(referee);
+    return verdict;
+}
+
+// --- A prediction --------------------------------------------------------------------------------
+
+static void note_crash(void *context, const struct job_event *event)
+{
+    struct episode *e = context;
+    e->has_crashed[event->host] |= event->type == JOB_FAILURE_KNOWN;
+}
+
+// The host cannot receive, cannot send, or cannot reach one other host.
+static void break_path(struct episode *e, int host)
+{
+    int kind = draw_below(e, 3),
+        peer = (host + 1 + draw_below(e, e->plan->hosts - 1)) % e->plan->hosts;
+    for (int other = 0; other < e->plan->hosts; other++) {
+        e->is_lost[other][host] |= other != host && kind == 0;
+        e->is_lost[host][other] |= other != host && (kind == 1 || (kind == 2 && other == peer));
+    }
+    if (e->plan->trace != NULL) {
+        fprintf(e->plan->trace, "%.6f %s # a path works one way: kind %d, peer %s\n",
+                (double)fleet_now_ns(e->fleet) / 1e9, job_host_name(host), kind,
+                job_host_name(peer));
+    }
+}
+
+// A service that crashes or hangs on one host can be known only from `ready`, or from an attempt.
+static void break_service(struct episode *e, enum fault fault, int host)
+{
+    int leader = fleet_job_host(e->fleet);
+    fleet_inject(e->fleet, fault, host, FOR_EVER_NS);
+    if (host == leader) {
+        fleet_inject(e->fleet, FAULT_CRASH, host, 0);
+        pass(e, 30 * NS_PER_S);
+        leader = fleet_job_host(e->fleet);
+    }
+    if (e->plan->is_declared && draw_below(e, 2) == 0) {
+        fleet_inject(e->fleet, FAULT_UNREADY, host, FOR_EVER_NS);
+    } else if (leader != NO_HOST) {
+        fleet_hand_over(e->fleet, leader, host);
+    }
+}
+
+static void plant_defect(struct episode *e)
+{
+    static const enum fault defects[] = {
+        FAULT_BROKEN, FAULT_BROKEN, FAULT_STOP_RUNNER, FAULT_SUSPEND, FAULT_FREEZE, FAULT_DISABLE,
+        FAULT_UNHEALTHY, FAULT_OPTIONAL, FAULT_POWER, FAULT_STALL, FAULT_CUT,
+        // These need a declared service.
+        FAULT_DIFFERENT, FAULT_MISSING, FAULT_HANG};
+    int count = (int)(sizeof defects / sizeof *defects) - (e->plan->is_declared ? 0 : 3);
+    enum fault defect = defects[draw_below(e, count)];
+    int host = draw_below(e, e->plan->hosts);
+    if (defect == FAULT_BROKEN || defect == FAULT_HANG) {
+        break_service(e, defect, host);
+    } else if (defect == FAULT_CUT && !e->plan->has_acks && e->plan->strict == NULL) {
+        break_path(e, host);
+    } else if (defect == FAULT_CUT && e->plan->has_acks) { // the keepalive ends the connection
+        fleet_inject(e->fleet, FAULT_LINK_DOWN, host, FOR_EVER_NS);
+    } else {
+        fleet_inject_part(e->fleet, defect, host, draw_part(e, defect), FOR_EVER_NS);
+        e->has_lost_runner[host] |= defect == FAULT_STOP_RUNNER || defect == FAULT_SUSPEND;
+    }
+}
+
+// Returns the host that runs the whole service, as it should be, or NO_HOST.
+static int find_service(const struct episode *e, int except)
+{
+    for (int host = 0; host < e->plan->hosts; host++) {
+        if (host != except && fleet_runs_service(e->fleet, host) &&
+            !fleet_has_fault(e->fleet, FAULT_BROKEN, host) &&
+            !fleet_has_fault(e->fleet, FAULT_DIFFERENT, host)) {
+            return host;
+        }
+    }
+    return NO_HOST;
+}
+
+// Whether all agents that respond say `ok`. They promise nothing about a service that crashes on a
+// host that has neither tried it nor has a `ready`. One of several runners that every host has lost
+// counts as removed on purpose.
+static bool is_promised(const struct episode *e)
+{
+    int witnesses = 0;
+    for (int host = 0; host < e->plan->hosts; host++) {
+        if (fleet_has_fault(e->fleet, FAULT_POWER, host) ||
+            fleet_has_fault(e->fleet, FAULT_STALL, host)) {
+            continue;
+        }
+        bool is_unknowable = fleet_has_fault(e->fleet, FAULT_BROKEN, host) &&
+                             !e->has_crashed[host] &&
+                             !fleet_has_fault(e->fleet, FAULT_UNREADY, host);
+        if (is_unknowable || !fleet_says_ok(e->fleet, host)) {
+            return false;
+        }
+        witnesses += !e->has_lost_runner[host] || !e->plan->has_companion;
+    }
+    return witnesses > 0;
+}
+
+// Applies a fault to the service's host, and describes a broken promise in `text`.
+static bool keeps_promise(struct episode *e, const struct fleet_config *config,
+                          const struct job_rules *rules, char *text, size_t size)
+{
+    static const enum fault faults[] = {
+        FAULT_POWER,       FAULT_PAUSE,       FAULT_KILL_AGENT, FAULT_STOP_AGENT, FAULT_STALL,
+        FAULT_KILL_RUNNER, FAULT_STOP_RUNNER, FAULT_SUSPEND,    FAULT_CRASH,      FAULT_DISABLE,
+        FAULT_UNHEALTHY,   FAULT_CUT,         FAULT_LINK_DOWN,  FAULT_FREEZE};
+    int count = (int)(sizeof faults / sizeof *faults) - config->is_declared;
+    enum fault fault = faults[draw_below(e, count)];
+    int host = find_service(e, NO_HOST);
+    if (host == NO_HOST) {
+        snprintf(text, size, "false-ok: the service does not run");
+        return false;
+    }
+    int64_t bound_ns =
+        job_bound_ns(rules, fault) + MIN(config->stop_ns, rules->grace_ns) + RESOURCES_NS;
+    fleet_inject_part(e->fleet, fault, host, draw_part(e, fault), FOR_EVER_NS);
+    pass(e, bound_ns);
+    snprintf(text, size, "false-ok: no service %.3f s after the fault %s on %s",
+             (double)bound_ns / 1e9, fault_name(fault), job_host_name(host));
+    return find_service(e, host) != NO_HOST;
+}
+
+struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t seed)
+{
+    struct episode e = {.plan = plan, .prng = {seed}};
+    struct fleet_config config = draw_fleet(&e);
+    const struct job_rules rules = episode_rules(plan, config.grace_ns);
+    struct job_verdict verdict = {0};
+    config.has_verdicts = true;
+    config.watch = note_crash;
+    config.watch_context = &e;
+    boot(&e, &config, &rules);
+    int defects = draw_below(&e, 3);
+    for (int i = 0; i < defects; i++) {
+        plant_defect(&e);
+        pass(&e, draw_ns(&e, 0, 200));
+    }
+    pass(&e, NOTICE_NS + draw_ns(&e, 0, 200));
+    verdict.was_ok = is_promised(&e);
+    if (verdict.was_ok) {
+        verdict.counts[JOB_FALSE_OK] =
+            !keeps_promise(&e, &config, &rules, verdict.first[JOB_FALSE_OK], sizeof *verdict.first);
+    } else if (defects == 0) {
+        verdict.counts[JOB_FALSE_ALARM] = 1;
+        snprintf(verdict.first[JOB_FALSE_ALARM], sizeof *verdict.first,
+                 "false-alarm: a verdict is not ok");
+    }
+    fleet_free(e.fleet);
     return verdict;
 }

@@ -15,7 +15,8 @@ struct episode_plan {
     bool has_presence; // the transport sends presence notifications
     enum takeover takeover;
     bool has_preemption; // the first host has the highest priority, and `preempt`
-    bool is_declared;    // as in struct fleet_config
+    bool has_companion;
+    bool is_declared; // as in struct fleet_config
     // A strict group's election model, which the episode frees; NULL: the engine's lease.
     struct job_election *strict;
     int64_t election_ns;
@@ -23,6 +24,11 @@ struct episode_plan {
 };
 
 struct job_verdict episode_run(const struct episode_plan *plan, uint64_t seed);
+
+// The prediction test: plants up to two latent defects, waits, reads every verdict, and applies one
+// fault. Verdicts that are all `ok` promise that the service returns in time. Without a defect,
+// they must all be `ok`.
+struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t seed);
 
 // Returns what the referee may expect of such a fleet. `grace_ns` is as in struct fleet_config.
 struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns);

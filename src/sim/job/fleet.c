@@ -32,6 +32,7 @@ void fleet_free(struct fleet *fleet)
     fleet->election->free(fleet->election);
     for (int i = 0; i < fleet->config.hosts; i++) {
         xfree(fleet->hosts[i].agent_mail.items);
+        service_state_free(&fleet->hosts[i].agent.service);
         FOR_PARTS (part, &fleet->hosts[i]) {
             xfree(part->mail.items);
         }
@@ -59,9 +60,17 @@ static void update_abilities(struct fleet *fleet)
         struct host *host = &fleet->hosts[i];
         bool is_able = has_quorum && is_connected(host) && !host_has(host, FAULT_DISABLE) &&
                        !host_has(host, FAULT_UNHEALTHY);
+        bool has_all_runners = true;
+        is_able &= !host_has(host, FAULT_BROKEN);
         FOR_PARTS (part, host) {
-            is_able &= part->runner.is_running && !part->runner.control.is_leaving &&
-                       !part_has(part, FAULT_SUSPEND);
+            bool is_willing = part_is_awake(part) && !part->runner.control.is_leaving;
+            is_able &= is_willing;
+            has_all_runners &= is_willing && part->runner.has_response;
+        }
+        if (has_all_runners != host->has_all_runners) {
+            host->has_all_runners = has_all_runners;
+            host_emit(host, (struct job_event){.type = has_all_runners ? JOB_RUNNERS_WHOLE
+                                                                       : JOB_RUNNER_MISSING});
         }
         if (is_able != host->is_able) {
             host->is_able = is_able;
@@ -105,9 +114,12 @@ static void restart_agent(struct host *host)
 // ended.
 static void supervise(struct part *part)
 {
+    if (part_has(part, FAULT_FREEZE)) {
+        return;
+    }
     if (!part->runner.is_running && !part->supervisor.is_busy &&
         !part_has(part, FAULT_KILL_RUNNER) && !part_has(part, FAULT_STOP_RUNNER) &&
-        host_is_due(part->host, part->due_ns)) {
+        !part_has(part, FAULT_MISSING) && host_is_due(part->host, part->due_ns)) {
         sim_runner_start(part);
     }
     sim_supervisor_run(part);
@@ -127,10 +139,16 @@ static void run_processes(struct host *host)
         sim_agent_run(host);
     }
     FOR_PARTS (part, host) {
-        if (part->runner.is_running && !part_has(part, FAULT_SUSPEND)) {
+        if (part_is_awake(part)) {
             sim_runner_run(part);
             sim_supervisor_run(part);
         }
+    }
+    if (host->fleet->config.is_declared && !host_has(host, FAULT_FREEZE)) {
+        sim_server_run(host);
+    }
+    if (host->fleet->config.has_verdicts && host->agent.is_running && !host->agent.is_frozen) {
+        sim_monitor_run(host);
     }
 }
 
@@ -198,9 +216,17 @@ static bool has_target(const struct part *part, enum fault fault)
     case FAULT_KILL_RUNNER:
     case FAULT_STOP_RUNNER:
     case FAULT_SUSPEND:
-        return is_awake && part->runner.is_running;
+    case FAULT_FREEZE:
+        return is_awake && !part_has(part, FAULT_FREEZE) && part->runner.is_running;
     case FAULT_CRASH:
-        return is_awake && part->task.is_running;
+        return is_awake && !part_has(part, FAULT_FREEZE) && part->task.is_running;
+    case FAULT_UNREADY:
+    case FAULT_DIFFERENT:
+    case FAULT_MISSING:
+    case FAULT_HANG:
+        return part_is_declared(part);
+    case FAULT_OPTIONAL:
+    case FAULT_BROKEN:
     case FAULT_POWER:
     case FAULT_PAUSE:
     case FAULT_DISABLE:
@@ -224,8 +250,9 @@ static void cut_power(struct host *host)
             sim_supervisor_end_task(part);
         }
         sim_runner_kill(part);
-        part->due_ns = 0;
+        part->due_ns = host->fault_until_ns[part->number][FAULT_FREEZE] = 0;
     }
+    host->server.is_running = false;
     host->fault_until_ns[0][FAULT_PAUSE] = 0;
 }
 
@@ -246,13 +273,15 @@ static void begin_fault(struct part *part, enum fault fault)
         FOR_PARTS (each, host) {
             pause_command(each);
         }
+    } else if (fault == FAULT_FREEZE) {
+        pause_command(part);
     } else if (fault == FAULT_KILL_AGENT) {
         sim_agent_end(host, ELECTION_KILL);
     } else if (fault == FAULT_STOP_AGENT) {
         host->agent.is_leaving = true;
     } else if (fault == FAULT_KILL_RUNNER) {
         sim_runner_kill(part);
-    } else if (fault == FAULT_STOP_RUNNER) {
+    } else if (fault == FAULT_STOP_RUNNER || fault == FAULT_MISSING) {
         part->runner.control.is_leaving = true;
     } else if (fault == FAULT_CRASH) {
         sim_task_kill(part);
@@ -307,6 +336,19 @@ bool fleet_runs_job(const struct fleet *fleet, int host)
 {
     const struct part *job = &fleet->hosts[host].parts[PART_JOB];
     return job->task.is_running && !job->is_paused;
+}
+
+bool fleet_runs_service(const struct fleet *fleet, int host)
+{
+    const struct part *companion = &fleet->hosts[host].parts[PART_COMPANION];
+    return fleet_runs_job(fleet, host) &&
+           (!fleet->config.has_companion || (companion->task.is_running && !companion->is_paused));
+}
+
+bool fleet_says_ok(const struct fleet *fleet, int host)
+{
+    const struct sim_agent *agent = &fleet->hosts[host].agent;
+    return agent->is_running && verdict_level(&agent->monitor.verdict) == LEVEL_OK;
 }
 
 int fleet_job_host(const struct fleet *fleet)

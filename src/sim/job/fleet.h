@@ -29,6 +29,14 @@ enum fault {
     FAULT_HAND_OVER, // `actorctl handover --steady`
     FAULT_CUT,       // the host's packets are dropped, and it is not notified
     FAULT_LINK_DOWN, // the host loses its connection, and is notified
+    FAULT_FREEZE,    // the runner, its supervisor and its command are frozen
+    FAULT_OPTIONAL,  // an optional check fails
+    FAULT_BROKEN,    // the job crashes soon after each start
+    // These need a declared service.
+    FAULT_UNREADY,   // `ready` fails
+    FAULT_DIFFERENT, // a resource is not the same as on the other hosts
+    FAULT_MISSING,   // a resource's program is not installed
+    FAULT_HANG,      // a resource's start does not end
     FAULTS
 };
 
@@ -43,6 +51,10 @@ enum job_event_type {
     JOB_RESUMED,
     JOB_HOST_ABLE, // the host could run the job from now on
     JOB_HOST_UNABLE,
+    JOB_CRASHED,        // the command has crashed because its host is broken
+    JOB_RUNNER_MISSING, // one of the host's runners is gone, frozen or not yet registered
+    JOB_RUNNERS_WHOLE,
+    JOB_REPAIRED,      // `serve` has restarted, or `ready` has recovered
     JOB_FAILURE_KNOWN, // the host's agent has learned that the command crashed
     JOB_AGENT_STARTED,
 };
@@ -66,6 +78,8 @@ struct fleet_config {
     bool has_companion;
     int64_t grace_ns;   // `actorctl run --grace`, or the service's; negative: the gap
     int64_t stop_ns;    // from SIGTERM to the command's exit
+    int64_t crash_ns;   // from the start to the crash on a broken host
+    bool has_verdicts;  // the agents assess the group
     int64_t restart_ns; // the service manager's delay before it restarts a runner
     void (*watch)(void *context, const struct job_event *event);
     void *watch_context;
@@ -89,6 +103,8 @@ void fleet_run(struct fleet *fleet, int64_t until_ns);
 
 int64_t fleet_now_ns(const struct fleet *fleet);
 bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host);
+bool fleet_says_ok(const struct fleet *fleet, int host);      // needs `has_verdicts`
+bool fleet_runs_service(const struct fleet *fleet, int host); // the job and any companion
 bool fleet_runs_job(const struct fleet *fleet, int host);
 int fleet_job_host(const struct fleet *fleet); // the first host that runs the job, or NO_HOST
 

@@ -41,7 +41,8 @@ struct job_election {
     void (*request)(struct job_election *self, int host, enum election_request request);
     // Returns whether the hand-over is accepted. A negative `successor` selects any candidate.
     bool (*hand_over)(struct job_election *self, int host, int successor);
-    void (*announce)(struct job_election *self, int host, const struct announcement *announcement);
+    // Passes an announcement, a query or a response to the other agents.
+    void (*tell)(struct job_election *self, int host, const struct placer_input *message);
     int64_t (*next_ns)(const struct job_election *self); // the time of the next event
     void (*run)(struct job_election *self, int64_t until_ns);
     void (*free)(struct job_election *self);
@@ -59,6 +60,7 @@ struct agent_event {
     } type;
     struct placer_input input;
     int peer;
+    enum host_presence absence; // of a peer that has left, or receives nothing
 };
 
 // Queues an event. The agent handles it when the election model has returned.

@@ -29,6 +29,13 @@ const char *fault_name(enum fault fault)
         [FAULT_HAND_OVER] = "hand-over",
         [FAULT_CUT] = "cut",
         [FAULT_LINK_DOWN] = "link-down",
+        [FAULT_FREEZE] = "freeze",
+        [FAULT_OPTIONAL] = "optional",
+        [FAULT_BROKEN] = "broken",
+        [FAULT_UNREADY] = "unready",
+        [FAULT_DIFFERENT] = "different",
+        [FAULT_MISSING] = "missing",
+        [FAULT_HANG] = "hang",
     };
     return names[fault];
 }
@@ -109,6 +116,12 @@ int64_t part_now_ns(const struct part *part)
     return part->host->fleet->now_ns;
 }
 
+bool part_is_awake(const struct part *part)
+{
+    return part->runner.is_running && !part_has(part, FAULT_SUSPEND) &&
+           !part_has(part, FAULT_FREEZE);
+}
+
 bool part_is_declared(const struct part *part)
 {
     return part->number == PART_JOB && part->host->fleet->config.is_declared;
@@ -151,15 +164,19 @@ void host_emit(const struct host *host, struct job_event event)
         [JOB_RESUMED] = "the job resumes",
         [JOB_HOST_ABLE] = "the host is able",
         [JOB_HOST_UNABLE] = "the host is unable",
+        [JOB_CRASHED] = "the job crashes",
+        [JOB_RUNNER_MISSING] = "a runner is missing",
+        [JOB_RUNNERS_WHOLE] = "all runners are registered",
+        [JOB_REPAIRED] = "the host shows signs of a repair",
         [JOB_FAILURE_KNOWN] = "the runner reports a failure",
         [JOB_AGENT_STARTED] = "the agent starts",
     };
     const struct fleet_config *config = &host->fleet->config;
     event.now_ns = host->fleet->now_ns;
     event.host = host->number;
-    if (event.part == PART_COMPANION) {
-        host_trace(host, "the next line is about the companion", "");
-    }
-    host_trace(host, texts[event.type], event.type == JOB_FAULT ? fault_name(event.fault) : "");
+    char detail[48];
+    snprintf(detail, sizeof detail, "%s%s", event.type == JOB_FAULT ? fault_name(event.fault) : "",
+             event.part == PART_COMPANION ? " (companion)" : "");
+    host_trace(host, texts[event.type], detail);
     config->watch(config->watch_context, &event);
 }

@@ -5,6 +5,8 @@
 
 #include "ctl/run/role.h"
 #include "ctl/service/sequence.h"
+#include "daemon/failover/service_state.h"
+#include "daemon/verdict/verdict.h"
 #include "fleet.h"
 
 #include <stddef.h>
@@ -39,6 +41,23 @@ void mailbox_put(struct mailbox *box, struct mail mail);
 bool mailbox_take(struct mailbox *box, struct mail *mail); // false if the box is empty
 void mailbox_clear(struct mailbox *box);
 
+// The agent's verdict; see daemon/verdict/monitor.c.
+struct sim_monitor {
+    struct verdict verdict;
+    int64_t due_ns, ask_ns;
+    bool has_asked_all;
+    bool is_known[JOB_HOSTS_MAX]; // the host is or was a member
+    enum host_presence presence[JOB_HOSTS_MAX];
+};
+
+// The standby process of `actorctl serve`; see ctl/service/standby_watch.c.
+struct sim_server {
+    bool is_running, is_unready;
+    int64_t generation;
+    int64_t report_ns; // when the report is repeated
+    uint32_t reported; // a code for its content
+};
+
 struct sim_agent {
     bool is_running, is_frozen, is_link_down;
     bool is_disabled, is_unhealthy; // as last passed to the library
@@ -54,6 +73,9 @@ struct sim_agent {
     struct placer placer;
     struct host_record records[JOB_HOSTS_MAX]; // the placer's memory
     struct runner_table table;
+    struct service_state service;
+    struct sim_monitor monitor;
+    bool fails_optional_check;
 };
 
 // The runner's main process; see ctl/run/runner.c.
@@ -81,6 +103,7 @@ struct sim_supervisor {
 struct sim_task {
     bool is_running;
     int64_t exit_ns;          // when the job exits after its SIGTERM, or JOB_NEVER
+    int64_t crash_ns;         // when the job crashes, or JOB_NEVER
     struct sequence sequence; // of a declared service
     int64_t disk_ns;          // when the action on its OCF resource ends
 };
@@ -90,8 +113,10 @@ struct part {
     struct host *host;
     int number;
     int64_t due_ns;           // the earliest restart
+    int64_t read_ns;          // when the runner last read its events
     uint32_t id;              // of the runner
     uint32_t open_connection; // the connection that neither side has closed, or 0
+    bool has_unread;          // an event waits for the runner
     bool is_paused;           // the referee was told that the command is paused
     struct sim_runner runner;
     struct sim_supervisor supervisor;
@@ -104,11 +129,12 @@ struct host {
     int number;
     int64_t fault_until_ns[PARTS_MAX][FAULTS]; // faults of the whole host are in the first row
     bool is_off; // the power has failed, and the election model awaits ELECTION_KILL
-    bool is_cut, is_able;
+    bool is_cut, is_able, has_all_runners;
     int64_t wake_ns;
     int64_t agent_due_ns; // the earliest restart
     uint32_t serial;      // yields the IDs of runners and connections
     struct sim_agent agent;
+    struct sim_server server;
     struct mailbox agent_mail;
     struct part parts[PARTS_MAX];
 };
@@ -128,6 +154,7 @@ struct fleet {
 bool host_has(const struct host *host, enum fault fault);
 bool part_has(const struct part *part, enum fault fault);
 int64_t part_now_ns(const struct part *part);
+bool part_is_awake(const struct part *part); // its runner exists, and can act
 bool part_is_declared(const struct part *part);
 void host_wake_at(struct host *host, int64_t at_ns);
 // Returns whether `due_ns` has come. If not, the host wakes then.
@@ -145,6 +172,14 @@ void sim_agent_start(struct host *host);
 void sim_agent_end(struct host *host, enum election_request how);
 void sim_agent_run(struct host *host);
 void sim_agent_hand_over(struct host *host, int successor);
+void sim_agent_step(struct host *host, struct placer_input input);
+struct group_view sim_agent_view(const struct host *host);
+
+// Defined in sim_server.c.
+void sim_server_run(struct host *host);
+
+// Defined in sim_monitor.c.
+void sim_monitor_run(struct host *host);
 
 // Defined in sim_runner.c.
 int64_t sim_runner_grace_ns(const struct part *part);

@@ -8,14 +8,16 @@
 
 #define LONG_AGO_NS (INT64_MIN / 2)
 #define UNABLE INT64_MAX
-#define SLACK_NS (100 * NS_PER_MS)      // the printed bounds are rounded up to this
-#define COLD_START_NS (5 * NS_PER_S)    // the least allowance for a cold start
-#define BACKOFF_MAX_NS (170 * NS_PER_S) // a crash can move the job for this long (rule L10)
+#define SLACK_NS (100 * NS_PER_MS)   // the printed bounds are rounded up to this
+#define COLD_START_NS (5 * NS_PER_S) // the least allowance for a cold start
+#define SUCCESS_NS (10 * NS_PER_S)   // a run of this length ends a backoff (rule L10)
+#define BACKOFF_NS (10 * NS_PER_S)   // after the first failure
 
 struct hit {
     enum fault fault;
-    int host, successor;
+    int host, part, successor;
     int64_t at_ns, until_ns;
+    bool is_injected; // otherwise a crash on a broken host
 };
 
 struct job_referee {
@@ -25,9 +27,11 @@ struct job_referee {
     struct hit *hits;
     size_t hit_count, hit_capacity;
     struct judged_host {
-        bool is_active;    // its command runs, and is not paused
-        bool has_failed;   // its agent knows of a crash, and the command has not run here since
-        bool is_departing; // its agent was asked to stop, and may be waiting for a successor
+        bool is_active;     // its command runs, and is not paused
+        bool has_failed;    // its agent knows of a crash, and the command has not run here since
+        bool is_departing;  // its agent was asked to stop, and may be waiting for a successor
+        bool has_companion; // its companion runs, and is not paused
+        int64_t whole_ns;   // since when it has had all its runners, or UNABLE
         int64_t started_ns, ended_ns; // of its command
         int64_t ending_ns;            // when that command was first asked to stop
         int64_t able_ns;              // since when it is able, or UNABLE
@@ -37,12 +41,15 @@ struct job_referee {
     bool has_run;
     int64_t vacant_ns; // when the job last stopped running anywhere
     int64_t whole_ns;  // since when all hosts were able, as of the last fault
+    int64_t calm_ns;   // when a fault last began or ended, as of the last stop
+    int calm_stops;    // stops of a working job since then
     bool is_judged;    // the current vacancy or overlap has been counted
 };
 
 const char *job_violation_name(enum job_violation violation)
 {
-    static const char *const names[JOB_VIOLATIONS] = {"overlap", "late", "unprovoked"};
+    static const char *const names[JOB_VIOLATIONS] = {"overlap",  "late",     "unprovoked",
+                                                      "restless", "false-ok", "false-alarm"};
     return names[violation];
 }
 
@@ -53,7 +60,7 @@ struct job_referee *job_referee_new(const struct job_rules *rules)
     r->hit_capacity = 8;
     r->hits = xcalloc(r->hit_capacity, sizeof *r->hits);
     for (int i = 0; i < rules->hosts; i++) {
-        r->hosts[i].able_ns = UNABLE;
+        r->hosts[i].able_ns = r->hosts[i].whole_ns = UNABLE;
     }
     return r;
 }
@@ -134,8 +141,18 @@ static void judge_overlap(struct job_referee *r, int64_t since_ns)
 
 // --- Late ----------------------------------------------------------------------------------------
 
-static int64_t single_bound_ns(const struct job_rules *rules, enum fault fault)
+// A frozen runner has events unread from the second renewal on. It gets 2 gap to read them, and
+// loses the role at the next renewal.
+static int64_t freeze_ns(const struct job_rules *rules)
 {
+    return 2 * MAX(rules->gap_ns, NS_PER_S) + rules->lease_ns;
+}
+
+int64_t job_bound_ns(const struct job_rules *rules, enum fault fault)
+{
+    if (fault == FAULT_FREEZE) {
+        return freeze_ns(rules) + rules->silent_ns;
+    }
     bool is_silent = fault == FAULT_POWER || fault == FAULT_PAUSE || fault == FAULT_STALL ||
                      fault == FAULT_SUSPEND || fault == FAULT_CUT || fault == FAULT_LINK_DOWN;
     return is_silent                   ? rules->silent_ns
@@ -150,10 +167,14 @@ static int64_t suspension_ns(const struct job_referee *r)
     const struct job_rules *rules = &r->rules;
     int64_t total_ns = 0;
     for (const struct hit *hit = r->hits; hit < r->hits + r->hit_count; hit++) {
-        if (hit->fault == FAULT_SUSPEND && hit->until_ns > r->vacant_ns &&
-            (hit->host != r->last_host || hit->at_ns > r->vacant_ns)) {
+        if ((hit->fault != FAULT_SUSPEND && hit->fault != FAULT_FREEZE) ||
+            hit->until_ns <= r->vacant_ns) {
+            continue;
+        }
+        if (hit->host != r->last_host || hit->at_ns > r->vacant_ns || hit->part != PART_JOB) {
             total_ns += rules->confirm_ns + rules->lease_ns;
         }
+        total_ns += hit->fault == FAULT_FREEZE ? freeze_ns(rules) : 0;
     }
     return total_ns;
 }
@@ -202,7 +223,7 @@ static void judge_vacancy(struct job_referee *r)
     } else if (recent == 1 && r->whole_ns <= recent_ns - 3 * rules->gap_ns) {
         kind = "one fault";
         from_ns = r->vacant_ns;
-        bound_ns = single_bound_ns(rules, r->hits[r->hit_count - 1].fault);
+        bound_ns = job_bound_ns(rules, r->hits[r->hit_count - 1].fault);
     }
     bound_ns += suspension_ns(r);
     if (r->now_ns > from_ns + bound_ns + SLACK_NS) {
@@ -216,38 +237,137 @@ static void judge_vacancy(struct job_referee *r)
 
 // --- Unprovoked ----------------------------------------------------------------------------------
 
-// A hand-over to a host that was down throughout must leave the job alone (rules L5, Q25).
-static bool names_dead_host(const struct job_referee *r, const struct hit *request)
+#define FOR_HITS(item, r) \
+    for (const struct hit *(item) = (r)->hits; (item) < (r)->hits + (r)->hit_count; (item)++)
+
+// Whether such a fault has begun on the host within `span_ns`.
+static bool has_begun(const struct job_referee *r, int host, enum fault fault, int64_t span_ns)
 {
-    bool is_dead = false;
-    for (const struct hit *hit = r->hits; hit < request; hit++) {
-        is_dead |= hit->host == request->successor && hit->until_ns > r->now_ns &&
-                   (hit->fault == FAULT_POWER || hit->fault == FAULT_KILL_AGENT);
+    bool has = false;
+    FOR_HITS (hit, r) {
+        has |= hit->host == host && hit->fault == fault && r->now_ns - hit->at_ns <= span_ns;
     }
-    return request->fault == FAULT_HAND_OVER && is_dead;
+    return has;
 }
 
-// A connection can fail at any time until the end of a cut. A strict leader without a runner
-// requests a hand-over until the runner returns, and cannot withdraw that request.
-static int64_t last_effect_ns(const struct job_rules *rules, const struct hit *hit)
+// Whether the host has such a fault, or had one within `span_ns`, that the job need not outlast.
+static bool has_had(const struct job_referee *r, int host, enum fault fault, int64_t span_ns)
 {
-    if (hit->fault == FAULT_KILL_RUNNER || hit->fault == FAULT_STOP_RUNNER) {
-        return MAX(rules->is_strict ? hit->until_ns : 0, hit->at_ns + rules->grace_ns);
+    bool has = false;
+    FOR_HITS (hit, r) {
+        has |= hit->host == host && hit->fault == fault && r->now_ns - hit->until_ns <= span_ns &&
+               !is_tolerated(r, hit);
     }
-    return hit->fault == FAULT_CUT || hit->fault == FAULT_SUSPEND ? hit->until_ns : hit->at_ns;
+    return has;
 }
 
-static bool provokes(const struct job_referee *r, const struct hit *hit, int host)
+// A leader steps down this long after a request for a hand-over at the latest (rules L5, Q25).
+static int64_t request_ns(const struct job_rules *rules)
 {
-    const struct job_rules *rules = &r->rules;
-    if (hit->host == host && hit->fault == FAULT_CRASH && r->now_ns - hit->at_ns < BACKOFF_MAX_NS) {
-        return true;
+    return rules->is_strict ? 2 * rules->lease_ns : 41 * rules->gap_ns / 8;
+}
+
+// The same after the cause of a hand-over has ended. A strict leader cannot withdraw its request.
+static int64_t withdrawal_ns(const struct job_rules *rules)
+{
+    return rules->is_strict ? request_ns(rules) : rules->gap_ns / 4;
+}
+
+static bool agent_stops(const struct job_referee *r, int host)
+{
+    return r->hosts[host].is_departing;
+}
+
+static bool agent_has_died(const struct job_referee *r, int host)
+{
+    return has_begun(r, host, FAULT_KILL_AGENT, r->rules.gap_ns / 2);
+}
+
+static bool is_disabled(const struct job_referee *r, int host)
+{
+    return has_begun(r, host, FAULT_DISABLE, 0) || has_begun(r, host, FAULT_UNHEALTHY, 0);
+}
+
+static bool lease_has_lapsed(const struct job_referee *r, int host)
+{
+    static const enum fault faults[] = {FAULT_STALL, FAULT_PAUSE, FAULT_CUT, FAULT_LINK_DOWN};
+    bool has = false;
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        has |= has_had(r, host, faults[i], r->rules.lease_ns);
     }
-    int64_t at_ns = last_effect_ns(rules, hit);
-    int64_t begun_ns = r->hosts[host].started_ns - 2 * rules->gap_ns - 1200 * NS_PER_MS;
-    return (hit->host == host || splits(r, hit)) && at_ns > begun_ns &&
-           at_ns >= r->now_ns - reach_ns(rules) - 14 * rules->gap_ns && !is_tolerated(r, hit) &&
-           !names_dead_host(r, hit);
+    return has;
+}
+
+static bool meets_rival(const struct job_referee *r, int host)
+{
+    (void)host;
+    return r->now_ns <= split_until_ns(r);
+}
+
+// A member that has led in a partition spreads its epoch with its next member list.
+static bool learns_higher_epoch(const struct job_referee *r, int host)
+{
+    (void)host;
+    return r->now_ns <= split_until_ns(r) + 2 * r->rules.cycle_ns;
+}
+
+// A hand-over to a host that was down throughout must leave the job alone.
+static bool was_asked_to_hand_over(const struct job_referee *r, int host)
+{
+    bool was_asked = false;
+    FOR_HITS (request, r) {
+        bool is_void = request->fault != FAULT_HAND_OVER || request->host != host ||
+                       r->now_ns - request->at_ns > request_ns(&r->rules);
+        for (const struct hit *hit = r->hits; hit < request; hit++) {
+            is_void |= hit->host == request->successor && hit->until_ns > r->now_ns &&
+                       (hit->fault == FAULT_POWER || hit->fault == FAULT_KILL_AGENT);
+        }
+        was_asked |= !is_void;
+    }
+    return was_asked;
+}
+
+// The referee learns of a missing runner only after the fault has taken effect.
+static bool lacks_runner(const struct job_referee *r, int host)
+{
+    return r->hosts[host].whole_ns >= r->now_ns - withdrawal_ns(&r->rules) ||
+           has_begun(r, host, FAULT_KILL_RUNNER, 0) || has_begun(r, host, FAULT_STOP_RUNNER, 0);
+}
+
+static bool is_in_backoff(const struct job_referee *r, int host)
+{
+    int64_t end_ns = LONG_AGO_NS, span_ns = BACKOFF_NS;
+    FOR_HITS (hit, r) {
+        if (hit->host == host && hit->fault == FAULT_CRASH) {
+            end_ns = hit->at_ns + span_ns;
+            span_ns = MIN(2 * span_ns, 16 * BACKOFF_NS);
+        }
+    }
+    int64_t whole_ns = MAX(r->hosts[host].started_ns, MIN(r->hosts[host].whole_ns, r->now_ns));
+    return r->now_ns <= MIN(end_ns, whole_ns + SUCCESS_NS) + request_ns(&r->rules);
+}
+
+static bool was_elected_unready(const struct job_referee *r, int host)
+{
+    int64_t age_ns = r->now_ns - r->hosts[host].started_ns;
+    return has_had(r, host, FAULT_UNREADY, age_ns + SLACK_NS) &&
+           age_ns <= r->rules.gap_ns + request_ns(&r->rules);
+}
+
+static bool fails_optional_check(const struct job_referee *r, int host)
+{
+    return has_had(r, host, FAULT_OPTIONAL, request_ns(&r->rules));
+}
+
+static bool is_preempted(const struct job_referee *r, int host)
+{
+    bool is_withheld = r->hosts[0].has_failed;
+    FOR_HITS (hit, r) {
+        is_withheld |= hit->host == 0 &&
+                       (hit->fault == FAULT_OPTIONAL || hit->fault == FAULT_UNREADY) &&
+                       hit->at_ns < r->now_ns - request_ns(&r->rules) && hit->until_ns > r->now_ns;
+    }
+    return r->rules.has_preemption && host != 0 && !is_withheld;
 }
 
 static bool has_lost_majority(const struct job_referee *r, int host)
@@ -255,18 +375,58 @@ static bool has_lost_majority(const struct job_referee *r, int host)
     return r->rules.is_strict && r->hosts[host].able_ns > r->now_ns - r->rules.silent_ns;
 }
 
+// The rules that may stop a job.
+static const struct {
+    const char *rule;
+    bool (*applies)(const struct job_referee *r, int host);
+} excuses[] = {
+    {"L10, case 1", agent_stops},
+    {"the runner interface: a lost stream", agent_has_died},
+    {"L5: not ready to lead", is_disabled},
+    {"L3, L9", lease_has_lapsed},
+    {"L4", meets_rival},
+    {"L8", learns_higher_epoch},
+    {"L5: on request", was_asked_to_hand_over},
+    {"L10, case 2", lacks_runner},
+    {"L10, case 3", is_in_backoff},
+    {"L10, case 4", was_elected_unready},
+    {"L10, case 5", fails_optional_check},
+    {"L5: preemption", is_preempted},
+    {"Q: the lease needs a majority", has_lost_majority},
+};
+
+// Without a new fault, the job may be stopped for the last fault, and once to try each other host.
+static void count_stop(struct job_referee *r, int host)
+{
+    int64_t calm_ns = 0;
+    FOR_HITS (hit, r) {
+        if (hit->is_injected) {
+            calm_ns = MAX(calm_ns, hit->until_ns <= r->now_ns ? hit->until_ns : hit->at_ns);
+        }
+    }
+    r->calm_stops = calm_ns == r->calm_ns ? r->calm_stops : 0;
+    r->calm_ns = calm_ns;
+    r->calm_stops += !has_had(r, host, FAULT_BROKEN, 0);
+    if (r->calm_stops > r->rules.hosts + 1) {
+        violate(r, JOB_RESTLESS, r->now_ns, "the job is stopped again and again");
+    }
+}
+
 static void judge_stop(struct job_referee *r, int host)
 {
-    bool is_provoked = r->hosts[host].is_departing || has_lost_majority(r, host) ||
-                       (r->rules.has_preemption && host != 0 && !r->hosts[0].has_failed);
-    for (const struct hit *hit = r->hits; hit < r->hits + r->hit_count; hit++) {
-        is_provoked |= provokes(r, hit, host);
+    char text[64];
+    count_stop(r, host);
+    for (size_t i = 0; i < sizeof excuses / sizeof *excuses; i++) {
+        if (excuses[i].applies(r, host)) {
+            if (r->rules.trace != NULL) {
+                fprintf(r->rules.trace, "%.6f %s # the referee accepts the stop (%s)\n",
+                        seconds(r->now_ns), job_host_name(host), excuses[i].rule);
+            }
+            return;
+        }
     }
-    if (!is_provoked) {
-        char text[64];
-        snprintf(text, sizeof text, "the job on %s is stopped", job_host_name(host));
-        violate(r, JOB_UNPROVOKED, r->now_ns, text);
-    }
+    snprintf(text, sizeof text, "the job on %s is stopped", job_host_name(host));
+    violate(r, JOB_UNPROVOKED, r->now_ns, text);
 }
 
 // --- Events --------------------------------------------------------------------------------------
@@ -276,13 +436,17 @@ static void advance(struct job_referee *r, int64_t now_ns)
 {
     int64_t since_ns = r->now_ns;
     r->now_ns = now_ns;
-    if (now_ns == since_ns || r->active == 1) {
+    int busy = 0;
+    for (int i = 0; i < r->rules.hosts; i++) {
+        busy += r->hosts[i].is_active || r->hosts[i].has_companion;
+    }
+    if (now_ns == since_ns || (r->active == 1 && busy == 1)) {
         return;
     }
     if (r->has_run) {
-        *(r->active > 1 ? &r->verdict.overlap_ns : &r->verdict.vacant_ns) += now_ns - since_ns;
+        *(busy > 1 ? &r->verdict.overlap_ns : &r->verdict.vacant_ns) += now_ns - since_ns;
     }
-    if (!r->is_judged && r->active > 1) {
+    if (!r->is_judged && busy > 1) {
         judge_overlap(r, since_ns);
     } else if (!r->is_judged) {
         judge_vacancy(r);
@@ -303,12 +467,18 @@ static void set_active(struct job_referee *r, int host, bool is_active)
 
 static void add_hit(struct job_referee *r, const struct job_event *event)
 {
+    bool is_injected = event->type == JOB_FAULT;
     if (r->hit_count == r->hit_capacity) {
         r->hit_capacity *= 2;
         r->hits = xreallocarray(r->hits, r->hit_capacity, sizeof *r->hits);
     }
-    r->hits[r->hit_count++] =
-        (struct hit){event->fault, event->host, event->successor, event->now_ns, event->until_ns};
+    r->hits[r->hit_count++] = (struct hit){.fault = is_injected ? event->fault : FAULT_CRASH,
+                                           .host = event->host,
+                                           .part = event->part,
+                                           .successor = event->successor,
+                                           .at_ns = event->now_ns,
+                                           .until_ns = MAX(event->until_ns, event->now_ns),
+                                           .is_injected = is_injected};
     r->whole_ns = 0;
     for (int i = 0; i < r->rules.hosts; i++) {
         r->whole_ns = MAX(r->whole_ns, r->hosts[i].able_ns);
@@ -320,10 +490,22 @@ void job_referee_observe(void *referee, const struct job_event *event)
     struct job_referee *r = referee;
     struct judged_host *host = &r->hosts[event->host];
     advance(r, event->now_ns);
+    if (event->part == PART_COMPANION && event->type >= JOB_STARTED && event->type <= JOB_RESUMED) {
+        host->has_companion = event->type != JOB_ENDED && event->type != JOB_PAUSED;
+        return;
+    }
     switch (event->type) {
+    case JOB_RUNNER_MISSING:
+    case JOB_RUNNERS_WHOLE:
+        host->whole_ns = event->type == JOB_RUNNERS_WHOLE ? r->now_ns : UNABLE;
+        return;
+    case JOB_REPAIRED:
+        host->has_failed = false;
+        return;
+    case JOB_CRASHED:
     case JOB_FAULT:
         add_hit(r, event);
-        host->is_departing |= event->fault == FAULT_STOP_AGENT;
+        host->is_departing |= event->type == JOB_FAULT && event->fault == FAULT_STOP_AGENT;
         return;
     case JOB_STARTED:
         r->verdict.restarts += host->ended_ns == r->now_ns;

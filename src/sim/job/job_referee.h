@@ -1,17 +1,26 @@
 // SPDX-License-Identifier: MIT
-// Judges a fleet by its job alone. tests/sim/README.md defines the three violations.
+// Judges a fleet by its job alone. tests/sim/README.md defines the violations.
 #ifndef SIM_JOB_JOB_REFEREE_H
 #define SIM_JOB_JOB_REFEREE_H
 
 #include "fleet.h"
 
-enum job_violation { JOB_OVERLAP, JOB_LATE, JOB_UNPROVOKED, JOB_VIOLATIONS };
+enum job_violation {
+    JOB_OVERLAP,
+    JOB_LATE,
+    JOB_UNPROVOKED,
+    JOB_RESTLESS,
+    // Found by prediction.h.
+    JOB_FALSE_OK,
+    JOB_FALSE_ALARM,
+    JOB_VIOLATIONS
+};
 
 const char *job_violation_name(enum job_violation violation);
 
 struct job_rules {
     int hosts;
-    int64_t gap_ns, grace_ns, lease_ns;
+    int64_t gap_ns, cycle_ns, grace_ns, lease_ns;
     // The failover bounds that `actord --check` prints.
     int64_t killed_ns, silent_ns, orderly_ns;
     int64_t tolerated_ns; // the longest stall that must not stop the job; 0: none is promised
@@ -19,13 +28,18 @@ struct job_rules {
     bool is_strict;
     bool may_split;      // a host that is cut off can lead beside the others
     bool has_preemption; // host 0 takes the role from the others
+    FILE *trace;         // may be NULL
 };
+
+// Returns the bound that applies to a single fault of the job's host.
+int64_t job_bound_ns(const struct job_rules *rules, enum fault fault);
 
 struct job_verdict {
     int counts[JOB_VIOLATIONS];
     char first[JOB_VIOLATIONS][160]; // describes the first violation of each kind
     // Since the job first started:
     int stops;
+    bool was_ok;        // in a prediction: all verdicts were `ok`
     int restarts;       // stops after which the job started again at once on the same host
     int64_t overlap_ns; // also in partitions
     int64_t vacant_ns;

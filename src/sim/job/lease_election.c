@@ -50,6 +50,17 @@ static enum placer_input_type input_type_of(enum event_type type)
                                        : PLACER_OTHER_EVENT;
 }
 
+static enum host_presence absence_of(const struct event *event)
+{
+    if (event->type != EVENT_LEAVE) {
+        return event->type == EVENT_SEND_ONLY ? HOST_ONE_WAY : HOST_PRESENT;
+    }
+    if (event->member_reason == MEMBER_SEND_ONLY) {
+        return HOST_ONE_WAY;
+    }
+    return event->member_reason == MEMBER_LEFT ? HOST_LEFT : HOST_SILENT;
+}
+
 static void post_event(struct lease_election *self, int host, const struct event *event)
 {
     bool has_lease = event->type == EVENT_STEADY || event->type == EVENT_STOPPING;
@@ -60,7 +71,8 @@ static void post_event(struct lease_election *self, int host, const struct event
                    .type = event->type == EVENT_STOPPING ? AGENT_STOPPING : AGENT_GROUP_EVENT,
                    .input = {input_type_of(event->type), .epoch = (uint64_t)event->epoch,
                              .until_ns = until_ns},
-                   .peer = host_named(self->world, event->who)});
+                   .peer = host_named(self->world, event->who),
+                   .absence = absence_of(event)});
 }
 
 // The library reports a lost link after the engine's reaction to it, and the world before.
@@ -96,9 +108,8 @@ static void watch(void *context, const struct world_event *news)
 static void receive_tell(void *context, int host, const struct message *message)
 {
     struct lease_election *self = context;
-    struct agent_event event = {.input.type = PLACER_ANNOUNCEMENT,
-                                .peer = host_named(self->world, message->node)};
-    memcpy(&event.input.announcement, message->data, sizeof event.input.announcement);
+    struct agent_event event = {.peer = host_named(self->world, message->node)};
+    memcpy(&event.input, message->data, sizeof event.input);
     fleet_post(self->base.fleet, host, event);
 }
 
@@ -231,12 +242,12 @@ static bool hand_over(struct job_election *base, int host, int successor)
     return world_hand_over_steady(state_of(base)->world, host, successor);
 }
 
-static void announce(struct job_election *base, int host, const struct announcement *announcement)
+static void tell(struct job_election *base, int host, const struct placer_input *input)
 {
     const struct message message = {.type = MESSAGE_TELL,
                                     .node = name_of(job_host_name(host)),
-                                    .data = (const uint8_t *)announcement,
-                                    .data_len = sizeof *announcement};
+                                    .data = (const uint8_t *)input,
+                                    .data_len = sizeof *input};
     world_tell(state_of(base)->world, host, &message);
 }
 
@@ -271,7 +282,7 @@ struct job_election *lease_election_new(const struct world_config *config,
     own.hints.restarts_timeout = true;
     self->base = (struct job_election){.request = request,
                                        .hand_over = hand_over,
-                                       .announce = announce,
+                                       .tell = tell,
                                        .next_ns = next_ns,
                                        .run = run,
                                        .free = free_election,

@@ -8,10 +8,34 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define KEEPALIVE_NS (15 * NS_PER_S) // as in daemon/api/event_stream.c
 #define DEPART_POLL_NS (5 * NS_PER_MS)
 
-static struct group_view view_of(const struct host *host)
+static struct condition condition_of(const struct host *host)
 {
+    const struct sim_agent *agent = &host->agent;
+    const struct placement *placement = &agent->placer.placement;
+    const struct service_context context = {
+        .now_ns = host->fleet->now_ns,
+        .runners = placement->self.runners,
+        .is_declared = host->fleet->config.is_declared,
+        .has_server = host->fleet->config.is_declared && agent->connections[PART_JOB] != 0,
+        .is_leader = agent->is_steady,
+        .is_stopping = agent->is_stopping && placement->self.runners > 0};
+    struct condition condition = service_state_condition(&agent->service, &context);
+    condition.is_failing |=
+        placement->failures > 1 && context.now_ns < placement->self.backoff_end_ns;
+    if (host_has(host, FAULT_MISSING)) {
+        strcpy(condition.obstacle, "ocf disk cannot run");
+    } else if (context.runners > 0 && (agent->is_disabled || agent->is_unhealthy)) {
+        strcpy(condition.obstacle, "it is disabled or unhealthy");
+    }
+    return condition;
+}
+
+struct group_view sim_agent_view(const struct host *host)
+{
+    const struct condition condition = condition_of(host);
     const struct sim_agent *agent = &host->agent;
     const struct fleet *fleet = host->fleet;
     return (struct group_view){.name = JOB_GROUP,
@@ -26,6 +50,10 @@ static struct group_view view_of(const struct host *host)
                                .may_lead = !agent->is_link_down,
                                .retains_lease = agent->retains_lease,
                                .prefer = fleet->config.prefer[host->number],
+                               .optional_failures = agent->fails_optional_check,
+                               .condition = condition,
+                               .generation = agent->service.generation,
+                               .cause = condition_hash(&condition),
                                .leader = job_host_name(agent->leader)};
 }
 
@@ -38,10 +66,10 @@ static int host_named(const struct fleet *fleet, const char *name)
     return host;
 }
 
-static void step(struct host *host, struct placer_input input)
+void sim_agent_step(struct host *host, struct placer_input input)
 {
     struct job_election *election = host->fleet->election;
-    const struct group_view view = view_of(host);
+    const struct group_view view = sim_agent_view(host);
     struct placer_effects fx;
     placer_step(&host->agent.placer, &host->agent.table, &view, &input, &fx);
     for (int i = 0; i < host->agent.table.used; i++) {
@@ -51,7 +79,14 @@ static void step(struct host *host, struct placer_input input)
     }
     if (fx.announces) {
         host_trace(host, "announces ", fx.announcement.count > 0 ? "a runner" : "no runner");
-        election->announce(election, host->number, &fx.announcement);
+        election->tell(
+            election, host->number,
+            &(struct placer_input){PLACER_ANNOUNCEMENT, .announcement = fx.announcement});
+    }
+    if (fx.queries || fx.responds) {
+        election->tell(election, host->number,
+                       &(struct placer_input){fx.queries ? PLACER_QUERY : PLACER_RESPONSE,
+                                              .failures = view.optional_failures});
     }
     if (fx.changes_preemption) {
         host_request(host, fx.is_suspended ? ELECTION_SUSPEND_PREEMPT : ELECTION_RESUME_PREEMPT);
@@ -64,8 +99,8 @@ static void step(struct host *host, struct placer_input input)
         bool is_accepted =
             election->hand_over(election, host->number, host_named(host->fleet, fx.successor));
         host_trace(host, is_accepted ? "hands over to " : "may not hand over to ", fx.successor);
-        step(host, (struct placer_input){is_accepted ? PLACER_ACCEPTED : PLACER_REFUSED,
-                                         .node = fx.successor});
+        sim_agent_step(host, (struct placer_input){is_accepted ? PLACER_ACCEPTED : PLACER_REFUSED,
+                                                   .node = fx.successor});
     }
 }
 
@@ -96,7 +131,7 @@ static struct runner_entry entry_of(const struct mail *mail)
 static void add_runner(struct host *host, const struct mail *mail)
 {
     struct sim_agent *agent = &host->agent;
-    const struct group_view view = view_of(host);
+    const struct group_view view = sim_agent_view(host);
     struct runner_entry runner = entry_of(mail);
     struct part *part = &host->parts[mail->part];
     runner.grace_ns = sim_runner_grace_ns(part);
@@ -104,31 +139,32 @@ static void add_runner(struct host *host, const struct mail *mail)
     runner.connection = part;
     agent->connections[mail->part] = mail->connection;
     runner_table_add(&agent->table, &view, &runner);
+    service_state_add_runner(&agent->service);
     if (!agent->retains_lease) {
         agent->retains_lease = true;
         host_request(host, ELECTION_RETAIN);
     }
     stream(part, "state", agent->is_steady && view.now_ns < agent->until_ns ? agent->until_ns : 0);
-    step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+    sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
 }
 
 // A runner has one connection at a time.
 static void disconnect_runner(struct host *host, int part)
 {
     struct runner_table *table = &host->agent.table;
-    const struct group_view view = view_of(host);
+    const struct group_view view = sim_agent_view(host);
     host->agent.connections[part] = 0;
     for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
         if (table->list[i].connection == &host->parts[part]) {
             runner_table_disconnect(&table->list[i], &view);
-            step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+            sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
         }
     }
 }
 
 static void take_report(struct host *host, const struct mail *mail)
 {
-    const struct group_view view = view_of(host);
+    const struct group_view view = sim_agent_view(host);
     const struct runner_entry wanted = entry_of(mail);
     struct runner_entry *runner = runner_table_find(&host->agent.table, JOB_GROUP, wanted.id);
     if (runner == NULL) {
@@ -136,10 +172,11 @@ static void take_report(struct host *host, const struct mail *mail)
     }
     bool has_failed = runner_table_report(runner, &view, mail->report);
     if (has_failed) {
+        service_state_end_runner(&host->agent.service, true, view.now_ns);
         host_emit(host, (struct job_event){JOB_FAILURE_KNOWN, .part = mail->part});
     }
-    step(host, (struct placer_input){.type = has_failed ? PLACER_COMMAND_FAILED
-                                                        : PLACER_RUNNERS_CHANGED});
+    sim_agent_step(host, (struct placer_input){.type = has_failed ? PLACER_COMMAND_FAILED
+                                                                  : PLACER_RUNNERS_CHANGED});
 }
 
 void sim_agent_hand_over(struct host *host, int successor)
@@ -160,9 +197,35 @@ void sim_agent_hand_over(struct host *host, int successor)
 
 // --- The library's events ------------------------------------------------------------------------
 
+// The OCF resource of a declared service stays active while its runner is frozen.
+static void probe(struct host *host, bool is_review, int64_t retained_ns)
+{
+    struct runner_table *table = &host->agent.table;
+    const struct group_view view = {.now_ns = host->fleet->now_ns,
+                                    .gap_ns = host->fleet->config.gap_ns};
+    for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
+        struct part *part = table->list[i].connection;
+        if (part == NULL ||
+            (is_review && host->agent.placer.review_ns == 0 && table->list[i].unread_ns == 0)) {
+            continue;
+        }
+        part->has_unread |=
+            view.now_ns / KEEPALIVE_NS > part->read_ns / KEEPALIVE_NS && !part_is_awake(part);
+        bool may_outlive = part_is_declared(part) && host->agent.service.may_outlive;
+        runner_table_probe(&table->list[i], &view, part->has_unread,
+                           table->list[i].has_started && part_has(part, FAULT_FREEZE) &&
+                               !may_outlive,
+                           retained_ns);
+        part->has_unread |= !is_review;
+    }
+}
+
 static void follow_group(struct host *host, struct placer_input input, int peer)
 {
     struct sim_agent *agent = &host->agent;
+    if (input.type >= PLACER_STEADY) {
+        probe(host, false, 0);
+    }
     if (input.type == PLACER_STEADY) {
         agent->is_steady = true;
         agent->leader = host->number;
@@ -183,13 +246,14 @@ static void follow_group(struct host *host, struct placer_input input, int peer)
         agent->leader = agent->leader == peer ? NO_HOST : agent->leader;
     }
     input.node = job_host_name(peer);
-    step(host, input);
+    sim_agent_step(host, input);
 }
 
 static void follow_stopping(struct host *host, int64_t until_ns)
 {
     struct runner_table *table = &host->agent.table;
     host->agent.is_stopping = until_ns != 0;
+    probe(host, false, until_ns);
     for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
         int64_t stop_ns = runner_table_stop_ns(&table->list[i], until_ns);
         if (stop_ns != 0) {
@@ -202,6 +266,10 @@ static void follow_event(struct host *host, const struct agent_event *event)
 {
     switch (event->type) {
     case AGENT_GROUP_EVENT:
+        if (event->input.type == PLACER_JOIN || event->absence != HOST_PRESENT) {
+            host->agent.monitor.is_known[event->peer] = true;
+            host->agent.monitor.presence[event->peer] = event->absence;
+        }
         follow_group(host, event->input, event->peer);
         return;
     case AGENT_STOPPING:
@@ -210,7 +278,7 @@ static void follow_event(struct host *host, const struct agent_event *event)
     case AGENT_LINK_DOWN:
         host->agent.leader = NO_HOST;
         stream_to_all(host, "link-down", 0);
-        step(host, (struct placer_input){.type = PLACER_OTHER_EVENT});
+        sim_agent_step(host, (struct placer_input){.type = PLACER_OTHER_EVENT});
         return;
     }
 }
@@ -250,12 +318,16 @@ static void follow_conditions(struct host *host)
     if (agent->is_disabled != (agent->has_departed || host_has(host, FAULT_DISABLE))) {
         agent->is_disabled = !agent->is_disabled;
         host_request(host, agent->is_disabled ? ELECTION_DISABLE : ELECTION_ENABLE);
-        step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+        sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
     if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY)) {
         agent->is_unhealthy = !agent->is_unhealthy;
         host_request(host, agent->is_unhealthy ? ELECTION_UNHEALTHY : ELECTION_HEALTHY);
-        step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+        sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+    }
+    if (agent->fails_optional_check != host_has(host, FAULT_OPTIONAL)) {
+        agent->fails_optional_check = !agent->fails_optional_check;
+        sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
     read_mail(host);
 }
@@ -280,8 +352,8 @@ static void leave_when_stopped(struct host *host)
         sim_agent_end(host, ELECTION_STOP);
         return;
     }
-    step(host, (struct placer_input){.type = PLACER_DEPART});
-    const struct group_view view = view_of(host);
+    sim_agent_step(host, (struct placer_input){.type = PLACER_DEPART});
+    const struct group_view view = sim_agent_view(host);
     agent->is_departing = placer_awaits_successor(&agent->placer, &view);
     if (agent->is_departing) {
         host_wake_at(host, view.now_ns + DEPART_POLL_NS);
@@ -297,7 +369,8 @@ void sim_agent_run(struct host *host)
     read_mail(host);
     follow_conditions(host);
     if (host->fleet->now_ns >= agent->placer.review_ns) {
-        step(host, (struct placer_input){PLACER_REVIEW, .members = agent->members});
+        probe(host, true, 0);
+        sim_agent_step(host, (struct placer_input){PLACER_REVIEW, .members = agent->members});
     }
     host_wake_at(host, agent->placer.review_ns);
     release_if_stopped(host);
@@ -309,6 +382,8 @@ void sim_agent_run(struct host *host)
 
 void sim_agent_start(struct host *host)
 {
+    service_state_free(&host->agent.service);
+    host->server.report_ns = 0;
     host->agent = (struct sim_agent){.is_running = true,
                                      .is_disabled = host_has(host, FAULT_DISABLE),
                                      .leader = NO_HOST,

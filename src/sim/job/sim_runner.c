@@ -217,6 +217,8 @@ static void exit_with(struct part *part, enum runner_report outcome)
 void sim_runner_run(struct part *part)
 {
     struct sim_runner *runner = &part->runner;
+    part->has_unread = false;
+    part->read_ns = part_now_ns(part);
     for (struct mail mail; mailbox_take(&part->mail, &mail);) {
         if (mail.type == MAIL_CLOSED) {
             handle_disconnect(part);
@@ -261,6 +263,7 @@ void sim_runner_kill(struct part *part)
     part->runner.is_running = false;
     part->due_ns = part_now_ns(part) + part->host->fleet->config.restart_ns;
     part->host->fault_until_ns[part->number][FAULT_SUSPEND] = 0;
+    part->has_unread = false;
     mailbox_clear(&part->mail);
     if (!part->supervisor.is_busy || part->supervisor.held != part->open_connection) {
         part_close(part, part->open_connection);

@@ -10,7 +10,8 @@
 
 enum { ADDRESSES, DISK, JOB };
 
-#define DISK_NS (20 * NS_PER_MS)     // the duration of each action of the OCF agent
+#define DISK_NS (20 * NS_PER_MS) // the duration of each action of the OCF agent
+#define HANG_NS (3600 * NS_PER_S)
 #define MONITOR_NS (250 * NS_PER_MS) // as for the command in ctl/resource/resource_exec.c
 
 // --- The job -------------------------------------------------------------------------------------
@@ -18,7 +19,10 @@ enum { ADDRESSES, DISK, JOB };
 static void start_job(struct part *part)
 {
     part->task.is_running = true;
-    part->task.exit_ns = JOB_NEVER;
+    part->task.exit_ns = part->task.crash_ns = JOB_NEVER;
+    if (part_has(part, FAULT_BROKEN)) {
+        part->task.crash_ns = part_now_ns(part) + part->host->fleet->config.crash_ns;
+    }
     host_emit(part->host, (struct job_event){JOB_STARTED, .part = part->number});
 }
 
@@ -82,7 +86,8 @@ static bool run_keeper(struct part *part)
     struct step step;
     while ((step = sequence_next(&task->sequence, now_ns)).action != ACTION_NONE) {
         if (step.index == DISK && step.action != ACTION_CANCEL) {
-            task->disk_ns = now_ns + DISK_NS;
+            bool hangs = step.action == ACTION_START && part_has(part, FAULT_HANG);
+            task->disk_ns = now_ns + (hangs ? HANG_NS : DISK_NS);
             host_wake_at(part->host, task->disk_ns);
         } else if (step.action != ACTION_CANCEL) {
             finish_action(part, step.index);
@@ -123,6 +128,10 @@ void sim_task_stop(struct part *part)
 
 bool sim_task_run(struct part *part)
 {
+    if (part->task.is_running && host_is_due(part->host, part->task.crash_ns)) {
+        host_emit(part->host, (struct job_event){JOB_CRASHED, .part = part->number});
+        sim_task_kill(part);
+    }
     if (part->task.is_running && host_is_due(part->host, part->task.exit_ns)) {
         sim_task_kill(part);
     }

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: MIT
+// The verdict of a simulated agent. The rules and their timing are the real ones; this file
+// collects the facts and asks for announcements, as daemon/verdict/verdict_facts.c and monitor.c
+// do.
+#include "job_host.h"
+
+#include "daemon/verdict/verdict_rules.h"
+#include "util/time_units.h"
+
+#include <sys/param.h>
+
+#define DELAY_MIN_NS (5 * NS_PER_S)
+#define ASK_AFTER_NS (2 * NS_PER_S)
+#define ASK_EVERY_NS (30 * NS_PER_S)
+
+// A strict member knows the cluster's voters, and which of them it reaches.
+static void collect_voters(struct host *host, struct facts *facts)
+{
+    struct fleet *fleet = host->fleet;
+    for (int i = 0; i < fleet->config.hosts; i++) {
+        const struct host *other = &fleet->hosts[i];
+        bool is_reachable = other == host || (other->agent.is_running && !other->agent.is_frozen &&
+                                              !other->is_cut && !host->is_cut);
+        host->agent.monitor.is_known[i] = true;
+        host->agent.monitor.presence[i] = is_reachable ? HOST_PRESENT : HOST_SILENT;
+        facts->voters++;
+        facts->reachable_voters += is_reachable;
+    }
+}
+
+static void collect(struct host *host, struct facts *facts)
+{
+    const struct sim_agent *agent = &host->agent;
+    const struct group_view view = sim_agent_view(host);
+    int leader = agent->is_stopping ? host->number : agent->leader;
+    facts->leader = leader != NO_HOST ? job_host_name(leader) : NULL;
+    facts->is_disabled = agent->is_disabled;
+    facts->failing_check = agent->is_unhealthy || agent->fails_optional_check;
+    facts->is_check_optional = agent->fails_optional_check && !agent->is_unhealthy;
+    facts->links[facts->link_count++] =
+        (struct link_facts){.url = "link", .error = agent->is_link_down ? "down" : NULL};
+    facts->compared[0] = "vip";
+    if (host->fleet->election->is_strict) {
+        collect_voters(host, facts);
+    }
+    for (int i = 0; i < host->fleet->config.hosts; i++) {
+        int number = (host->number + i) % host->fleet->config.hosts;
+        if (i == 0 || number == leader || agent->monitor.is_known[number]) {
+            struct host_record *record = &facts->hosts[facts->host_count++];
+            *record = placer_describe(&agent->placer, &agent->table, &view, job_host_name(number));
+            record->presence = i == 0 ? HOST_PRESENT : agent->monitor.presence[number];
+            record->is_unready = i == 0 && !view.is_enabled;
+            record->wants_service |= record->presence != HOST_PRESENT;
+        }
+    }
+}
+
+static void ask(struct host *host, const char *node)
+{
+    sim_agent_step(host, (struct placer_input){PLACER_ASK, .node = node});
+    host_wake_at(host, host->fleet->now_ns);
+}
+
+static void ask_for_runners(struct host *host, const struct facts *facts)
+{
+    struct sim_monitor *monitor = &host->agent.monitor;
+    bool is_leader = host->agent.is_steady, is_incomplete = false;
+    if (verdict_service(facts).runners == 0 || facts->leader == NULL || facts->host_count == 1) {
+        return;
+    }
+    for (int i = 0; i < facts->host_count; i++) {
+        is_incomplete |= facts->hosts[i].presence == HOST_PRESENT && !facts->hosts[i].has_announced;
+    }
+    int64_t since_ns =
+        monitor->verdict.states[is_leader ? CAUSE_NO_STANDBY : CAUSE_SERVICE_DOWN].since_ns;
+    if (is_incomplete && !monitor->has_asked_all) {
+        monitor->has_asked_all = true;
+        ask(host, "");
+    } else if (since_ns != 0 && facts->now_ns >= MAX(since_ns + ASK_AFTER_NS, monitor->ask_ns)) {
+        monitor->ask_ns = facts->now_ns + ASK_EVERY_NS;
+        ask(host, is_leader ? "" : facts->leader);
+    }
+}
+
+void sim_monitor_run(struct host *host)
+{
+    const struct fleet_config *config = &host->fleet->config;
+    struct sim_monitor *monitor = &host->agent.monitor;
+    if (!host_is_due(host, monitor->due_ns)) {
+        return;
+    }
+    int64_t delay_ns =
+        MAX(DELAY_MIN_NS, 4 * (config->election_ns != 0 ? config->election_ns : config->gap_ns));
+    const struct verdict_timing timing = {.now_ns = host->fleet->now_ns,
+                                          .delay_ns = delay_ns,
+                                          .election_ns =
+                                              MAX(delay_ns, config->cycle_ns + 4 * config->gap_ns)};
+    struct host_record hosts[JOB_HOSTS_MAX];
+    struct facts facts = {.now_ns = timing.now_ns, .hosts = hosts};
+    struct causes causes;
+    collect(host, &facts);
+    verdict_assess(&facts, &causes);
+    const struct verdict_changes changes = verdict_update(&monitor->verdict, &causes, &timing);
+    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
+        if (changes.begins[cause]) {
+            host_trace(host, "the verdict says: ", verdict_sentence(&monitor->verdict, cause));
+        } else if (changes.ends[cause]) {
+            host_trace(host, "the verdict drops ", cause_kind(cause)->code);
+        }
+    }
+    ask_for_runners(host, &facts);
+    bool is_changing = verdict_is_changing(&monitor->verdict);
+    monitor->due_ns = timing.now_ns + NS_PER_MS * (is_changing ? VERDICT_BUSY_MS : VERDICT_IDLE_MS);
+    host_wake_at(host, monitor->due_ns);
+}
