@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: MIT
 """A service stops only for a successor that can start, and never runs beside it (doc/services.md)."""
 
+import os
 import signal
 
-from case_service import Service, hand_over, serve, strict_group
+from case_service import Service, group, hand_over, serve, strict_group
 from case_strict import LONG_ELECTION, await_ready, members
 from cases import case
 from clock import check, now
-from ctl import ctl, start_agent
+from ctl import ask, ctl, start_agent
 from proxy import Proxy
-from world import Timing, World
+from world import STEADY, Timing, World
 
 TIMING = Timing(3.0, 1.0)
 
@@ -125,3 +126,48 @@ def successor_is_remembered_without_the_broker(world: World) -> None:
     world.await_event("leave", 10, node=old)
     service.crash()
     service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}")
+
+
+@case(seconds=14, timing=STEADY)
+def successor_follows_frozen_runner_only_with_its_command(world: World) -> None:
+    """While the command can act, the role stays and the verdict fails. Once it is frozen too, the role moves."""
+    old, new = group(world)
+    service = serve(world, [old, new])
+    runner = service.runners[old.name]
+    for pid in runner.process.pid, runner.supervisor():
+        os.kill(pid, signal.SIGSTOP)
+    world.wait("the verdict", 15, lambda: "a runner does not respond" in ctl(new, "check").stdout)
+    check(ctl(new, "check").returncode == 2 and service.history() == [f"start {old.name}"], service.history())
+    for pid in runner.command():
+        os.kill(pid, signal.SIGSTOP)
+    service.await_history(f"start {old.name}", f"start {new.name}")
+
+
+@case(seconds=10, timing=STEADY)
+def successor_with_frozen_runner_is_refused(world: World) -> None:
+    """A standby whose runner reads no events gets no hand-over until the runner resumes."""
+    old, new = group(world)
+    service = serve(world, [old, new])
+    service.runners[new.name].process.send_signal(signal.SIGSTOP)
+    world.wait("the loss", 15, lambda: ask(old, "status")["groups"][0]["standbys"][new.name]["runners"] == 0)
+    check("does not respond" in ctl(old, "handover", "--steady", new.name).stderr, "the hand-over was not refused")
+    service.runners[new.name].process.send_signal(signal.SIGCONT)
+    world.wait("a hand-over", 10, lambda: ctl(old, "handover", "--steady", new.name).returncode == 0)
+    service.await_move(old)
+
+
+@case(seconds=6, timing=STEADY)
+def successor_in_backoff_is_refused_until_a_reload(world: World) -> None:
+    """A hand-over does not stop a working service for a host on which it has just crashed."""
+    old, new = group(world)
+    service = serve(world, [old, new])
+    service.crash()
+    service.await_move(old)
+    service.run(old)
+    world.wait("the runner", 5, lambda: ask(new, "status")["groups"][0]["standbys"][old.name]["runners"] == 1)
+    refusal = ctl(new, "handover", "--steady", old.name).stderr
+    check("in backoff" in refusal and "try again in" in refusal and len(service.history()) == 3, refusal)
+    check(ctl(old, "reload").returncode == 0, "the reload was refused")
+    world.wait("a hand-over", 2, lambda: ctl(new, "handover", "--steady", old.name).returncode == 0)
+    service.await_history(f"start {old.name}", f"stop {old.name}", f"start {new.name}", f"stop {new.name}",
+                          f"start {old.name}")

@@ -41,12 +41,14 @@ static bool is_stopped(const char *thread)
 
 static bool is_in_frozen_cgroup(const char *thread)
 {
-    char text[TEXT_BYTES], cgroup[TEXT_BYTES + 16];
+    char text[TEXT_BYTES], cgroup[TEXT_BYTES + 32];
     const char *line = read_file(thread, "cgroup", text) ? strstr(text, "0::/") : NULL;
     if (line == NULL) {
         return false;
     }
-    snprintf(cgroup, sizeof cgroup, "/sys/fs/cgroup%.*s", (int)strcspn(line + 3, "\n"), line + 3);
+    bool is_hybrid = access("/sys/fs/cgroup/unified/cgroup.procs", F_OK) == 0;
+    snprintf(cgroup, sizeof cgroup, "/sys/fs/cgroup%s%.*s", is_hybrid ? "/unified" : "",
+             (int)strcspn(line + 3, "\n"), line + 3);
     return read_file(cgroup, "cgroup.events", text) && strstr(text, "frozen 1") != NULL;
 }
 
