@@ -9,18 +9,13 @@ from case_serf import start_agents
 from cases import case
 from clock import check, check_duration, now, wait_until
 from lan import Lan
-from processes import ACTORD, ROOT, Node
+from member_program import start_member
+from processes import ROOT, Node
 from world import Timing, World
 
-MEMBER = ACTORD.parent / "examples/member/member"
 DEFAULTS = Timing(10.0, 1.5)
 SERF_LEAVE_MAX = 15.0
 LOSS_SECONDS = float(os.environ.get("SERF_LOSS_SECONDS", "0"))
-
-
-def start_member(world: World, name: str) -> Node:
-    """Its lines are in `log`. Its group is "default"."""
-    return world.spawn(name, [*world.places.get(name, ()), str(MEMBER), name, world.urls.get(name, world.url)])
 
 
 def await_lines(world: World, node: Node, *lines: str) -> None:

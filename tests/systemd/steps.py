@@ -12,6 +12,7 @@ import textwrap
 
 import image
 import manual
+import members
 import readme
 import services
 import tutorial
@@ -429,6 +430,7 @@ PARTS = {
     "tutorial": tutorial.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
+    "members": members.STEPS,
     "readme": (quick_start, from_source),
 }
 
@@ -440,7 +442,7 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
         packages = {version: image.released_package(keep, version) for version in image.RELEASES}
         packages["new"] = image.current_package(keep)
         system = image.guest_system(keep, packages["new"])
-    elif part in ("services", "tutorial"):
+    elif part in ("services", "tutorial", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     else:

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: MIT
+"""examples/member/member.c as a process of a world."""
+
+from processes import ACTORD, Node
+from world import World
+
+MEMBER = ACTORD.parent / "examples/member/member"
+
+
+def start_member(world: World, name: str) -> Node:
+    """Its lines are in `log`. Its group is "default"."""
+    return world.spawn(name, [*world.places.get(name, ()), str(MEMBER), name, world.urls.get(name, world.url)])
