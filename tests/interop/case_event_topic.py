@@ -79,6 +79,9 @@ class Observers:
         label = f"{action} {subject.name}"
         self.slowest[label] = max(self.slowest.get(label, 0), now() - start)
 
+    def summary(self) -> str:
+        return "slowest reports: " + ", ".join(f"{label} {seconds:.1f} s" for label, seconds in self.slowest.items())
+
     def cycle(self, subject: Subject, rounds: int) -> None:
         """The subject runs before and after."""
         for _ in range(rounds):
@@ -108,7 +111,6 @@ def play(mixed: Mixed, agent: Subject, rounds: int, *options: str) -> Observers:
     for member in (program.name, agent.name):
         joins = observers.in_callbacks(member).count("join")
         check(joins == 2 * rounds + 1, f"{joins} joins of {member} in {rounds} rounds")
-    world.note("at most " + ", ".join(f"{seconds:.1f} s after {label}" for label, seconds in observers.slowest.items()))
     return observers
 
 

@@ -61,6 +61,7 @@ def play_in(guest: Guest, prepare: Callable[[World], tuple[Mixed, str, list[str]
         observers = play(mixed, service, ROUNDS, *options)
         for _ in range(ROUNDS):
             observers.expect(service, "crash", "leave", "join")
+        print(f"# {observers.summary()}")
 
     guest.run("dpkg -i /shared/new/actord_*.deb")
     world = World("members", MIXED)
@@ -68,7 +69,6 @@ def play_in(guest: Guest, prepare: Callable[[World], tuple[Mixed, str, list[str]
         guest.host.inside(lambda: judge(world, run))
     except Failure as failure:
         raise Failure("\n".join([str(failure), *world.trace])) from None
-    print(f"# {'; '.join(world.notes)}")
 
 
 def on_mqtt(site: "Site") -> None:
