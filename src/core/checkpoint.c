@@ -342,6 +342,7 @@ static const struct field node_fields[] = {
     FLAG(member),
     FLAG(was_member),
     FLAG(timed_out),
+    FLAG(is_end_reported),
     NUMBER(known_slot, 0),
     NUMBER(sent_slot, 0),
     NUMBER(missed, 0),

@@ -50,6 +50,7 @@ struct node {
         // `member`: the last membership event for this node was a join. `was_member`: the node has
         // joined at some time.
         bool member, was_member;
+        bool is_end_reported; // a leave event has followed the last message with `incarnation`
         // The node's lease timed out, and no lease message or member list has come from it since
         // (rule L1).
         bool timed_out;

@@ -41,6 +41,7 @@ static void leave_member(struct engine *e, node_id id, enum member_reason reason
     event->who = nodes_name(&e->nodes, id);
     event->member_reason = reason;
     node->member = false;
+    node->is_end_reported = true;
 }
 
 // Whether `incarnation` belongs to a different process than the known one (rule H1).
@@ -178,8 +179,14 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
     if (in_flight) {
         return;
     }
+    // On Serf, a new process may be the first sign that the old one has crashed (rule H4).
+    if (e->config.has_ghosts && is_outdated(node, m->nonce) && !node->is_end_reported &&
+        !node->is_away) {
+        leave_member(e, id, MEMBER_LOST, fx);
+    }
     node->last_message_ns = e->now_ns;
     if (m->nonce != 0) {
+        node->is_end_reported = false;
         node->incarnation = m->nonce;
     }
     if (m->type == MESSAGE_VERS) {
