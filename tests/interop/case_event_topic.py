@@ -61,7 +61,8 @@ class Observers:
                      if event["event"] in ("join", "leave") and event["member"] == member}.values())
 
     def in_callbacks(self, member: str) -> list[str]:
-        return [line.split(":")[0] for line in list(self.program.log) if line in (f"join: {member}", f"leave: {member}")]
+        lines = (f"join: {member}", f"leave: {member}")
+        return [line.split(":")[0] for line in list(self.program.log) if line in lines]
 
     def expect(self, subject: Subject, action: str, *kinds: str) -> None:
         """Both observers report exactly these changes after the action."""
@@ -98,7 +99,8 @@ def play(mixed: Mixed, agent: Subject, rounds: int, *options: str) -> Observers:
     python = Plain("python", lambda name: mixed.python(name, 0, "--config-version", "1"))
     agent.start()
     observers = Observers(world)
-    world.wait("join of the observer", 20, lambda: observers.on_topic("observer") and observers.in_callbacks(agent.name))
+    world.wait("join of the observer", 20,
+               lambda: observers.on_topic("observer") and observers.in_callbacks(agent.name))
     for subject in (program, python):
         observers.expect(subject, "start", "join")
     observers.cycle(program, rounds)
@@ -107,6 +109,8 @@ def play(mixed: Mixed, agent: Subject, rounds: int, *options: str) -> Observers:
     observers.expect(second, "start", "join")
     world.wait("join of the agent at the second", 20,
                lambda: any(event["member"] == agent.name for event in world.events("join", node=second.node)))
+    # Until the first agent has confirmed what the topic has, the second would repeat changes under new identifiers.
+    world.await_turns(3, after=now())
     observers.cycle(agent, rounds)
     for member in (program.name, agent.name):
         joins = observers.in_callbacks(member).count("join")
