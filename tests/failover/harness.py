@@ -85,7 +85,7 @@ def describe(results: list[Result]) -> str:
         parts.append(
             f"overlap {max(outcome.overlap for outcome in outcomes):.3f} s, "
             f"outage median {statistics.median(outages):.3f} s, worst {max(outages):.3f} s, "
-            f"bound {outcomes[0].bound:g} s, trials {len(outcomes)}"
+            f"bound {max(outcome.bound for outcome in outcomes):g} s, trials {len(outcomes)}"
         )
         parts += [outcome.note.strip() for outcome in outcomes if outcome.note][:1]
     return "; ".join(parts + [r.problem for r in results if r.problem])

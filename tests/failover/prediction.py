@@ -122,7 +122,7 @@ def crash_once(episode: Episode, member: Member) -> None:
 
 def block(direction: str) -> Callable[[Episode, Member], object]:
     chain = f"type filter hook {direction} priority 0; meta l4proto {{ udp, tcp }} drop;"
-    rules = f"table inet way {{ chain one {{ {chain} }}; }}\n"
+    rules = f"table inet way {{ chain {direction}s {{ {chain} }}; }}\n"
     return lambda _, member: member.host.run("nft", "-f", "-", given=rules)
 
 
