@@ -32,7 +32,7 @@ static bool fork_round(struct round *round, int64_t interval_ns)
     pid_t pid = fork();
     if (pid >= 0) {
         setpgid(pid, pid);
-        *round = (struct round){pid, clock_boottime_ns() + interval_ns};
+        *round = (struct round){.pid = pid, .due_ns = clock_boottime_ns() + interval_ns};
     }
     return pid == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0;
 }
@@ -44,22 +44,25 @@ static void limit_step(int64_t timeout_ns)
     alarm((unsigned)((timeout_ns + NS_PER_S - 1) / NS_PER_S));
 }
 
+// The round itself blocks SIGTERM, so a test's program may clean up until its timeout.
 static void abort_round(struct round *round)
 {
-    if (round->pid != 0) {
-        kill(-round->pid, SIGKILL);
+    if (round->pid != 0 && !round->is_aborted) {
+        kill(-round->pid, SIGTERM);
+        round->is_aborted = true;
     }
-    round->pid = 0;
 }
 
-// The executor may have reaped the child already.
-static bool has_ended(struct round *round)
+// Returns whether the round has just ended with a result. The executor may have reaped the child
+// already.
+static bool collect_round(struct round *round)
 {
     if (round->pid == 0 || waitpid(round->pid, NULL, WNOHANG) == 0) {
         return false;
     }
-    abort_round(round);
-    return true;
+    kill(-round->pid, SIGKILL);
+    round->pid = 0;
+    return !round->is_aborted;
 }
 
 static bool is_due(const struct round *round)
@@ -164,7 +167,7 @@ static void update_test(struct inspection *inspection, struct service *service, 
 {
     const json_t *checks = json_object_get(inspection->definition, "ready");
     struct round *round = &inspection->test;
-    bool follows_addresses;
+    bool has_result = collect_round(round), follows_addresses;
     if (json_array_size(checks) == 0 &&
         find_validated(inspection->definition, &follows_addresses) == NULL) {
         set_unready(inspection, service, "");
@@ -176,7 +179,7 @@ static void update_test(struct inspection *inspection, struct service *service, 
         if (is_up) {
             set_unready(inspection, service, "");
         }
-    } else if (has_ended(round)) {
+    } else if (has_result) {
         set_unready(inspection, service, service->draft.unready);
         inspection->tests = (int)(inspection->answering % INT32_MAX) + 1;
         inspection->is_tested = true;
@@ -254,7 +257,7 @@ static void update_comparison(struct inspection *inspection, struct service *ser
                  *paths = json_object_get(definition, "compare");
     struct round *round = &inspection->comparison;
     bool has_files = json_array_size(paths) > 0;
-    if (has_ended(round) || (!has_files && is_due(round))) {
+    if (collect_round(round) || (!has_files && is_due(round))) {
         bool is_compared = !json_is_false(json_object_get(definition, "compare_hosts"));
         json_decref(inspection->digests);
         inspection->digests = is_compared ? list_digests(definition, service) : NULL;
@@ -275,14 +278,16 @@ static void update_comparison(struct inspection *inspection, struct service *ser
 void inspection_update(struct inspection *inspection, struct service *service, bool is_up)
 {
     json_t *definition = service_read(service, &inspection->version);
-    if (service->view.test_requests != inspection->requests) {
-        inspection->requests = service->view.test_requests;
+    unsigned requests = service->view.test_requests;
+    if (definition != NULL || requests != inspection->requests) {
+        inspection->requests = requests;
         inspection->test.due_ns = inspection->comparison.due_ns = 0;
     }
-    if (definition != NULL) {
+    if (definition != NULL && !json_equal(definition, inspection->definition)) {
         abort_round(&inspection->test);
         abort_round(&inspection->comparison);
-        inspection->test.due_ns = inspection->comparison.due_ns = 0;
+    }
+    if (definition != NULL) {
         json_decref(inspection->definition);
         inspection->definition = definition;
         inspection->generation = clock_boottime_ns();

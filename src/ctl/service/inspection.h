@@ -14,6 +14,7 @@ struct inspection {
     int64_t generation; // when the definition was read
     struct round {
         pid_t pid; // 0: none is in progress
+        bool is_aborted;
         int64_t due_ns;
     } test, comparison;
     unsigned requests;  // the agent's requests for a test that have been seen
