@@ -86,6 +86,7 @@ static void add_finding(void *context, enum actor_finding finding, const char *t
         [ACTOR_FINDING_OTHER_INTERFACE] = CAUSE_WRONG_INTERFACE,
     };
     struct link_findings *findings = context;
+    findings->silent_peers += finding == ACTOR_FINDING_PEER_SILENT;
     if (finding == ACTOR_FINDING_LOCAL_BROKER) {
         findings->has_local_broker = true;
     } else {
@@ -296,6 +297,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
                             .hosts = collected->hosts,
                             .quiet_ns = quiet_ns(group),
                             .reported = findings->causes,
+                            .silent_peers = findings->silent_peers,
                             .has_local_broker = findings->has_local_broker};
     facts->has_remote_members = facts->has_local_broker && has_remote_members(group->directory);
     collect_links(collected, group, past);

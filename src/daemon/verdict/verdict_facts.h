@@ -35,6 +35,7 @@ void recollection_update(struct recollection *past, const struct agent_group *gr
 // The findings of the transports, which hold for all groups.
 struct link_findings {
     struct causes causes;
+    int silent_peers;
     bool has_local_broker;
 };
 void facts_diagnose(struct actor_link *link, struct link_findings *findings);

@@ -311,8 +311,10 @@ static void assess_differences(const struct facts *facts, struct causes *causes)
 
 static void assess_hosts(const struct facts *facts, struct causes *causes)
 {
+    int switched_off = 0; // disabled hosts explain as many silent peers
     FOR_HOSTS(host, facts)
     {
+        switched_off += host->condition.is_disabled && host->presence != HOST_PRESENT;
         if (host->condition.stuck[0] != '\0') {
             causes_add(causes, CAUSE_SERVICE_STUCK, "%s cannot be stopped on %s",
                        host->condition.stuck, host->name);
@@ -323,6 +325,9 @@ static void assess_hosts(const struct facts *facts, struct causes *causes)
             causes_add(causes, CAUSE_ONE_WAY, "the member %s does not receive this node's messages",
                        host->name);
         }
+    }
+    if (switched_off > 0 && facts->silent_peers <= switched_off) {
+        causes->sentences[CAUSE_PEER_SILENT][0] = '\0';
     }
 }
 

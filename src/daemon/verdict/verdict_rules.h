@@ -34,6 +34,7 @@ struct facts {
     char other_layout[65];        // a member with other shards than this node; "": none
     int voters, reachable_voters; // 0 outside of strict groups
     int64_t quiet_ns;             // members send at least once in this time
+    int silent_peers;             // listed peers of the transports, which know them only by address
     int link_count, host_count;
     struct link_facts links[FACTS_LINKS_MAX];
     struct host_record *hosts;                   // the first is this node
