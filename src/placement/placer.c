@@ -253,6 +253,13 @@ static bool is_eligible(const struct group_view *group)
     return group->is_enabled && group->may_lead && group->optional_failures >= 0;
 }
 
+// A leader of release 0.4.0 moves the service to any member that responds.
+static bool must_respond(const struct placer *placer, const struct group_view *group, int failures)
+{
+    return is_eligible(group) && !group->is_steady && group->optional_failures < failures &&
+           host_hindrance(&placer->placement.self, 0, group->now_ns) == HINDRANCE_NONE;
+}
+
 // Suspends or resumes preemption. Returns when to call again.
 static int64_t review_preemption(struct placer *placer, const struct group_view *group,
                                  struct placer_effects *fx)
@@ -509,8 +516,7 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
         receive_announcement(placer, group, input);
         break;
     case PLACER_QUERY:
-        effects->responds =
-            is_eligible(group) && !group->is_steady && group->optional_failures < input->failures;
+        effects->responds = must_respond(placer, group, input->failures);
         return;
     case PLACER_RESPONSE:
         if (group->is_steady && input->failures < group->optional_failures) {

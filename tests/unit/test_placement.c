@@ -420,9 +420,10 @@ END_TEST
 
 START_TEST(only_a_better_eligible_member_responds)
 {
-    static const int failures[] = {1, 2, -1, 0};
+    static const int failures[] = {1, 2, -1, 0, 0};
     group.optional_failures = failures[_i];
     group.is_enabled = _i != 3;
+    placement->self.troubles = _i == 4 ? TROUBLE_FAILED : 0;
     STEP(PLACER_QUERY, .failures = 2);
     ck_assert(effects.responds == (_i == 0));
 }
@@ -615,7 +616,7 @@ int main(void)
     tcase_add_test(tests, a_full_table_refuses_no_node);
     tcase_add_test(tests, leader_hands_over_to_the_fewest_optional_failures);
     tcase_add_test(tests, queries_slow_down_and_end_with_the_failure);
-    tcase_add_loop_test(tests, only_a_better_eligible_member_responds, 0, 4);
+    tcase_add_loop_test(tests, only_a_better_eligible_member_responds, 0, 5);
     tcase_add_test(tests, preempt_delay_restarts_after_each_interruption);
     tcase_add_loop_test(tests, first_criterion_that_differs_decides, 0, CRITERION_NONE);
     tcase_add_test(tests, missing_runner_is_named_only_if_all_have_names);
