@@ -25,7 +25,7 @@ enum {
     MEMBERS_PER_GAP = 32,          // random delays grow with the group, as in rule M5
     RECEIPT_GAPS = 2,    // the publisher's time to see a change, publish it and send the receipt
     EARLY_GAPS = 8,      // how much sooner another agent may see the same change
-    STALL_GAPS = 4,      // the publisher steps twice in this time, to notice that it was stalled
+    STALL_GAPS = 4,      // an agent steps twice in this time, to notice that it was stalled
     BATCHES_PER_GAP = 2, // limits the notices of a group in which many members change
     ACK_POLLS_PER_GAP = 32,
 };
@@ -157,6 +157,7 @@ static void on_interruption(struct publisher *p, const struct publisher_input *i
         p->changes[i].key |= KEY_LATE | (p->changes[i].id != 0 ? KEY_REPEAT : 0);
     }
     p->entries_used = 0;
+    p->resumed_ns = in->now_ns;
     p->is_publisher = false;
     p->owes_list = true; // the broker may have lost it
     p->pause_ns = in->now_ns + RECEIPT_GAPS * in->gap_ns;
@@ -222,8 +223,10 @@ static void on_claim(struct publisher *p, const struct publisher_input *in,
 
 static void on_receipt(struct publisher *p, const struct publisher_input *in)
 {
-    p->is_publisher = p->owes_receipt = false;
-    strncpy(p->other, in->sender, sizeof p->other - 1);
+    // Of two receipts that cross, that of the lower name wins.
+    p->is_publisher &= in->now_ns < p->pause_ns + in->gap_ns && strcmp(in->self, in->sender) < 0;
+    p->owes_receipt = false;
+    strncpy(p->other, p->is_publisher ? "" : in->sender, sizeof p->other - 1);
     for (size_t at = PREFIX_BYTES; at + ITEM_BYTES <= in->len; at += ITEM_BYTES) {
         uint64_t key = be_load(in->notice + at, NUMBER_BYTES);
         uint64_t id = be_load(in->notice + at + NUMBER_BYTES, NUMBER_BYTES);
@@ -238,7 +241,8 @@ static void on_receipt(struct publisher *p, const struct publisher_input *in)
         if (position >= 0) {
             remove_change(p, position);
         }
-        if (is_late(key)) {
+        bool is_backlog = position < 0 && in->now_ns < p->resumed_ns + in->gap_ns;
+        if (is_late(key) || is_backlog) {
             forget(p, key);
         } else if (position >= 0 || !is_known || !is_same_change(entry.key, key)) {
             note_published(p, key, position >= 0 ? 0 : in->now_ns);
@@ -254,12 +258,17 @@ static bool is_notice(const struct publisher_input *in, const char *prefix)
 
 // --- Publishing ----------------------------------------------------------------------------------
 
+static int notice_room(const struct publisher_input *in)
+{
+    return MAX(((int)MIN(in->notice_max, NOTICE_MAX_BYTES) - PREFIX_BYTES) / ITEM_BYTES, 1);
+}
+
 // A batch has one change of each member. Otherwise another agent could take over the second one's
 // identifier, and publish it before the first.
 static int batch_size(const struct publisher *p, const struct publisher_input *in)
 {
-    int room = ((int)MIN(in->notice_max, NOTICE_MAX_BYTES) - PREFIX_BYTES) / ITEM_BYTES, size = 0;
-    while (size < MIN(p->count, MAX(room, 1)) && find_change(p, p->changes[size].key) == size) {
+    int size = 0;
+    while (size < MIN(p->count, notice_room(in)) && find_change(p, p->changes[size].key) == size) {
         size++;
     }
     return size;
@@ -352,9 +361,9 @@ static void on_stop(struct publisher *p, const struct publisher_input *in,
     fx->changes = p->changes + first;
     fx->count = p->count - first;
     fx->lists_members = true;
-    if (first == 0) {
+    if (first == 0 && p->count <= notice_room(in)) {
         begin_notice(fx, receipt_prefix);
-        for (int i = 0, size = batch_size(p, in); i < size; i++) {
+        for (int i = 0; i < p->count; i++) {
             add_item(fx, p->changes[i].key, p->changes[i].id);
         }
     }
@@ -374,9 +383,8 @@ static int64_t deadline_ns(const struct publisher *p, const struct publisher_inp
         at_ns = in->now_ns + in->gap_ns / ACK_POLLS_PER_GAP;
         break;
     }
-    if (p->is_publisher) {
-        at_ns = MIN(at_ns, in->now_ns + STALL_GAPS * in->gap_ns / 2);
-    }
+    int64_t tick_ns = STALL_GAPS * in->gap_ns / 2; // rounded, so that all groups share a wake-up
+    at_ns = MIN(at_ns, (in->now_ns / tick_ns + 1) * tick_ns);
     return in->is_connected ? at_ns : MAX(at_ns, in->now_ns + in->gap_ns);
 }
 
@@ -386,7 +394,7 @@ void publisher_step(struct publisher *p, const struct publisher_input *in,
     fx->len = 0;
     fx->count = 0;
     fx->lists_members = fx->has_overflowed = false;
-    if (p->is_publisher && in->now_ns > p->stepped_ns + STALL_GAPS * in->gap_ns) {
+    if (in->now_ns > p->stepped_ns + STALL_GAPS * in->gap_ns) {
         on_interruption(p, in);
     }
     p->stepped_ns = in->now_ns;

@@ -35,7 +35,7 @@ struct publisher {
     bool owes_receipt; // the publisher's post is vacant
     bool owes_list;    // the members have changed since this agent listed them
     int64_t pause_ns;  // this agent claims nothing before this time
-    int64_t stepped_ns;
+    int64_t stepped_ns, resumed_ns; // the last step, and the last interruption
     enum publisher_phase phase;
     int batch; // the number of changes, from the first, that `phase` applies to
     int count, entries_used;
@@ -74,7 +74,7 @@ struct publisher_effects {
     int count;
     bool lists_members;  // publish the current members
     bool has_overflowed; // the oldest change was dropped
-    int64_t deadline_ns; // INT64_MAX: none
+    int64_t deadline_ns;
 };
 
 // Handles one input and overwrites `effects`.

@@ -153,7 +153,7 @@ static void step(struct group_topic *topic, struct publisher_input input)
     input.is_acked = proven_ns == 0 || proven_ns >= topic->published_ns;
     publisher_step(&topic->publisher, &input, &effects);
     apply(topic, &effects);
-    if (effects.deadline_ns == INT64_MAX || topic->has_left) {
+    if (topic->has_left) {
         uv_timer_stop(&topic->timer);
     } else {
         int64_t wait_ns = MAX(effects.deadline_ns - input.now_ns, 0);
