@@ -669,6 +669,20 @@ static uint64_t shards_format_hash(void)
                       TABLE(record_fields));
 }
 
+// --- The minimal profile -------------------------------------------------------------------------
+
+// This byte and a flag for each node follow the member list only under rule S9, so that other
+// checkpoints keep their format. The hash that begins the shards has a longer encoding.
+enum { MINIMAL_MARK = 1 };
+
+static void copy_minimal(struct out *out, struct in *in, const struct nodes *nodes)
+{
+    static const struct field flag = ONE(struct node, needs_lists, AS_FLAG, 1, 0);
+    for (uint32_t i = 0; i < nodes->count && !in->is_bad; i++) {
+        copy_fields(out, in, nodes_get(nodes, nodes->order[i]), &flag, 1);
+    }
+}
+
 // --- Whole checkpoint ----------------------------------------------------------------------------
 
 size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
@@ -677,6 +691,10 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
     put_nodes(&out, &e->nodes);
     put_fields(&out, e, engine_fields, ENGINE_FIELDS);
     put_ranks(&out, e);
+    if (e->config.is_minimal) {
+        put_number(&out, MINIMAL_MARK);
+        copy_minimal(&out, &(struct in){0}, &e->nodes);
+    }
     if (e->shards != NULL && e->shards->setup.count > 0) {
         put_number(&out, shards_format_hash());
         copy_shards(&out, &(struct in){0}, e->shards);
@@ -712,6 +730,10 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     e->ranks.ids = (node_id *)(tables + nodes_bytes(e->nodes.allocated));
     get_fields(&in, e, engine_fields, ENGINE_FIELDS, e->nodes.used);
     get_ranks(&in, e);
+    if (in.at != in.end && *in.at == MINIMAL_MARK) {
+        e->config.is_minimal = get_number(&in) == MINIMAL_MARK;
+        copy_minimal(NULL, &in, &e->nodes);
+    }
     e->shards = shards;
     if (shards != NULL && in.at != in.end) {
         in.is_bad |= get_number(&in) != shards_format_hash();

@@ -4,6 +4,7 @@
 #include "beacon_recv.h"
 #include "core/base/effects.h"
 #include "core/base/predicates.h"
+#include "core/base/vers.h"
 #include "core/election/handover.h"
 #include "core/election/turn_lease.h"
 #include "core/lease/steady.h"
@@ -61,6 +62,9 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         // just adopted.
         join_python_received(e);
         return;
+    }
+    if (m->minimal && !e->config.is_minimal && e->vers.introduce && e->self.enabled) {
+        vers_introduce_soon(e); // the newcomer must know that this node needs lists (rule S9)
     }
     beacon_recv_note_follower(e, m);
     if (name_equal(m->follows, e->config.name)) {

@@ -519,6 +519,8 @@ static enum drop read_entry(struct reader *r, enum key key, struct members_buffe
         return read_bool(r, &m->preference.never);
     case KEY_PREEMPT:
         return read_bool(r, &m->preference.preempt);
+    case KEY_MINIMAL:
+        return read_bool(r, &m->minimal);
     case KEY_AWAY:
         return buffer == NULL ? read_uint32(r, 0, AWAY_MAX_S, &m->away_s)
                               : read_view_channel_key(r, key, buffer, m);

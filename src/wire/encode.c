@@ -244,6 +244,7 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
     case KEY_LEFT:
     case KEY_NEVER:
     case KEY_PREEMPT:
+    case KEY_MINIMAL:
     case KEY_SHARED:
         write_bool(w, key != KEY_READY);
         break;
@@ -274,7 +275,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 32 : 17 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 33 : 18 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -294,6 +295,7 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_PREFER, is_vers && m->preference.prefer > 0},
         {KEY_NEVER, is_vers && m->preference.never},
         {KEY_PREEMPT, is_vers && m->preference.preempt},
+        {KEY_MINIMAL, is_vers && m->minimal},
         {KEY_PREFERENCES, is_view && m->members.preferences != NULL},
         {KEY_WAITS, is_view && m->members.waits != NULL},
         {KEY_SHARED, is_view && m->shared},

@@ -21,6 +21,7 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_PREFER] = {"prefer", 6},
     [KEY_NEVER] = {"never", 5},
     [KEY_PREEMPT] = {"preempt", 7},
+    [KEY_MINIMAL] = {"minimal", 7},
     [KEY_AWAY] = {"away", 4},
     [KEY_RULES] = {"rules", 5},
     [KEY_USED] = {"used", 4},

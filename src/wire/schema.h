@@ -26,6 +26,7 @@ enum key {
     KEY_PREFER,
     KEY_NEVER,
     KEY_PREEMPT,
+    KEY_MINIMAL,
     KEY_AWAY,
     KEY_RULES,
     KEY_USED,

@@ -169,6 +169,7 @@ struct message {
     // reply (rule J1).
     bool asks;
     bool left;    // the sender leaves the group
+    bool minimal; // the sender needs member lists only after a change (rule S9)
     bool resigns; // sent by older releases, and only shown in traces
     // The sender's chosen successor, if any: as turn holder in a status message (rule H2), or as
     // lease holder in a `release` message (rule L5).

@@ -39,6 +39,7 @@ struct node {
         int64_t last_message_ns; // time of the node's last own message
         bool is_actord;          // known to run actord, not the Python implementation
         bool heard;              // the node's current process has sent a message
+        bool needs_lists;        // has sent a `vers` without `minimal` (rule S9)
         bool is_legacy; // runs an actord release with a protocol version before RULES_SAFE_TURN
         bool gone;      // has left or was reported as gone, and has been silent since (rule H1)
         bool

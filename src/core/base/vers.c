@@ -31,6 +31,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
     m->preference = e->config.preference;
+    m->minimal = e->config.is_minimal;
     m->rules = RULES_CURRENT;
     if (m->unready) {
         e->vers.last_end_ns = e->now_ns;
@@ -138,7 +139,13 @@ void vers_introduce_again(struct engine *e)
 void vers_introduce_if_unlisted(struct engine *e)
 {
     int64_t from_ns = later(e->now_ns, e->suspend.quiet_until_ns), span_ns = left_out_span_ns(e);
-    if (may_introduce_again(e) && e->vers.introduce_ns > from_ns + span_ns) {
+    bool may_introduce = may_introduce_again(e);
+    if (e->config
+            .is_minimal) { // the list will not be repeated, so the response can only be delayed
+        may_introduce = e->self.enabled;
+        from_ns = later(from_ns, e->vers.last_vers_ns + 2 * e->params.gap_ns);
+    }
+    if (may_introduce && e->vers.introduce_ns > from_ns + span_ns) {
         e->vers.introduce_ns = from_ns + random_up_to_ns(e, span_ns);
     }
 }

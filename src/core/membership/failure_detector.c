@@ -175,6 +175,7 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
         note_rules(e, id, m->rules, fx);
+        node->needs_lists = e->config.is_minimal && !m->minimal;
     }
     if (in_flight) {
         return;

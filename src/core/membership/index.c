@@ -43,6 +43,16 @@ bool view_matches_members(const struct engine *e)
            e->ranks.seen == e->ranks.count;
 }
 
+bool lists_only_changes(const struct engine *e)
+{
+    bool is_quiet = e->config.is_minimal;
+    for (uint32_t i = 0; i < e->nodes.count && is_quiet; i++) {
+        const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
+        is_quiet = !(node->needs_lists && node->member);
+    }
+    return is_quiet;
+}
+
 // --- The index -----------------------------------------------------------------------------------
 
 int64_t index_settle_ns(const struct engine *e)
@@ -166,7 +176,8 @@ void index_turn_begins(struct engine *e, struct effects *fx)
     if (has_passed_without_view(e)) {
         miss_view(e, fx);
     }
-    bool is_expected = e->config.has_roster && !head_is_me(e) && e->turn.head.by_beacon;
+    bool is_expected =
+        e->config.has_roster && !head_is_me(e) && e->turn.head.by_beacon && !lists_only_changes(e);
     e->index.view_of = e->turn.ring.ids[0];
     e->index.view_due_ns = is_expected ? e->now_ns + view_wait_ns(e) : NEVER;
 }

@@ -58,6 +58,9 @@ int64_t index_settle_ns(const struct engine *e);
 
 // Whether the member list contains exactly the members that this node knows to be present.
 bool view_matches_members(const struct engine *e);
+
+// Whether this node, and every member as far as known, needs a list only after a change (rule S9).
+bool lists_only_changes(const struct engine *e);
 struct name view_publisher(const struct engine *e);
 
 // Returns the names in the current member list. The result points into `e` and `fx`.

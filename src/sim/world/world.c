@@ -320,6 +320,11 @@ void world_set_preference(struct world *w, int index, struct preference preferen
     w->nodes[index].preference = preference;
 }
 
+void world_set_minimal(struct world *w, int index, bool is_minimal)
+{
+    w->nodes[index].is_minimal = is_minimal;
+}
+
 void world_set_skew(struct world *w, int index, int ppm)
 {
     w->nodes[index].skew_ppm = ppm;
@@ -365,6 +370,7 @@ void world_start(struct world *w, int index)
         .takeover = w->config.takeover,
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
         .has_roster = w->config.has_roster,
+        .is_minimal = member->is_minimal,
         .settle_ns = w->config.settle_ns,
         .preference = member->preference,
         .drain_ns = w->config.drain_ns,

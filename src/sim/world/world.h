@@ -159,6 +159,8 @@ void world_set_skew(struct world *world, int node,
                     int ppm); // its clock's rate error, before it starts
 // Sets the node's initial parameters, which apply at its next start (rule V1).
 void world_set_initial_params(struct world *world, int node, const struct params *params);
+// Gives the node the minimal profile, from its next start on (rule S9).
+void world_set_minimal(struct world *world, int node, bool is_minimal);
 // Makes the first `count` nodes the voters of this node, from its next start on (rule U1).
 void world_set_voters(struct world *world, int node, int count);
 // Stops or starts the witness. A stop closes all of its connections.

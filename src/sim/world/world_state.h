@@ -45,7 +45,7 @@ struct member {
     uint8_t value[2];
     struct preference preference;
     struct params params; // used at the next start
-    bool has_index;
+    bool is_minimal, has_index;
     uint64_t drain_id; // how often the node has lost its shard index (rule S4)
     bool enabled, frozen, cut, send_only, up;
     int partition, part;
