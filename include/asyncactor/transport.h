@@ -110,6 +110,7 @@ struct actor_transport_config {
     int64_t keepalive_ns;
     bool is_encrypted;           // the host authenticates every packet, and drops copies
     const char *state_directory; // for files that outlive the process; NULL: none
+    bool is_minimal;             // send nothing that only repeats earlier information
 };
 
 // The packet encoding. Python nodes use CBOR on MQTT and MessagePack on Serf.

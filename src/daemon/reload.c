@@ -48,6 +48,9 @@ static const char *find_restart_cause(const struct settings *old, const struct s
     if (changed != NULL) {
         return changed->name;
     }
+    if (old->is_minimal != next->is_minimal) {
+        return "profile";
+    }
     if (next->bloc.endpoint != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {
         return "the group that serves --bloc";
     }

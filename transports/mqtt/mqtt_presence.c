@@ -86,7 +86,8 @@ struct mqtt_presence {
 static void announce(struct mqtt_presence *p)
 {
     if (p->is_up && p->about != NULL) {
-        p->send(p->context, p->topic, p->about, strlen(p->about), true, EXPIRY_S);
+        p->send(p->context, p->topic, p->about, strlen(p->about), true,
+                p->config->is_minimal ? 0 : EXPIRY_S);
     }
 }
 
@@ -451,7 +452,10 @@ void mqtt_presence_up(struct mqtt_presence *p, bool has_retain, int keepalive_s)
     if (!has_retain) {
         p->send(p->context, p->query_topic, "", 0, false, 0);
     }
-    uv_timer_start(&p->refresh, on_refresh, REFRESH_S * UINT64_C(1000), REFRESH_S * UINT64_C(1000));
+    if (!p->config->is_minimal) {
+        uv_timer_start(&p->refresh, on_refresh, REFRESH_S * UINT64_C(1000),
+                       REFRESH_S * UINT64_C(1000));
+    }
     schedule_query(p, QUERY_DELAY_MS);
 }
 

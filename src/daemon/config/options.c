@@ -18,7 +18,7 @@ static const char *const topics[] = {[TOPICS_ALL] = "all",
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug", NULL};
 static const char *const leases[] = {"shortest", "longest", NULL};
 static const char *const none[] = {"none", NULL};
-static const char *const profiles[] = {"lan", "metered", NULL};
+static const char *const profiles[] = {"lan", "metered", "minimal", NULL};
 
 const struct option_def options_table[] = {
     {.name = "name",
@@ -102,7 +102,9 @@ const struct option_def options_table[] = {
      .type = WORD,
      .argument = "NAME",
      .words = profiles,
-     .help = "defaults for a kind of network: lan for fast failover, metered for few packets"},
+     .help = "defaults for a kind of network: lan for fast failover, metered for few packets, "
+             "minimal for only beacons, joins and leaves",
+     .set_value = option_set_profile},
     {.name = "cycle",
      .type = SECONDS,
      .is_per_group = true,

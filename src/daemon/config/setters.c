@@ -103,6 +103,13 @@ const char *option_set_hook(const struct option_value *value)
     return error;
 }
 
+const char *option_set_profile(const struct option_value *value)
+{
+    value->settings->is_minimal = strcmp(value->text, "minimal") == 0;
+    actor_link_config_set_minimal(value->settings->link, value->settings->is_minimal);
+    return NULL;
+}
+
 const char *option_set_never(const struct option_value *value)
 {
     struct actor_config *config = value->group->config;

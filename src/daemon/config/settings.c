@@ -23,6 +23,10 @@ static const struct {
     {"metered", "lease", "longest", NULL},
     {"metered", "keepalive", "30", NULL},
     {"metered", "topics", "group", NULL},
+    {"minimal", "lease", "longest", NULL},
+    {"minimal", "keepalive", "120", NULL},
+    {"minimal", "topics", "members", NULL},
+    {"minimal", "never", "true", NULL},
 };
 
 static bool is_tcp_url(const char *url)

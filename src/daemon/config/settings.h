@@ -92,6 +92,7 @@ struct settings {
     int64_t sync_ns;                // interval for polling nodes without actord; 0: never
     const char *sync_listen;        // listening address for nodes without actord; NULL: none
     bool events;
+    bool is_minimal;            // --profile minimal
     bool is_encrypted;          // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died
     enum topics topics;

@@ -203,6 +203,7 @@ int actor_config_set_never(struct actor_config *config, bool never)
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
     config->preference.never = never;
+    config->is_never_set = true;
     return config_error_clear(&config->errors, __func__);
 }
 

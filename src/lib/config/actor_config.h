@@ -17,6 +17,7 @@ struct actor_config {
     int64_t settle_ns; // how long membership must be stable; 0: derived from `params`
     int64_t lease_ns;  // a duration, or ACTOR_LEASE_LONGEST or ACTOR_LEASE_SHORTEST
     struct preference preference;
+    bool is_never_set; // otherwise a minimal link implies `never`
     int64_t drain_ns;
     enum takeover takeover;
     struct voters voters;

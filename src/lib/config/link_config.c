@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define KEEPALIVE_DEFAULT_NS (5 * NS_PER_S)
+#define KEEPALIVE_MINIMAL_PROFILE_NS (120 * NS_PER_S)
 #define KEEPALIVE_MIN_NS NS_PER_S
 #define KEEPALIVE_MAX_NS (3600 * NS_PER_S)
 
@@ -36,7 +38,7 @@ struct actor_link_config *actor_link_config_new(void)
     strcpy(config->transports[0].url.scheme, "local");
     strcpy(config->transports[0].url.text, "local:");
     config->transport_count = 1;
-    config->keepalive_ns = 5 * NS_PER_S;
+    config->keepalive_ns = KEEPALIVE_DEFAULT_NS;
     config->log_level = ACTOR_LOG_NOTICE;
     return config;
 }
@@ -311,7 +313,20 @@ int actor_link_config_set_keepalive(struct actor_link_config *config, int64_t ke
         return config_error(&config->errors, __func__, "keepalive must be 1 to 3600 s");
     }
     config->keepalive_ns = keepalive_ns;
+    config->is_keepalive_set = true;
     return config_error_clear(&config->errors, __func__);
+}
+
+int actor_link_config_set_minimal(struct actor_link_config *config, bool minimal)
+{
+    if (config == NULL) {
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
+    }
+    config->is_minimal = minimal;
+    if (!config->is_keepalive_set) {
+        config->keepalive_ns = minimal ? KEEPALIVE_MINIMAL_PROFILE_NS : KEEPALIVE_DEFAULT_NS;
+    }
+    return ACTOR_OK;
 }
 
 int actor_link_config_set_tag(struct actor_link_config *config, const char *key, const char *text)

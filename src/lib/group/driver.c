@@ -517,6 +517,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .takeover = link->seal != NULL ? TAKEOVER_SLOT : config->takeover,
         .steady_lease_ns = config->lease_ns,
         .has_roster = has_roster,
+        .is_minimal = link->config.is_minimal,
         .settle_ns = config->settle_ns,
         .preference = config->preference,
         .drain_ns = config->drain_ns,
@@ -527,6 +528,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .get_random = next_random,
         .random_context = actor,
     };
+    to.preference.never |= link->config.is_minimal && !config->is_never_set;
     for (unsigned i = 0; i < config->voters.count; i++) {
         to.voters[to.voter_count++] = name_hash(name_of(config->voters.names[i]));
     }

@@ -448,6 +448,7 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
                                                   .incarnation = link->nonce,
                                                   .keepalive_ns = config->keepalive_ns,
                                                   .is_encrypted = link->seal != NULL,
+                                                  .is_minimal = config->is_minimal,
                                                   .state_directory =
                                                       directory[0] != '\0' ? directory : NULL};
     for (unsigned i = 0; i < config->transport_count; i++) {
