@@ -204,6 +204,8 @@ struct actor_transport_info {
     // connection ends in down(), or silently by leave(). prove() sends a request, and proof()
     // reports its answer. Only close() and other_end() exist besides, and groups are ignored.
     const struct actor_transport_ops *witness;
+    // Reports the bytes that an open transport has moved over the network. May be NULL.
+    void (*count_bytes)(struct actor_transport *transport, uint64_t *sent, uint64_t *received);
 };
 
 // Returns the facts about the built-in transport for `url`, of which only the scheme is read, or

@@ -77,6 +77,15 @@ bool actor_link_is_up(const struct actor_link *link)
     return link->state == LINK_UP;
 }
 
+// Returns NULL unless the slot has an open transport that is built in.
+static const struct actor_transport_info *built_in_info(const struct actor_link *link,
+                                                        const struct transport_slot *slot)
+{
+    const struct actor_transport_info *info = actor_transport_describe(slot->settings->url.scheme);
+    bool is_open = link_is_open(link) && slot->transport != NULL;
+    return is_open && info != NULL && info->ops == slot->ops ? info : NULL;
+}
+
 unsigned actor_link_transports(const struct actor_link *link, actor_transport_state_fn *tell,
                                void *context)
 {
@@ -87,14 +96,19 @@ unsigned actor_link_transports(const struct actor_link *link, actor_transport_st
     for (unsigned i = 0; tell != NULL && i < link->config.transport_count; i++) {
         const struct transport_slot *slot = &link->slots[i];
         bool is_up = slot->is_up && link_is_open(link);
-        tell(context, &(struct actor_transport_state){.url = slot->settings->url.text,
-                                                      .is_up = is_up,
-                                                      .reason = is_up         ? NULL
-                                                                : slot->is_up ? "closed"
-                                                                              : slot->reason,
-                                                      .received = slot->received,
-                                                      .outages = slot->outages,
-                                                      .received_ns = slot->received_ns});
+        const struct actor_transport_info *info = built_in_info(link, slot);
+        struct actor_transport_state state = {.url = slot->settings->url.text,
+                                              .is_up = is_up,
+                                              .reason = is_up         ? NULL
+                                                        : slot->is_up ? "closed"
+                                                                      : slot->reason,
+                                              .received = slot->received,
+                                              .outages = slot->outages,
+                                              .received_ns = slot->received_ns};
+        if (info != NULL && info->count_bytes != NULL) {
+            info->count_bytes(slot->transport, &state.sent_bytes, &state.received_bytes);
+        }
+        tell(context, &state);
     }
     return link->config.transport_count;
 }
@@ -107,9 +121,8 @@ void actor_link_diagnose(struct actor_link *link, actor_finding_fn *tell, void *
     LINK_LOCK_SCOPE(link);
     for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
         const struct transport_slot *slot = &link->slots[i];
-        const struct actor_transport_info *info =
-            actor_transport_describe(slot->settings->url.scheme);
-        if (slot->is_up && info != NULL && info->ops == slot->ops && info->diagnose != NULL) {
+        const struct actor_transport_info *info = built_in_info(link, slot);
+        if (slot->is_up && info != NULL && info->diagnose != NULL) {
             info->diagnose(slot->transport, tell, context);
         }
     }

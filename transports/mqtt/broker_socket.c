@@ -3,8 +3,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -137,6 +137,22 @@ void mqtt_socket_prepare_close(struct mqtt_socket *socket)
     if (port != 0 && port == local_port(socket->abort_fd) && !is_stalled(socket->abort_fd)) {
         set_abort(socket->abort_fd, false);
     }
+}
+
+bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic)
+{
+    enum { IPV4_BYTES = 52, IPV6_BYTES = 72 }; // with TCP timestamps, as Linux sends them
+    struct tcp_info info = {0};
+    int family = AF_INET;
+    socklen_t len = sizeof info, family_len = sizeof family;
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 || local_port(fd) != port) {
+        return false;
+    }
+    getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &family_len);
+    uint64_t header = family == AF_INET6 ? IPV6_BYTES : IPV4_BYTES;
+    traffic->sent = info.tcpi_bytes_sent + header * info.tcpi_segs_out;
+    traffic->received = info.tcpi_bytes_received + header * info.tcpi_segs_in;
+    return true;
 }
 
 void mqtt_socket_acknowledge(int fd)

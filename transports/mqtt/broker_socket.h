@@ -9,6 +9,10 @@
 
 #include <stdint.h>
 
+struct mqtt_traffic {
+    uint64_t sent, received;
+};
+
 struct mqtt_socket {
     int fd;                       // owned by Paho; -1: not identified
     int abort_fd;                 // see mqtt_socket_abort_on_close()
@@ -33,6 +37,10 @@ void mqtt_socket_abort_on_close(struct mqtt_socket *socket, int fd);
 // Undoes that unless the connection is stalled, so that the broker gets the last packets. Call
 // before closing. Paho may have closed the descriptor already.
 void mqtt_socket_prepare_close(struct mqtt_socket *socket);
+
+// Reads the bytes that the connection `fd` has sent and received, with IP and TCP headers. Returns
+// false unless its local port is `port`, because Paho may have closed the descriptor.
+bool mqtt_socket_count_bytes(int fd, unsigned port, struct mqtt_traffic *traffic);
 
 // Sets TCP_NODELAY.
 void mqtt_socket_disable_delay(int fd);

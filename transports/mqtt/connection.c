@@ -135,6 +135,11 @@ static void subscribe_all(struct actor_transport *transport)
 void mqtt_connection_accepted(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char found[HOST_REASON_MAX];
+    transport->earlier_traffic.sent += transport->traffic.sent;
+    transport->earlier_traffic.received += transport->traffic.received;
+    transport->traffic = (struct mqtt_traffic){0};
+    transport->socket_fd = item->fd;
+    transport->socket_port = item->port;
     transport->limits = item->limits;
     mqtt_negotiation_merge_limits(&transport->negotiation, &transport->limits);
     // Ping the broker with a dummy SUBSCRIBE at first, because every usable broker answers that.

@@ -65,6 +65,8 @@ struct mqtt_item {
     int64_t queued_ns;   // MQTT_PUBLISH: CLOCK_BOOTTIME when the loop queued it; otherwise 0
     struct mqtt_connect_params connect_params; // MQTT_CONNECT: the requested options
     struct mqtt_limits limits;                 // MQTT_CONNECT: the broker's limits
+    int fd;            // MQTT_CONNECT: the connection's socket, if `port` is not 0
+    unsigned port;     // its local port
     bool unanswered;   // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
     bool retain;       // MQTT_PUBLISH and MQTT_MESSAGE: the retain flag
     bool is_internal;  // the loop has not made the request, and gets no result

@@ -34,6 +34,12 @@ static inline socklen_t udp_address_len(const union udp_address *address)
     return udp_is_ipv6(address) ? sizeof address->v6 : sizeof address->v4;
 }
 
+// Returns the size of a datagram's IP and UDP headers.
+static inline size_t udp_header_bytes(const union udp_address *address)
+{
+    return udp_is_ipv6(address) && !IN6_IS_ADDR_V4MAPPED(&address->v6.sin6_addr) ? 48 : 28;
+}
+
 // Returns whether the address is 0.0.0.0 or ::. Either one means listening on both IPv4 and IPv6.
 static inline bool udp_is_wildcard(const union udp_address *address)
 {

@@ -137,5 +137,9 @@ int unicast_socket_send(struct unicast_socket *sockets, const union udp_address 
         message.msg_control = control;
         set_source(&message, from);
     }
-    return send_message(sockets, &message);
+    int error = send_message(sockets, &message);
+    if (error == 0) {
+        *sockets->sent_bytes += udp_header_bytes(&to) + parts[0].iov_len + parts[1].iov_len;
+    }
+    return error;
 }

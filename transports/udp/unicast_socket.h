@@ -11,6 +11,7 @@
 struct unicast_socket {
     int fd;        // from unicast_socket_open(); receives all datagrams
     int sender_fd; // sends in place of `fd` once that socket's send buffer has been full; else -1
+    uint64_t *sent_bytes; // counts what is sent, with headers
 };
 
 // Returns a socket bound to `local`, or -1 with an error message.

@@ -213,6 +213,18 @@ static void print_transport_received(void *out, const struct actor_transport_sta
     fprintf(out, "} %" PRIu64 "\n", state->received);
 }
 
+static void print_sent_bytes(void *out, const struct actor_transport_state *state)
+{
+    print_labelled(out, "transport_sent_bytes_total", "url", state->url);
+    fprintf(out, "} %" PRIu64 "\n", state->sent_bytes);
+}
+
+static void print_received_bytes(void *out, const struct actor_transport_state *state)
+{
+    print_labelled(out, "transport_received_bytes_total", "url", state->url);
+    fprintf(out, "} %" PRIu64 "\n", state->received_bytes);
+}
+
 static void print_transports(FILE *out, const struct actor_link *link)
 {
     print_header(out, "transport_up", "gauge",
@@ -222,6 +234,12 @@ static void print_transports(FILE *out, const struct actor_link *link)
     actor_link_transports(link, print_transport_outages, out);
     print_header(out, "transport_received_total", "counter", "Packets received on this link.");
     actor_link_transports(link, print_transport_received, out);
+    print_header(out, "transport_sent_bytes_total", "counter",
+                 "Bytes sent on this MQTT or UDP link, with IP headers.");
+    actor_link_transports(link, print_sent_bytes, out);
+    print_header(out, "transport_received_bytes_total", "counter",
+                 "Bytes received on this MQTT or UDP link, with IP headers.");
+    actor_link_transports(link, print_received_bytes, out);
 }
 
 static void print_link(FILE *out, struct agent *agent)
