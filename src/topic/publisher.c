@@ -165,6 +165,12 @@ static void on_interruption(struct publisher *p, const struct publisher_input *i
 
 // --- Notices -------------------------------------------------------------------------------------
 
+// Whether a notice may have waited in a queue while this agent was stalled.
+static bool is_backlog(const struct publisher *p, const struct publisher_input *in)
+{
+    return in->now_ns < p->resumed_ns + in->gap_ns;
+}
+
 static void begin_notice(struct publisher_effects *fx, const char *prefix)
 {
     memcpy(fx->notice, prefix, PREFIX_BYTES);
@@ -189,6 +195,7 @@ static void yield(struct publisher *p, const struct publisher_input *in, int pos
         abandon_batch(p);
     }
     p->changes[position].id = id;
+    p->changes[position].key |= is_backlog(p, in) ? KEY_LATE | KEY_REPEAT : 0;
     if (!p->is_publisher && p->phase == PHASE_WAITING) {
         p->pause_ns = in->now_ns + (1 + RECEIPT_GAPS) * in->gap_ns;
     }
@@ -241,8 +248,7 @@ static void on_receipt(struct publisher *p, const struct publisher_input *in)
         if (position >= 0) {
             remove_change(p, position);
         }
-        bool is_backlog = position < 0 && in->now_ns < p->resumed_ns + in->gap_ns;
-        if (is_late(key) || is_backlog) {
+        if (is_late(key) || (position < 0 && is_backlog(p, in))) {
             forget(p, key);
         } else if (position >= 0 || !is_known || !is_same_change(entry.key, key)) {
             note_published(p, key, position >= 0 ? 0 : in->now_ns);
@@ -351,21 +357,19 @@ static void on_timer(struct publisher *p, const struct publisher_input *in,
     }
 }
 
-// A stopping agent cannot wait for the acknowledgement. It sends no receipt if an earlier one is
-// outstanding, because the connection may be dead.
+// A stopping agent cannot wait for the acknowledgement. If an earlier one is outstanding, the
+// connection may be dead, so the agent only claims.
 static void on_stop(struct publisher *p, const struct publisher_input *in,
                     struct publisher_effects *fx)
 {
-    int first = p->phase == PHASE_PUBLISHED ? p->batch : 0;
-    assign_ids(p, p->count);
+    int first = p->phase == PHASE_PUBLISHED ? p->batch : 0, end = MIN(p->count, notice_room(in));
+    assign_ids(p, end);
     fx->changes = p->changes + first;
-    fx->count = p->count - first;
+    fx->count = MAX(end - first, 0);
     fx->lists_members = true;
-    if (first == 0 && p->count <= notice_room(in)) {
-        begin_notice(fx, receipt_prefix);
-        for (int i = 0; i < p->count; i++) {
-            add_item(fx, p->changes[i].key, p->changes[i].id);
-        }
+    begin_notice(fx, first == 0 ? receipt_prefix : claim_prefix);
+    for (int i = 0; i < end; i++) {
+        add_item(fx, p->changes[i].key, p->changes[i].id);
     }
 }
 
