@@ -97,6 +97,11 @@ class link_config
         actor_link_config_set_login(get(), user.c_str(), password.c_str());
         return *this;
     }
+    link_config &minimal(bool is_minimal = true)
+    {
+        actor_link_config_set_minimal(get(), is_minimal);
+        return *this;
+    }
     link_config &keepalive(nanoseconds time)
     {
         actor_link_config_set_keepalive(get(), time.count());

@@ -24,6 +24,8 @@ struct actor_callbacks {
     void *context;
     // Receives warnings and errors. Default: they go to standard error.
     actor_log_fn *log;
+    // As actor_link_config_set_minimal(). This node then leads only if `leader` is set.
+    bool minimal;
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:

@@ -76,6 +76,8 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_log(node, ACTOR_LOG_WARNING, known.log, known.context);
         actor_link_config_set_url(node, url != NULL ? url : "local:");
         actor_config_set_group(config, group != NULL ? group : "default");
+        actor_link_config_set_minimal(node, known.minimal);
+        actor_config_set_never(config, known.minimal && known.leader == NULL);
         if (name != NULL) {
             actor_link_config_set_name(node, name);
         }

@@ -85,3 +85,47 @@ def changes_wait_for_the_broker(world: World) -> None:
     await_change(world, tap, "leave", "x")
     kinds = [event["event"] for event in changes(tap) if event["member"] == "x"]
     check(kinds == ["join", "leave"], f"the topic has {kinds}")
+
+
+def await_only_beacons(world, tap, heartbeats):
+    """Waits for five turns that bring nothing but a beacon each, and at most one heartbeat."""
+    def is_quiet():
+        heard = list(tap.heard)
+        beacons = [i for i, message in enumerate(heard) if message.topic == "actor/g"][-6:]
+        if len(beacons) < 6:
+            return False
+        span = heard[beacons[0]:beacons[-1]]
+        others = [message.decoded()["t"] if message.topic == "actor/g/@" else message.topic
+                  for message in span if message.topic != "actor/g"]
+        is_slow = heard[beacons[-1]].at - span[0].at > 4 * (world.timing.cycle - world.timing.gap)
+        return is_slow and (others in (["beat"] * 4, ["beat"] * 5, ["beat"] * 6) if heartbeats else not others)
+
+    world.wait("five idle turns", 30, is_quiet)
+
+
+def listed(world):
+    """The members that a new subscriber finds."""
+    tap = world.tap("actor/g/members")
+    return world.wait("the list of members", 5, lambda: tap.heard and tap.heard[-1].payload and sorted(
+        json.loads(tap.heard[-1].payload)["members"]))
+
+
+@case(seconds=25, timing=TOLERANT)
+def minimal_profile(world: World) -> None:
+    """An idle group sends only beacons. Newcomers and late subscribers still learn the members."""
+    world.start_broker()
+    tap = world.tap()
+    nodes = world.group("abcde", "--profile", "minimal", "--nodes", "2")
+    await_only_beacons(world, tap, heartbeats=False)
+    check(listed(world) == list("abcde"), "the list is wrong")
+    newcomer = world.node("f", "--profile", "minimal", "--nodes", "2", "--never=false")
+    world.wait("the newcomer's joins", 3, lambda: len(world.events("join", node=newcomer)) == 5)
+    await_change(world, tap, "join", "f")
+    world.await_event("steady", 10, node=newcomer)
+    await_only_beacons(world, tap, heartbeats=True)
+    begin = now()
+    nodes[0].kill()
+    world.await_event("leave", 3, begin, node=newcomer)
+    await_change(world, tap, "leave", "a")
+    world.wait("a new list", 5, lambda: tap.on("actor/g/members", begin))
+    check(listed(world) == list("bcdef"), "the list is outdated")
