@@ -12,7 +12,7 @@ enum {
     KEY_JOIN = 1,
     KEY_QUERY = 2,  // the change may have been published before the claimant saw it
     KEY_LATE = 4,   // the change has waited through an outage, so the topic may have newer ones
-    KEY_REPEAT = 8, // its identifier may have been published before that outage
+    KEY_REPEAT = 8, // its identifier was claimed before, so a subscriber may drop the event
     KEY_FLAGS = 15,
 };
 
@@ -157,19 +157,13 @@ static void on_interruption(struct publisher *p, const struct publisher_input *i
         p->changes[i].key |= KEY_LATE | (p->changes[i].id != 0 ? KEY_REPEAT : 0);
     }
     p->entries_used = 0;
-    p->resumed_ns = in->now_ns;
+    p->unsure_ns = in->now_ns + in->gap_ns;
     p->is_publisher = false;
     p->owes_list = true; // the broker may have lost it
     p->pause_ns = in->now_ns + RECEIPT_GAPS * in->gap_ns;
 }
 
 // --- Notices -------------------------------------------------------------------------------------
-
-// Whether a notice may have waited in a queue while this agent was stalled.
-static bool is_backlog(const struct publisher *p, const struct publisher_input *in)
-{
-    return in->now_ns < p->resumed_ns + in->gap_ns;
-}
 
 static void begin_notice(struct publisher_effects *fx, const char *prefix)
 {
@@ -195,7 +189,7 @@ static void yield(struct publisher *p, const struct publisher_input *in, int pos
         abandon_batch(p);
     }
     p->changes[position].id = id;
-    p->changes[position].key |= is_backlog(p, in) ? KEY_LATE | KEY_REPEAT : 0;
+    p->changes[position].key |= KEY_REPEAT;
     if (!p->is_publisher && p->phase == PHASE_WAITING) {
         p->pause_ns = in->now_ns + (1 + RECEIPT_GAPS) * in->gap_ns;
     }
@@ -245,13 +239,15 @@ static void on_receipt(struct publisher *p, const struct publisher_input *in)
         if (is_late(entry.key) || is_useless) {
             continue;
         }
-        if (position >= 0) {
+        bool is_sure = in->now_ns >= p->unsure_ns;
+        bool is_match = position >= 0 && (is_sure || p->changes[position].id == id);
+        if (is_match) {
             remove_change(p, position);
         }
-        if (is_late(key) || (position < 0 && is_backlog(p, in))) {
+        if (is_late(key) || (!is_match && !is_sure)) {
             forget(p, key);
-        } else if (position >= 0 || !is_known || !is_same_change(entry.key, key)) {
-            note_published(p, key, position >= 0 ? 0 : in->now_ns);
+        } else if (is_match || !is_known || !is_same_change(entry.key, key)) {
+            note_published(p, key, is_match ? 0 : in->now_ns);
         }
     }
 }
@@ -314,6 +310,7 @@ static void send_receipt(struct publisher *p, const struct publisher_input *in,
     }
     p->owes_receipt = false;
     p->owes_list = true;
+    p->unsure_ns = in->now_ns + in->gap_ns;
     p->is_publisher = !in->is_observer; // other agents would not know of an observer
     p->other[0] = '\0';
     p->pause_ns = in->now_ns + in->gap_ns / BATCHES_PER_GAP;

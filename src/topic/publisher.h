@@ -35,7 +35,10 @@ struct publisher {
     bool owes_receipt; // the publisher's post is vacant
     bool owes_list;    // the members have changed since this agent listed them
     int64_t pause_ns;  // this agent claims nothing before this time
-    int64_t stepped_ns, resumed_ns; // the last step, and the last interruption
+    int64_t stepped_ns;
+    // Until then a notice may be outdated: it has waited in a queue, or crossed this agent's
+    // receipt.
+    int64_t unsure_ns;
     enum publisher_phase phase;
     int batch; // the number of changes, from the first, that `phase` applies to
     int count, entries_used;
