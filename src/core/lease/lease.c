@@ -197,6 +197,23 @@ static bool has_left_host(const struct engine *e, const struct renewal *renewal)
            renewal->is_late;
 }
 
+// Returns when a claim or heartbeat that is due at `due_ns` may follow the last. While the server
+// has not acknowledged that one, more of them would only add to its queue (rule J6).
+static int64_t paced_ns(const struct engine *e, int64_t due_ns)
+{
+    const struct renewal *last = &e->lease.newest;
+    if (e->config.lease_ns == 0 || is_voting(e) || last->sent_ns == NEVER ||
+        has_left_host(e, last)) {
+        return due_ns;
+    }
+    return later(due_ns, last->sent_ns + e->params.gap_ns / 2);
+}
+
+int64_t lease_next_heartbeat_ns(const struct engine *e)
+{
+    return paced_ns(e, e->lease.sent_ns + repeat_ns(e));
+}
+
 // A heartbeat that the kernel has refused costs no traffic, and is soon tried again. Under
 // voting, a heartbeat that is due is repeated until one counts (rule U3).
 static int64_t heartbeat_due_ns(const struct engine *e)
@@ -208,7 +225,8 @@ static int64_t heartbeat_due_ns(const struct engine *e)
     }
     bool was_refused = e->config.reports_sends && lease->newest.sent_ns != NEVER &&
                        e->turn_lease.acked_ns < lease->newest.sent_ns;
-    return earlier(lease->send_ns, was_refused ? lease->sent_ns + e->params.gap_ns / 32 : NEVER);
+    return earlier(paced_ns(e, lease->send_ns),
+                   was_refused ? lease->sent_ns + e->params.gap_ns / 32 : NEVER);
 }
 
 static bool counts(const struct engine *e, const struct renewal *renewal)
@@ -729,7 +747,7 @@ void lease_due(struct engine *e, bool is_timer, struct effects *fx)
     }
     if (holds_lease(e)) {
         renew(e, fx);
-    } else if (e->now_ns >= lease->send_ns) {
+    } else if (e->now_ns >= paced_ns(e, lease->send_ns)) {
         send_claim(e, fx);
         count_renewals(e);
     }
@@ -744,7 +762,7 @@ int64_t lease_due_ns(const struct engine *e)
     if (lease->state == LEASE_LAPSING || !lease_is_linked(e)) {
         return lease->counted.end_ns;
     }
-    int64_t at_ns = earlier(lease->send_ns, lease->confirm_by_ns);
+    int64_t at_ns = earlier(paced_ns(e, lease->send_ns), lease->confirm_by_ns);
     if (holds_lease(e)) {
         at_ns = earlier(at_ns, earlier(heartbeat_due_ns(e), lease->overtake_ns));
         return earlier(earlier(at_ns, lease->release_ns), lease_until_ns(e));

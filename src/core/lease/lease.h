@@ -46,6 +46,8 @@ bool lease_awaits_input(const struct engine *e);
 void lease_received(struct engine *e, node_id sender, const struct message *m, struct effects *fx);
 // Makes this node send a heartbeat soon if it is the leader, for example to answer a join message.
 void lease_schedule_heartbeat(struct engine *e);
+// Returns when a heartbeat that is scheduled now will be sent, at the latest.
+int64_t lease_next_heartbeat_ns(const struct engine *e);
 
 // Call before recording the epoch of a status message or member list (rule L8).
 void lease_epoch_reported(struct engine *e, int64_t epoch);

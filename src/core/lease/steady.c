@@ -268,7 +268,7 @@ static void time_out_leader(struct engine *e, struct effects *fx)
 static int64_t sign_of_life_ns(const struct engine *e)
 {
     if (holds_lease(e)) {
-        return later(liveness_send_ns(e), e->lease.sent_ns + e->params.gap_ns / 8);
+        return later(liveness_send_ns(e), lease_next_heartbeat_ns(e));
     }
     return e->lease.state == LEASE_IDLE ? liveness_send_ns(e) : NEVER;
 }
