@@ -194,7 +194,7 @@ static const struct {
     {"value = nonsense\n", "x.conf:1: value nonsense: "},
     {"keepalive = 0.5\n", "x.conf:1: keepalive 0.5: keepalive must be 1 to 3600 s"},
     {"takeover = never\n", "x.conf:1: takeover never: must be at-once, after-lease or slot"},
-    {"topics = some\n", "x.conf:1: topics some: must be all, group or none"},
+    {"topics = some\n", "x.conf:1: topics some: must be all, group, members or none"},
     {"log = loud\n", "x.conf:1: log loud: must be error, warning, notice, info or debug"},
     {"tag = site\n", "x.conf:1: tag site: must be KEY=TEXT"},
     {"tag = { site\n", "x.conf:"},

@@ -237,7 +237,7 @@ static const struct {
     {"--tag site=\1",
      "--tag site=\\x01: a tag's key must be 1 to 64 bytes and its text at most 256"},
     {"--log loud", "--log loud: must be error, warning, notice, info or debug"},
-    {"--topics some", "--topics some: must be all, group or none"},
+    {"--topics some", "--topics some: must be all, group, members or none"},
     {"--on tag", "--on: must be EVENT=COMMAND, or a JSON object"},
     {"--on tga=true", "--on: unknown event tga; did you mean tag?"},
     {"--on tag,steadi=true", "--on: unknown event steadi; did you mean steady?"},
