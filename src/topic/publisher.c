@@ -30,6 +30,11 @@ enum {
     ACK_POLLS_PER_GAP = 32,
 };
 
+static uint64_t key_of(const char *member)
+{
+    return murmur_mix(fnv1a_text(member)) & ~(uint64_t)KEY_FLAGS;
+}
+
 static bool is_same_member(uint64_t a, uint64_t b)
 {
     return (a | KEY_FLAGS) == (b | KEY_FLAGS);
@@ -128,7 +133,7 @@ static void on_change(struct publisher *p, const struct publisher_input *in,
                       struct publisher_effects *fx)
 {
     struct change change = in->change;
-    change.key = murmur_mix(fnv1a_text(change.member)) & ~(uint64_t)KEY_FLAGS;
+    change.key = key_of(change.member);
     change.key |= (change.is_join ? KEY_JOIN : 0) | (in->is_connected ? 0 : KEY_LATE);
     p->owes_list = true;
     if (!change.is_join && strcmp(change.member, p->other) == 0) {
@@ -216,7 +221,7 @@ static void on_claim(struct publisher *p, const struct publisher_input *in,
         if (!is_same_change(entry.key, key)) {
             forget(p, key); // the claimant may publish it and fail before its receipt
         } else if (may_answer && (key & KEY_QUERY) != 0) {
-            add_item(fx, key, id);
+            add_item(fx, key | (entry.key & KEY_REPEAT), id);
         }
     }
     fx->len = fx->len > PREFIX_BYTES ? fx->len : 0;
@@ -234,8 +239,10 @@ static void on_receipt(struct publisher *p, const struct publisher_input *in)
         int position = find_match(p, key, id);
         const struct entry entry = published(p, key);
         bool is_known = entry.key != 0 && entry.early_ns == 0;
-        // An answer only fills a gap, because its sender may have missed receipts.
-        bool is_useless = (key & KEY_QUERY) != 0 && (is_known || position < 0);
+        // An answer only fills a gap, because its sender may have missed receipts. A repeat, which
+        // a subscriber may have dropped, does not confirm this agent's own start.
+        bool is_doubtful = (key & KEY_REPEAT) != 0 && is_same_member(key, key_of(in->self));
+        bool is_useless = (key & KEY_QUERY) != 0 && (is_known || position < 0 || is_doubtful);
         if (is_late(entry.key) || is_useless) {
             continue;
         }
