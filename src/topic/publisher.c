@@ -367,11 +367,15 @@ static void on_stop(struct publisher *p, const struct publisher_input *in,
                     struct publisher_effects *fx)
 {
     int first = p->phase == PHASE_PUBLISHED ? p->batch : 0, end = MIN(p->count, notice_room(in));
+    uint64_t own = published(p, key_of(in->self)).key;
     assign_ids(p, end);
     fx->changes = p->changes + first;
     fx->count = MAX(end - first, 0);
     fx->lists_members = true;
     begin_notice(fx, first == 0 ? receipt_prefix : claim_prefix);
+    if (first == 0 && (own & KEY_JOIN) != 0 && end < notice_room(in)) {
+        add_item(fx, own | KEY_QUERY, 0); // the answer that a newcomer could no longer get
+    }
     for (int i = 0; i < end; i++) {
         add_item(fx, p->changes[i].key, p->changes[i].id);
     }

@@ -109,8 +109,8 @@ def play(mixed: Mixed, agent: Subject, rounds: int, *options: str) -> Observers:
     observers.expect(second, "start", "join")
     world.wait("join of the agent at the second", 20,
                lambda: any(event["member"] == agent.name for event in world.events("join", node=second.node)))
-    # Until the first agent has confirmed what the topic has, the second would repeat changes under new identifiers.
-    world.await_turns(3, after=now())
+    # In its first gap the second agent trusts no receipt, and may repeat changes under new identifiers.
+    world.await_turns(2, after=now())
     observers.cycle(agent, rounds)
     for member in (program.name, agent.name):
         joins = observers.in_callbacks(member).count("join")
