@@ -10,6 +10,7 @@ import shutil
 import tempfile
 import textwrap
 
+import beacons
 import image
 import manual
 import members
@@ -430,6 +431,7 @@ PARTS = {
     "tutorial": tutorial.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
+    "beacons": beacons.STEPS,
     "members": members.STEPS,
     "readme": (quick_start, from_source),
 }
@@ -442,7 +444,7 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
         packages = {version: image.released_package(keep, version) for version in image.RELEASES}
         packages["new"] = image.current_package(keep)
         system = image.guest_system(keep, packages["new"])
-    elif part in ("services", "tutorial", "members"):
+    elif part in ("services", "tutorial", "beacons", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
     else:
@@ -466,7 +468,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part in ("services", "tutorial")
+            is_pair = part in ("services", "tutorial", "beacons")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
