@@ -53,7 +53,7 @@ def changes_outlast_their_publisher(world: World) -> None:
     """Another agent publishes a change that a frozen publisher has missed, and the last agent reports its own stop."""
     world.start_broker()
     tap = world.tap("actor/g/event")
-    agents = dict(zip("ab", world.group("ab")))
+    agents = dict(zip("ab", world.group("ab"), strict=True))
     for name in agents:
         await_change(world, tap, "join", name)
     member = world.node("x", "--topics", "none")
