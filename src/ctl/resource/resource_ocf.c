@@ -52,8 +52,9 @@ static int run_agent(struct resource *resource, const char *action, int64_t inte
 {
     const char *words[] = {resource_text(resource, "path"), action, NULL};
     bool is_probe = strcmp(action, "monitor") == 0 && interval_ns == 0;
+    bool is_quiet = is_probe || strcmp(action, "validate-all") == 0; // a standby repeats these
     set_environment(resource, interval_ns);
-    int code = subprocess_run(&(struct subprocess){.words = words, .is_quiet = is_probe});
+    int code = subprocess_run(&(struct subprocess){.words = words, .is_quiet = is_quiet});
     if (code != OCF_SUCCESS) {
         resource_explain(resource, RESOURCE_FAILED, "`%s %s` has returned %d", words[0], action,
                          code);
