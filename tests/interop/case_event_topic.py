@@ -2,6 +2,7 @@
 """An agent, a C program and a Python node come and go, and the event topic and the C callbacks report each change.
 tests/systemd runs the long form, with the agent under systemd."""
 
+import itertools
 import json
 from collections.abc import Callable
 from typing import Protocol
@@ -55,10 +56,11 @@ class Observers:
         self.slowest: dict[str, float] = {}
 
     def on_topic(self, member: str) -> list[str]:
-        """Without repeats, as a subscriber drops them."""
+        """Without the repeats of doc/events.md: a known identifier, or the state that the member already has."""
         events = [json.loads(heard.payload) for heard in list(self.tap.heard)]
-        return list({event["id"]: event["event"] for event in events
-                     if event["event"] in ("join", "leave") and event["member"] == member}.values())
+        kinds = {event["id"]: event["event"] for event in events
+                 if event["event"] in ("join", "leave") and event["member"] == member}
+        return [kind for kind, _ in itertools.groupby(kinds.values())]
 
     def in_callbacks(self, member: str) -> list[str]:
         lines = (f"join: {member}", f"leave: {member}")
