@@ -224,6 +224,9 @@ bool check_run(const struct settings *settings)
     preflight(settings, &errors, &warnings);
     services_check(settings, NULL, &errors);
     bool is_valid = errors.count == 0;
+    if (is_valid) {
+        services_check_parameters(settings, &warnings);
+    }
     log_and_clear(&errors, ACTOR_LOG_ERROR);
     log_and_clear(&warnings, ACTOR_LOG_WARNING);
     check_warn_of_mistakes(settings);

@@ -2,6 +2,7 @@
 #include "services.h"
 
 #include "daemon/config/raw_values.h"
+#include "ocf_metadata.h"
 #include "os/ip_prefix.h"
 #include "os/path.h"
 
@@ -201,6 +202,75 @@ static void check_host(const json_t *service, const struct raw_value *section,
     }
 }
 
+// --- OCF meta-data -------------------------------------------------------------------------------
+
+// Returns NULL for a resource of another kind.
+static json_t *read_metadata(const json_t *resource)
+{
+    return ocf_metadata_read(text_of(resource, "root"), text_of(resource, "path"));
+}
+
+static void add_advertised_timeouts(const json_t *service)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        json_t *timeouts = json_object_get(json_array_get(resources, i), "timeouts");
+        if (timeouts != NULL) {
+            json_t *metadata = read_metadata(json_array_get(resources, i));
+            json_object_update(timeouts, json_object_get(metadata, "timeouts"));
+            json_decref(metadata);
+        }
+    }
+}
+
+// The shell library of the agents reads these parameters, so no agent lists them.
+static bool is_common_parameter(const char *name)
+{
+    return strncmp(name, "trace_", strlen("trace_")) == 0 ||
+           strncmp(name, "CRM_meta_", strlen("CRM_meta_")) == 0 ||
+           strcmp(name, "OCF_CHECK_LEVEL") == 0;
+}
+
+static void check_parameters(const json_t *resource, const char *where,
+                             struct diagnostics *warnings)
+{
+    json_t *metadata = read_metadata(resource), *value;
+    json_t *known = json_object_get(metadata, "parameters");
+    json_t *given = json_object_get(resource, "params");
+    const char *name;
+    json_object_foreach(given, name, value)
+    {
+        if (known != NULL && json_object_get(known, name) == NULL && !is_common_parameter(name)) {
+            diagnostics_add(
+                warnings, where, "ocf %s: the agent has no parameter %s; see `%s meta-data`",
+                text_of(resource, "name"), name, printable_text(text_of(resource, "path")).text);
+        }
+    }
+    json_object_foreach(known, name, value)
+    {
+        if (json_is_true(value) && json_object_get(given, name) == NULL) {
+            diagnostics_add(warnings, where,
+                            "ocf %s: the agent requires the parameter %s; add it to params",
+                            text_of(resource, "name"), printable_text(name).text);
+        }
+    }
+    json_decref(metadata);
+}
+
+void services_check_parameters(const struct settings *settings, struct diagnostics *warnings)
+{
+    for (int i = 0; i < settings->group_count; i++) {
+        const struct raw_value *section =
+            raw_values_service_of(settings->raw_values, settings->groups[i].name);
+        json_t *service = load(section);
+        const json_t *resources = json_object_get(service, "resources");
+        for (size_t j = 0; j < json_array_size(resources); j++) {
+            check_parameters(json_array_get(resources, j), origin_of(section, j).text, warnings);
+        }
+        json_decref(service);
+    }
+}
+
 // --- Conflicts -----------------------------------------------------------------------------------
 
 // `owners` maps each resource seen so far to its group.
@@ -340,6 +410,9 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
         json_t *service = load(section);
         claim_all(owners, service, section, errors);
         check_host(service, section, &lacks);
+        if (raw_values->unsafe_file[0] == '\0') {
+            add_advertised_timeouts(service);
+        }
         if (lacks.count > 0) {
             json_object_set_new(problems, raw_values->group[i], json_string(lacks.lines[0]));
         }

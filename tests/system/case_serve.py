@@ -24,7 +24,9 @@ from world import STEADY, World
 NOTE = 'note() { echo "$HOST $1 $(ip -o address | grep -c deprecated)" >>"$DIR/log"; }\n'
 AGENT = (
     NOTE
-    + """state=$DIR/$HOST.$OCF_RESOURCE_INSTANCE
+    + """[ "$1" != meta-data ] || exec cat "$OCF_ROOT/meta-data"
+state=$DIR/$HOST.$OCF_RESOURCE_INSTANCE
+echo "$OCF_RESKEY_CRM_meta_timeout" >"$state.$1.timeout"
 [ "$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE $OCF_RA_VERSION_MAJOR" = "test:Agent 1" ] || exit 6
 [ ! -e "$state.lacks" ] || [ "$1" = monitor ] || exit 5
 [ ! -e "$state.$1" ] || exit 1
@@ -42,6 +44,16 @@ echo "$$ $ACTOR_EPOCH" >"$DIR/$HOST.pid"
 note start:exec
 while :; do sleep 600 & wait; done"""
 )
+METADATA = """<?xml version="1.0"?>
+<resource-agent name="Agent"><parameters>
+<!-- <parameter name="old" required="1"/> -->
+<parameter required = '1'
+    name='mark'><longdesc><![CDATA[<parameter name="text" required="1">]]></longdesc><content default=""/></parameter>
+<parameter name="port" required="1"><content type="integer" default="80"/></parameter>
+</parameters><actions>
+<action name="start" timeout="2m"/><action name="stop" timeout="20s"/>
+<action name="monitor" timeout="90" depth="0"/><action name="monitor" timeout="70s" role="Promoted"/>
+</actions></resource-agent>"""
 ADDRESSES = 'vip = { "10.77.0.99/24", "fd77::99/64" }'
 STARTS = ["start:disk", "start:route", "start:exec"]
 STOPS = ["stop:exec", "stop:route", "stop:disk"]
@@ -274,6 +286,27 @@ def serve_reloads_only_changes(world: World) -> None:
     ctl(agent, "epoch", str(2**52))
     pair.await_log((name, ["stop:exec", "start:exec"], 3))
     check(int((world.dir / f"{name}.pid").read_text().split()[1]) > 2**52, "the command has the old epoch")
+
+
+@case(seconds=10, timing=STEADY)
+def serve_follows_metadata(world: World) -> None:
+    """Actions get the advertised timeouts above 60 s, unless one is set. `--check` warns of wrong parameters."""
+    (world.dir / "meta-data").write_text(METADATA)
+    pair = Pair(world, ocf("disk"), ocf("route", "timeout = 30"))
+    pair.await_log((pair.first, STARTS[:2], 0))
+    pair.hand_over()
+    pair.await_log((pair.first, STOPS[1:], 0), (pair.second, STARTS[:2], 0))
+    for action, seconds in (("disk.start", 120), ("disk.stop", 60), ("disk.monitor", 90), ("route.start", 30)):
+        file = world.dir / f"{pair.first}.{action}.timeout"
+        world.wait(f"{seconds} s for {action}", 5, lambda f=file, s=seconds: f.read_text() == f"{s}000\n")
+
+    pair.write("c", ocf("disk", 'params = { "mrak=1", "trace_ra=1" }'), ocf("route", 'params = "mark=1"'))
+    wrong = ["disk: the agent has no parameter mrak", "disk: the agent requires the parameter mark"]
+    for text, warnings in ((METADATA, wrong), (METADATA[:-20], []), ("", [])):
+        (world.dir / "meta-data").write_text(text)
+        words = ["env", f"OCF_ROOT={world.dir}", ACTORD, "--check", "-c", world.dir / "c.conf"]
+        done = subprocess.run(words, capture_output=True, text=True, timeout=deadline(5), check=False)
+        check(done.returncode == 0 and re.findall("service: ocf (.*?);", done.stderr) == warnings, done)
 
 
 @case(seconds=12, timing=STEADY)

@@ -4,6 +4,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+int64_t resource_timeout_ns(const struct resource *resource, const char *action)
+{
+    const json_t *timeouts = json_object_get(resource->definition, "timeouts");
+    int64_t advertised_ns = (int64_t)(json_number_value(json_object_get(timeouts, action)) * 1e9);
+    return advertised_ns > resource->timeout_ns ? advertised_ns : resource->timeout_ns;
+}
+
 enum resource_status resource_explain(struct resource *resource, enum resource_status status,
                                       const char *format, ...)
 {

@@ -80,6 +80,9 @@ static inline int64_t resource_time_ns(const struct resource *resource, const ch
     return (int64_t)(json_number_value(json_object_get(resource->definition, key)) * 1e9);
 }
 
+// Returns `timeout_ns`, or the longer time that an OCF agent advertises for the action.
+int64_t resource_timeout_ns(const struct resource *resource, const char *action);
+
 // Records the cause, and returns `status`.
 __attribute__((format(printf, 3, 4))) enum resource_status
 resource_explain(struct resource *resource, enum resource_status status, const char *format, ...);

@@ -28,7 +28,8 @@ static void set_milliseconds(const char *name, int64_t ns)
 }
 
 // Agents recognize a probe, in which a stopped resource is no error, by an interval of 0.
-static void set_environment(const struct resource *resource, int64_t interval_ns)
+static void set_environment(const struct resource *resource, const char *action,
+                            int64_t interval_ns)
 {
     const char *name;
     json_t *value;
@@ -38,7 +39,7 @@ static void set_environment(const struct resource *resource, int64_t interval_ns
     setenv("OCF_RESOURCE_INSTANCE", resource->name, 1);
     setenv("OCF_RESOURCE_PROVIDER", resource_text(resource, "provider"), 1);
     setenv("OCF_RESOURCE_TYPE", resource_text(resource, "type"), 1);
-    set_milliseconds("OCF_RESKEY_CRM_meta_timeout", resource->timeout_ns);
+    set_milliseconds("OCF_RESKEY_CRM_meta_timeout", resource_timeout_ns(resource, action));
     set_milliseconds("OCF_RESKEY_CRM_meta_interval", interval_ns);
     json_object_foreach(json_object_get(resource->definition, "params"), name, value)
     {
@@ -53,7 +54,7 @@ static int run_agent(struct resource *resource, const char *action, int64_t inte
     const char *words[] = {resource_text(resource, "path"), action, NULL};
     bool is_probe = strcmp(action, "monitor") == 0 && interval_ns == 0;
     bool is_quiet = is_probe || strcmp(action, "validate-all") == 0; // a standby repeats these
-    set_environment(resource, interval_ns);
+    set_environment(resource, action, interval_ns);
     int code = subprocess_run(&(struct subprocess){.words = words, .is_quiet = is_quiet});
     if (code != OCF_SUCCESS) {
         resource_explain(resource, RESOURCE_FAILED, "`%s %s` has returned %d", words[0], action,

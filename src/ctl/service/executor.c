@@ -306,9 +306,14 @@ static void abort_worker(struct worker *worker)
 // The grace period, and not the timeout, limits the stop of a resource that can be killed.
 static int64_t timeout_of(const struct resource *resource, enum action action)
 {
-    return action == ACTION_KILL                                           ? KILL_TIMEOUT_NS
-           : action == ACTION_STOP && resource->kind->type == ITEM_PROCESS ? INT64_MAX / 2
-                                                                           : resource->timeout_ns;
+    if (action == ACTION_KILL) {
+        return KILL_TIMEOUT_NS;
+    }
+    if (action == ACTION_STOP) {
+        return resource->kind->type == ITEM_PROCESS ? INT64_MAX / 2
+                                                    : resource_timeout_ns(resource, "stop");
+    }
+    return resource_timeout_ns(resource, action == ACTION_START ? "start" : "monitor");
 }
 
 static void start_worker(struct executor *executor, struct step step, resource_action_fn *function)

@@ -110,7 +110,7 @@ static void run_test(struct service *service, struct resource *resource, const c
     snprintf(resource->name, sizeof resource->name, "%s", resource_text(resource, "name"));
     resource->kind->init(resource);
     snprintf(unready, SERVICE_FINDING_BYTES, "%.100s has timed out", subject);
-    limit_step(resource->timeout_ns);
+    limit_step(resource_timeout_ns(resource, "validate-all"));
     if (resource->kind->test(resource) >= worst) {
         snprintf(unready, SERVICE_FINDING_BYTES, "%.100s fails (%.90s)", subject, resource->cause);
         _exit(0);

@@ -264,11 +264,13 @@ static void add_ocf(struct builder *builder, cfg_t *ocf)
         refuse(builder, "ocf %s: agent must be PROVIDER:TYPE, such as \"heartbeat:Filesystem\"",
                printable_text(name).text);
     }
-    add_resource(builder, json_pack("{s:s, s:s, s:s%, s:s, s:o, s:f, s:f}", "kind", "ocf", "name",
-                                    name, "provider", agent, len, "type", type, "params",
+    // Without `timeout`, --print-services fills "timeouts" from the agent's meta-data.
+    add_resource(builder, json_pack("{s:s, s:s, s:s%, s:s, s:o, s:f, s:f, s:o*}", "kind", "ocf",
+                                    "name", name, "provider", agent, len, "type", type, "params",
                                     parameters_of(builder, ocf), "interval",
                                     seconds_of(builder, ocf, "interval", 0.1, 10), "timeout",
-                                    seconds_of(builder, ocf, "timeout", 0.1, 60)));
+                                    seconds_of(builder, ocf, "timeout", 0.1, 60), "timeouts",
+                                    text_of(ocf, "timeout") == NULL ? json_object() : NULL));
 }
 
 static void add_container(struct builder *builder, const char *name, const char *engine)
