@@ -357,8 +357,10 @@ bool services_have_address(const struct settings *settings, const char *ip)
     for (int i = 0; is_valid && i < settings->raw_values->groups; i++) {
         json_t *service =
             load(raw_values_service_of(settings->raw_values, settings->raw_values->group[i]));
-        const json_t *first = json_array_get(json_object_get(service, "resources"), 0);
-        const json_t *addresses = json_object_get(first, "addresses"); // they start first
+        const json_t *resources = json_object_get(service, "resources"), *addresses = NULL;
+        for (size_t j = 0; addresses == NULL && j < json_array_size(resources); j++) {
+            addresses = json_object_get(json_array_get(resources, j), "addresses");
+        }
         for (size_t j = 0; j < json_array_size(addresses); j++) {
             has |= ip_prefix_parse(&address, json_string_value(json_array_get(addresses, j))) ==
                        NULL &&

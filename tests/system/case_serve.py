@@ -309,6 +309,18 @@ def serve_follows_metadata(world: World) -> None:
         check(done.returncode == 0 and re.findall("service: ocf (.*?);", done.stderr) == warnings, done)
 
 
+@case(seconds=10, timing=STEADY)
+def serve_starts_addresses_later(world: World) -> None:
+    """With `vip-after`, the addresses come after the named resource, and go before it."""
+    pair = Pair(world, ADDRESSES, "vip-after = disk", ocf("disk"), ocf("route"))
+    old, new = pair.first, pair.second
+    pair.await_log((old, ["start:disk"], 0), (old, ["start:route"], 2))
+    pair.hand_over()
+    pair.await_log(
+        (old, ["stop:route"], 2), (old, ["stop:disk"], 0), (new, ["start:disk"], 0), (new, ["start:route"], 2)
+    )
+
+
 @case(seconds=12, timing=STEADY)
 def serve_holds_many_addresses(world: World) -> None:
     """100 addresses need five processes, and move together. A second `serve` for the same file is refused."""
@@ -456,6 +468,8 @@ def serve_refuses_wrong_blocks(world: World) -> None:
         ('vip = "10.78.0.9/24" device = eth7', "device eth7"),
         ('vip = "10.77.0.99"', "vip 10.77.0.99 is already in the service of group g"),
         ("container = web engine = no-such-engine", "no program no-such-engine"),
+        ('vip = "10.77.0.98/24" exec = sh vip-after = sh', "vip-after sh: needs vip, and an ocf"),
+        ("unit = a unit += b vip-after = b", "vip-after b: needs vip"),
         ("exec = no-such-program", "no such program"),
         ("exec = sh ready { exec = no-such-program }", "ready no-such-program: there is no such program"),
         ('exec = sh compare = "etc"', "absolute paths"),

@@ -69,6 +69,7 @@ cfg_opt_t service_section_option(void)
     static cfg_opt_t service[] = {
         LIST_KEY("vip"),
         TEXT_KEY("device"),
+        TEXT_KEY("vip-after"),
         CFG_SEC("ocf", ocf, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES),
         LIST_KEY("container"),
         TEXT_KEY("engine"),
@@ -92,9 +93,9 @@ cfg_opt_t service_section_option(void)
 
 const char *service_section_keys(const char *name)
 {
-    return strcmp(name, "service") == 0
-               ? "vip, device, ocf, container, engine, unit, exec, user, check, ready, compare, "
-                 "compare-arguments, compare-hosts, startup, grace"
+    return strcmp(name, "service") == 0 ? "vip, device, vip-after, ocf, container, engine, unit, "
+                                          "exec, user, check, ready, compare, "
+                                          "compare-arguments, compare-hosts, startup, grace"
            : strcmp(name, "ocf") == 0   ? "agent, params, interval, timeout"
            : strcmp(name, "ready") == 0 ? "exec, http, interval, timeout"
                                         : NULL;
@@ -345,6 +346,35 @@ static void add_check(struct builder *builder, cfg_t *check, const char *user)
                 user);
 }
 
+// Moves the addresses, which are the first resource, behind the one that `vip-after` names.
+static void delay_addresses(struct builder *builder, cfg_t *service)
+{
+    const char *wanted = text_of(service, "vip-after");
+    if (wanted == NULL) {
+        return;
+    }
+    size_t index = 0, len = strlen(wanted);
+    for (size_t i = 1; i < json_array_size(builder->resources) && i < SERVICE_RESOURCES_MAX; i++) {
+        const char *name =
+            json_string_value(json_object_get(json_array_get(builder->resources, i), "name"));
+        if (strncmp(name, wanted, len) == 0 &&
+            (name[len] == '\0' || strcmp(name + len, ".service") == 0)) {
+            index = i;
+        }
+    }
+    if (index == 0 || cfg_size(service, "vip") == 0) {
+        locate(builder, service, "vip-after", 0);
+        refuse(builder, "vip-after %s: needs vip, and an ocf, container or unit of that name",
+               printable_text(wanted).text);
+        return;
+    }
+    int *lines = builder->report->resource_lines, line = lines[0];
+    memmove(lines, lines + 1, index * sizeof *lines);
+    lines[index] = line;
+    json_array_insert(builder->resources, index + 1, json_array_get(builder->resources, 0));
+    json_array_remove(builder->resources, 0);
+}
+
 static void add_resources(struct builder *builder, cfg_t *service)
 {
     const char *user = text_of(service, "user");
@@ -361,6 +391,7 @@ static void add_resources(struct builder *builder, cfg_t *service)
         locate(builder, service, "unit", i);
         add_unit(builder, cfg_getnstr(service, "unit", i));
     }
+    delay_addresses(builder, service);
     if (cfg_size(service, "exec") > 0) {
         locate(builder, service, "exec", 0);
         add_program(
