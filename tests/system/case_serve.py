@@ -267,14 +267,14 @@ def serve_ends_with_the_lease(world: World) -> None:
 
 @case(seconds=14, timing=STEADY)
 def serve_reloads_only_changes(world: World) -> None:
-    """A reload touches only what has changed, a refused one nothing, and a new epoch only the command."""
+    """A reload touches nothing before a change, a refused one nothing, and a new epoch only the command."""
     pair = Pair(world)
     name, agent = pair.first, pair.agents[pair.first]
     pair.await_log((name, STARTS, 2))
     more = 'vip = { "10.77.0.98/24", "10.77.0.99/24", "fd77::99/64" }'
     pair.write(name, more, ocf("disk"), ocf("route", 'params = "mark=2"'), pair.command())
     check(ctl(agent, "reload").returncode == 0, "the reload is refused")
-    pair.await_log((name, ["stop:route", "start:route2"], 3))
+    pair.await_log((name, ["stop:exec", "stop:route", "start:route2", "start:exec"], 3))
     check(pair.errors(name).count(": added") == 3 and ": removed" not in pair.errors(name), "an address was touched")
 
     pair.write(name, ADDRESSES, "unit = no-such-unit")
@@ -319,6 +319,32 @@ def serve_starts_addresses_later(world: World) -> None:
     pair.await_log(
         (old, ["stop:route"], 2), (old, ["stop:disk"], 0), (new, ["start:disk"], 0), (new, ["start:route"], 2)
     )
+
+
+@case(seconds=12, timing=STEADY)
+def serve_reloads_in_order(world: World) -> None:
+    """A timeout or a first address restarts nothing. Any other change restarts the later resources, on the same host."""
+    pair = Pair(world, ocf("disk"), ocf("route"))
+    name = pair.first
+    pair.await_log((name, STARTS[:2], 0))
+
+    def reload(*lines: str) -> None:
+        pair.write(name, ADDRESSES, *lines)
+        pair.servers[name].send_signal(signal.SIGHUP)
+
+    reload(ocf("disk", "timeout = 77"), ocf("route"))
+    world.wait("the new timeout", 5, lambda: (world.dir / f"{name}.disk.monitor.timeout").read_text() == "77000\n")
+    world.wait("the addresses", 5, lambda: pair.addresses(name) == 2)
+    changed = ocf("disk", 'params = "mark=2"')
+    for lines, actions in (
+        ((ocf("disk"), ocf("route"), pair.command()), "start:exec"),
+        ((changed, ocf("route"), pair.command()), "stop:exec stop:route stop:disk start:disk2 start:route start:exec"),
+        ((changed, pair.command()), "stop:exec stop:route start:exec"),
+        ((changed, ocf("route"), pair.command()), "stop:exec start:route start:exec"),
+        ((ocf("route"), changed), "stop:exec stop:route stop:disk2 start:route start:disk2"),
+    ):
+        reload(*lines)
+        pair.await_log((name, actions.split(), 2))
 
 
 @case(seconds=12, timing=STEADY)

@@ -79,11 +79,34 @@ static const struct resource_kind *kind_of(const json_t *definition)
     return NULL;
 }
 
+// Whether two definitions of an OCF resource differ at most in how the resource is watched.
+static bool is_same_ocf(json_t *old, json_t *next)
+{
+    static const char *const watch_keys[] = {"interval", "timeout", "timeouts"};
+    json_t *a = json_copy(old), *b = json_copy(next);
+    for (size_t i = 0; i < sizeof watch_keys / sizeof *watch_keys; i++) {
+        json_object_del(a, watch_keys[i]);
+        json_object_del(b, watch_keys[i]);
+    }
+    bool is_same = kind_of(old) == &ocf_kind && json_equal(a, b);
+    json_decref(a);
+    json_decref(b);
+    return is_same;
+}
+
 // Returns whether the resource has the definition, or has been changed to it without a stop.
-static bool adopt(struct resource *resource, json_t *definition)
+static bool adopt(struct resource *resource, struct item *item, json_t *definition)
 {
     json_t *old = resource->definition;
     if (json_equal(old, definition)) {
+        return true;
+    }
+    if (is_same_ocf(old, definition)) {
+        // The pointer must stay, because a worker follows it into its own copy of the heap.
+        json_object_clear(old);
+        json_object_update(old, definition);
+        resource->kind->init(resource);
+        item->monitor_ns = 0;
         return true;
     }
     const struct resource_kind *kind = kind_of(definition);
@@ -134,28 +157,77 @@ static void add_resource(struct executor *executor, json_t *definition, int rank
                           .fall = (int)json_integer_value(json_object_get(definition, "fall"))};
 }
 
-// Ranks begin at 1, so that 0 marks an item that has never had a definition.
-static void replace_resources(struct executor *executor, const json_t *list)
+// Whether later resources are restarted with this one. Addresses change under a running service.
+static bool is_dependency(enum item_type type)
 {
-    bool is_known[SEQUENCE_ITEMS_MAX / 2] = {false};
-    size_t count = MIN(json_array_size(list), SEQUENCE_ITEMS_MAX / 2);
+    return type != ITEM_ADDRESSES && type != ITEM_CHECK;
+}
+
+// Whether a resource that is not kept has been started before the item.
+static bool follows_change(const struct sequence *sequence, const struct item *item,
+                           const bool *is_kept)
+{
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        const struct item *other = &sequence->items[i];
+        if (other->is_wanted && !is_kept[i] && is_dependency(other->type) &&
+            other->rank < item->rank) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Returns the item that continues with the definition, or -1. On the leader, a resource continues
+// only if all before it do. `is_intact` says so for the new order.
+static int find_kept(struct executor *executor, json_t *definition, const bool *is_kept,
+                     bool is_intact)
+{
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
         struct item *item = &executor->sequence.items[i];
-        size_t at = 0;
-        while (item->is_wanted && at < count &&
-               (is_known[at] || !adopt(&executor->resources[i], json_array_get(list, at)))) {
-            at++;
+        if (!item->is_wanted || is_kept[i]) {
+            continue;
         }
-        if (item->is_wanted && at < count) {
-            is_known[at] = true;
-            item->rank = (int)at + 1;
-        } else if (item->is_wanted) {
+        bool may_continue = is_standby(executor) || item->type == ITEM_CHECK;
+        if (item->type == ITEM_ADDRESSES) {
+            may_continue |= is_intact;
+        } else {
+            may_continue |= is_intact && !follows_change(&executor->sequence, item, is_kept);
+        }
+        if (may_continue && adopt(&executor->resources[i], item, definition)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+// Ranks begin at 1, so that 0 marks an item that has never had a definition. Retired resources
+// keep their old order, behind all others, so that they are always stopped first.
+static void replace_resources(struct executor *executor, const json_t *list)
+{
+    struct item *items = executor->sequence.items;
+    bool is_kept[SEQUENCE_ITEMS_MAX] = {false}, is_intact = true;
+    int kept[SEQUENCE_ITEMS_MAX / 2] = {0};
+    size_t count = MIN(json_array_size(list), SEQUENCE_ITEMS_MAX / 2);
+    for (size_t at = 0; at < count; at++) {
+        const struct resource_kind *kind = kind_of(json_array_get(list, at));
+        kept[at] = find_kept(executor, json_array_get(list, at), is_kept, is_intact);
+        if (kept[at] >= 0) {
+            is_kept[kept[at]] = true;
+        } else if (kind != NULL && is_dependency(kind->type)) {
+            is_intact = false;
+        }
+    }
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        if (items[i].is_wanted && !is_kept[i]) {
             retire(executor, i);
+            items[i].rank += SEQUENCE_ITEMS_MAX / 2;
         }
     }
     for (size_t at = 0; at < count; at++) {
         json_t *definition = json_array_get(list, at);
-        if (!is_known[at] && kind_of(definition) != NULL) {
+        if (kept[at] >= 0) {
+            items[kept[at]].rank = (int)at + 1;
+        } else if (kind_of(definition) != NULL) {
             add_resource(executor, definition, (int)at + 1);
         }
     }

@@ -23,7 +23,7 @@ struct executor {
 // Blocks SIGCHLD, SIGPIPE and the termination signals, which executor_wait() then receives.
 void executor_init(struct executor *executor, struct service *service, enum sequence_mode mode);
 
-// Applies a changed definition or epoch. Resources that have not changed are left as they are.
+// Applies a changed definition or epoch. The leader restarts from the first resource that differs.
 void executor_update(struct executor *executor);
 
 // Starts the actions that are due. Returns the time of the next call.
