@@ -8,6 +8,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 
 from case_floating import family_of, require_vip
@@ -85,7 +86,7 @@ class Pair:
         for name, host in self.hosts.items():
             host.ip(f"address add fd77::{host.number}/64 dev eth0")
             self.write(name, *self.lines)
-            prefix = ("env", f"OCF_ROOT={self.ocf_root}")
+            prefix = ("env", f"OCF_ROOT={self.ocf_root}", f"NOTIFY_SOCKET={world.dir}/{name}.notify")
             self.agents[name] = start_agent(world, name, "-c", str(world.dir / f"{name}.conf"), prefix=prefix)
         self.first = world.await_event("steady", 10).node.name
         self.second = "ab".replace(self.first, "")
@@ -345,6 +346,25 @@ def serve_reloads_in_order(world: World) -> None:
     ):
         reload(*lines)
         pair.await_log((name, actions.split(), 2))
+
+
+@case(seconds=16, timing=STEADY)
+def serve_extends_systemds_timeout(world: World) -> None:
+    """A stopping agent keeps asking systemd for more time while a resource stops."""
+    pair = Pair(world, ocf("disk"))
+    pair.await_log((pair.first, ["start:disk"], 0))
+    (blocker := world.dir / f"{pair.first}.disk.stop.hangs").touch()
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(str(world.dir / f"{pair.first}.notify"))
+        systemd.settimeout(deadline(5))
+        pair.agents[pair.first].terminate()
+        for _ in range(2):
+            while systemd.recv(4096) != b"EXTEND_TIMEOUT_USEC=30000000":
+                pass
+    check(not pair.log.read_text(), f"meanwhile: {pair.log.read_text()}")
+    blocker.unlink()
+    pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
+    check(pair.agents[pair.first].wait(10) == 0, "the agent has not exited with 0")
 
 
 @case(seconds=12, timing=STEADY)
