@@ -33,7 +33,8 @@ echo "$OCF_RESKEY_CRM_meta_timeout" >"$state.$1.timeout"
 [ ! -e "$state.$1" ] || exit 1
 while [ -e "$state.$1.hangs" ]; do sleep 0.2; done
 case $1 in
-start) touch "$state"; note "start:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
+start) [ -z "$OCF_RESKEY_daemon" ] || { setsid sleep 600 & echo $! >"$state.pid"; }
+    touch "$state"; note "start:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
 stop) rm -f "$state"; note "stop:$OCF_RESOURCE_INSTANCE$OCF_RESKEY_mark";;
 monitor) [ -e "$state" ] || exit 7;;
 esac"""
@@ -365,6 +366,39 @@ def serve_extends_systemds_timeout(world: World) -> None:
     blocker.unlink()
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
     check(pair.agents[pair.first].wait(10) == 0, "the agent has not exited with 0")
+
+
+@case(seconds=14, timing=STEADY)
+def serve_spares_ocf_daemons(world: World) -> None:
+    """After a lost lease, an OCF agent's daemon lives until the agent's stop has ended. Then it is a leftover."""
+    pair = Pair(world, ADDRESSES, ocf("disk", 'params = "daemon=1"'))
+    pair.await_log((pair.first, ["start:disk"], 2))
+    daemon = pathlib.Path("/proc", (world.dir / f"{pair.first}.disk.pid").read_text().strip())
+    (blocker := world.dir / f"{pair.first}.disk.stop.hangs").touch()
+    pair.agents[pair.first].freeze()
+    pair.await_log((pair.second, ["start:disk"], 2))
+    world.wait("the standby's stop", 5, lambda: "disk runs although" in pair.errors(pair.first))
+    check(daemon.exists() and pair.addresses(pair.first) == 0, "the daemon is dead, or an address has stayed")
+    blocker.unlink()
+    world.wait("the end of the leftover", 5, lambda: not daemon.exists())
+    check("CANNOT KILL" not in pair.errors(pair.first), "there is a false warning")
+    pair.agents[pair.first].kill()
+
+
+@case(seconds=16, timing=STEADY)
+def serve_keeps_role_after_killed_keeper(world: World) -> None:
+    """The process that watches the resources is killed. The role stays until the stop has ended, as the verdict says."""
+    pair = Pair(world, ocf("disk"))
+    pair.await_log((pair.first, ["start:disk"], 0))
+    (blocker := world.dir / f"{pair.first}.disk.stop.hangs").touch()
+    for pid in family_of(pair.servers[pair.first].pid):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{pid}/comm").read_text() == "actorctl-keep\n":
+                os.kill(pid, signal.SIGKILL)
+    pair.await_cause(pair.second, "service-down", f"on {pair.first}, where ocf disk is stopping")
+    check(not pair.log.read_text(), f"meanwhile: {pair.log.read_text()}")
+    blocker.unlink()
+    pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
 
 
 @case(seconds=12, timing=STEADY)

@@ -35,6 +35,7 @@ struct resource {
     char cause[RESOURCE_CAUSE_BYTES]; // explains the result of the last action, or is empty
     _Atomic(const char *) state;      // a static word for the agent (doc/api.md); NULL: unused
     int rank;                         // position in the order of starting
+    _Atomic pid_t guardian;           // see ctl/service/guardian.h; 0: none
     union {
         struct address_set addresses;
         struct container container;

@@ -24,25 +24,35 @@ struct walk {
     pid_t *pids; // the processes signalled so far, in order
 };
 
-static const char *spared_name; // NULL: none
+static const char *spared_name, *spared_subtree_name; // NULL: none
 
 void process_tree_spare(const char *name)
 {
     spared_name = name;
 }
 
-static bool is_spared(pid_t pid)
+void process_tree_spare_subtree(const char *name)
+{
+    spared_subtree_name = name;
+}
+
+bool process_tree_has_only_spared(struct survivor survivor)
+{
+    return survivor.has_spared && survivor.pid == 0;
+}
+
+static bool has_name(pid_t pid, const char *wanted)
 {
     char path[32], name[32] = "";
     snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
-    int fd = spared_name != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int fd = wanted != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0) {
         return false;
     }
     (void)!read(fd, name, sizeof name - 1);
     close(fd);
     name[strcspn(name, "\n")] = '\0';
-    return strcmp(name, spared_name) == 0;
+    return strcmp(name, wanted) == 0;
 }
 
 static bool has_visited(const struct walk *walk, pid_t pid)
@@ -77,12 +87,18 @@ static void visit(struct walk *walk, pid_t pid)
     if (pid <= 0 || has_visited(walk, pid)) {
         return;
     }
+    if (walk->signal != SIGCONT && has_name(pid, spared_subtree_name)) {
+        walk->survivor.has_spared = true;
+        return;
+    }
     // Do not signal a member of the process group twice, except with SIGKILL: many programs treat a
     // second SIGTERM as "stop at once".
     bool has_signal = walk->signal != SIGKILL && walk->group != 0 && getpgid(pid) == walk->group;
-    int error = kill(pid, has_signal || is_spared(pid) ? 0 : walk->signal) == 0 ? 0 : errno;
+    int error =
+        kill(pid, has_signal || has_name(pid, spared_name) ? 0 : walk->signal) == 0 ? 0 : errno;
     if (error != ESRCH && walk->survivor.error == 0) {
-        walk->survivor = (struct survivor){.pid = pid, .error = error};
+        walk->survivor.pid = pid;
+        walk->survivor.error = error;
     }
     add_visited(walk, pid);
 }
@@ -194,7 +210,7 @@ void process_tree_warn(struct survivor survivor)
                 "actorctl: process %d has not exited after SIGKILL; it may be blocked on a disk "
                 "or a file server\n",
                 (int)survivor.pid);
-    } else {
+    } else if (!survivor.has_spared) {
         dprintf(STDERR_FILENO, "actorctl: CANNOT KILL the rest of the command: its processes are "
                                "not visible in /proc, and go on running without the role\n");
     }

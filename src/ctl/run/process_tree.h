@@ -3,13 +3,15 @@
 #ifndef CTL_RUN_PROCESS_TREE_H
 #define CTL_RUN_PROCESS_TREE_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 // A process that still existed when it was signalled. If there are several, one for which kill()
 // failed is reported in preference.
 struct survivor {
-    pid_t pid; // 0: none
-    int error; // errno of kill(), or 0
+    pid_t pid;       // 0: none
+    int error;       // errno of kill(), or 0
+    bool has_spared; // a subtree was spared, whose processes do not count as survivors
 };
 
 // Signals the process group `group` first, unless it is 0, and then the other descendants of
@@ -20,6 +22,12 @@ struct survivor process_tree_signal(pid_t root, pid_t group, int signal);
 // From now on, this process and its children do not signal descendants with this name, but only
 // their descendants. `name` must stay valid.
 void process_tree_spare(const char *name);
+
+// Likewise, but the descendants of such a process are spared too. All of them still get SIGCONT.
+void process_tree_spare_subtree(const char *name);
+
+// Whether the walk has found nothing but spared subtrees.
+bool process_tree_has_only_spared(struct survivor survivor);
 
 // Warns on standard error that a process has survived SIGKILL, and tells the user what to do.
 void process_tree_warn(struct survivor survivor);

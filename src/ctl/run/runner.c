@@ -369,6 +369,9 @@ static void handle_supervisor_death(struct runner *runner)
         cgroup_kill(&runner->cgroup);
         struct survivor survivor = process_tree_signal(getpid(), runner->group, SIGKILL);
         runner->group = 0;
+        if (process_tree_has_only_spared(survivor)) {
+            task_clean_up(&runner->settings->task);
+        }
         if (kills == KILLS_BEFORE_WARNING) {
             process_tree_warn(survivor);
         }

@@ -135,6 +135,9 @@ static void kill_all(struct watch *watch, int64_t now_ns)
     watch->killed_ns = watch->killed_ns != 0 ? watch->killed_ns : now_ns;
     cgroup_kill(watch->cgroup);
     struct survivor survivor = process_tree_signal(getpid(), watch->pid, SIGKILL);
+    if (process_tree_has_only_spared(survivor)) {
+        task_clean_up(watch->task); // it cannot wait for the end of the spared processes
+    }
     if (!watch->has_warned && now_ns - watch->killed_ns >= SURVIVAL_NS) {
         watch->has_warned = true;
         process_tree_warn(survivor);

@@ -6,6 +6,7 @@
 #include "ctl/cmd/rest.h"
 #include "ctl/run/process_tree.h"
 #include "ctl/run/subprocess.h"
+#include "guardian.h"
 #include "keeper.h"
 #include "standby_watch.h"
 #include "util/time_units.h"
@@ -335,6 +336,7 @@ static int serve(struct server *server)
     curl_global_init(CURL_GLOBAL_DEFAULT); // once, instead of in each check
     // Podman's monitor exits with its container. If it is killed, the container cannot start again.
     process_tree_spare("conmon");
+    process_tree_spare_subtree(GUARDIAN_NAME);
     bool is_changed = false;
     while (apply_services(server, is_changed) || !server->is_exiting) {
         wait_for_input(server);

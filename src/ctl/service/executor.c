@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "executor.h"
 
+#include "guardian.h"
 #include "os/clock.h"
 
 #include <errno.h>
@@ -317,6 +318,7 @@ static void finish(struct executor *executor, int index, enum resource_status st
     resource->has_run |= finding == FINDING_STARTED;
     if (item->phase == PHASE_IDLE) {
         resource->may_run = false;
+        guardian_dismiss(resource);
     }
     log_finding(executor, resource, finding);
 }
@@ -394,7 +396,9 @@ static void start_worker(struct executor *executor, struct step step, resource_a
     pid_t pid = fork();
     if (pid == 0) {
         setpgid(0, 0);
-        _exit(WORKER_STATUS + (int)function(resource));
+        bool is_guarded = step.action == ACTION_START && resource->kind->type == ITEM_EXTERNAL;
+        _exit(WORKER_STATUS +
+              (int)(is_guarded ? guardian_start(executor->service, resource) : function(resource)));
     }
     if (pid < 0) {
         finish_without_result(executor, step.index, strerror(errno));

@@ -6,6 +6,7 @@
 //   runner            follows the role (ctl/run/runner.h)
 //     supervisor      enforces the lease
 //       keeper        starts, watches and stops the resources while this node leads (keeper.h)
+//       guardians     one for each started OCF resource, above its daemons (guardian.h)
 #ifndef CTL_SERVICE_SERVICE_H
 #define CTL_SERVICE_SERVICE_H
 
@@ -17,6 +18,7 @@ enum { SERVICE_DEFINITION_BYTES = 1 << 18, SERVICE_FINDING_BYTES = 201, SERVICE_
 struct service {
     char label[80]; // begins each log line: "group NAME: ", or ""
     int lock_fd;
+    pid_t standby_pid;
     struct role_view view;
     atomic_uint terms;      // the number of keepers so far
     atomic_uint unanswered; // repeated reports since the keeper last went through its loop

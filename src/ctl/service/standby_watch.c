@@ -4,6 +4,7 @@
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner_registration.h"
 #include "executor.h"
+#include "guardian.h"
 #include "os/clock.h"
 #include "resource_report.h"
 
@@ -46,6 +47,22 @@ static pid_t fork_dependent(void)
     return pid;
 }
 
+// Ends the guardians that a killed keeper has left, once all resources are known to have stopped.
+static void dismiss_guardians(const struct executor *executor)
+{
+    if (!sequence_is_probed(&executor->sequence)) {
+        return;
+    }
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        if (executor->sequence.items[i].phase != PHASE_IDLE) {
+            return;
+        }
+    }
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        guardian_dismiss(&executor->service->leading[i]);
+    }
+}
+
 // Probes and stops resources, unless a keeper has or wants them. Returns the time of the next call.
 static int64_t watch_resources(struct watch *watch)
 {
@@ -61,6 +78,7 @@ static int64_t watch_resources(struct watch *watch)
             sequence_forget(&executor->sequence);
         }
         next_ns = executor_run(executor);
+        dismiss_guardians(executor);
     }
     if (!executor_is_busy(executor)) {
         service_unlock(service, LOCK_RESOURCES);
@@ -165,6 +183,7 @@ pid_t standby_watch_start(struct service *service, const struct agent *agent,
     if (pid == 0) {
         struct watch watch = {.agent = agent, .settings = settings};
         prctl(PR_SET_NAME, "actorctl-probe");
+        service->standby_pid = getpid();
         executor_init(&watch.executor, service, SEQUENCE_STANDBY);
         _exit(run_standby(&watch));
     }
