@@ -325,7 +325,7 @@ def serve_starts_addresses_later(world: World) -> None:
 
 @case(seconds=12, timing=STEADY)
 def serve_reloads_in_order(world: World) -> None:
-    """A timeout or a first address restarts nothing. Any other change restarts the later resources, on the same host."""
+    """A timeout or a first address restarts nothing. Any other change restarts the later resources in place."""
     pair = Pair(world, ocf("disk"), ocf("route"))
     name = pair.first
     pair.await_log((name, STARTS[:2], 0))
@@ -387,7 +387,7 @@ def serve_spares_ocf_daemons(world: World) -> None:
 
 @case(seconds=16, timing=STEADY)
 def serve_keeps_role_after_killed_keeper(world: World) -> None:
-    """The process that watches the resources is killed. The role stays until the stop has ended, as the verdict says."""
+    """The process that watches the resources is killed. The role stays during the stop, as the verdict says."""
     pair = Pair(world, ocf("disk"))
     pair.await_log((pair.first, ["start:disk"], 0))
     (blocker := world.dir / f"{pair.first}.disk.stop.hangs").touch()
