@@ -87,7 +87,8 @@ def profiles(world: World) -> None:
         one.do(f"link = Actor(URL, name={name!r}, profile='metered', {keyword}).start().link")
         one.do("until(lambda: link.is_up); link.close()")
         check(f"k{keepalive}" in broker.connections(name)[0], f"the keepalive is wrong: {broker.connections(name)}")
-    one.expect_error("Actor(URL, profile='wan')", "ValueError: there is no profile 'wan'; use 'lan', 'metered' or 'minimal'")
+    one.expect_error("Actor(URL, profile='wan')",
+                     "ValueError: there is no profile 'wan'; use 'lan', 'metered' or 'minimal'")
     one.expect_error("Actor(Link(URL), profile='lan')", "TypeError: profile is a setting of the shared link")
 
 
