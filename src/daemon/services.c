@@ -63,6 +63,24 @@ static void add_host_defaults(json_t *resource)
     }
 }
 
+// IPsrcaddr cannot stop while its device has a second primary address, which a /32 would be.
+static void adapt_addresses(const json_t *resources)
+{
+    json_t *addresses = NULL;
+    bool sets_source = false;
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        json_t *resource = json_array_get(resources, i);
+        if (is_kind(resource, "vip")) {
+            addresses = resource;
+        } else if (is_kind(resource, "ocf")) {
+            sets_source |= strcmp(text_of(resource, "type"), "IPsrcaddr") == 0;
+        }
+    }
+    if (addresses != NULL && sets_source) {
+        json_object_set_new(addresses, "secondary", json_true());
+    }
+}
+
 // Returns the definition, which the caller owns, or NULL if there is no section.
 static json_t *load(const struct raw_value *section)
 {
@@ -71,6 +89,7 @@ static json_t *load(const struct raw_value *section)
     for (size_t i = 0; i < json_array_size(resources); i++) {
         add_host_defaults(json_array_get(resources, i));
     }
+    adapt_addresses(resources);
     return service;
 }
 

@@ -4,6 +4,7 @@
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 from collections.abc import Callable
 
@@ -35,9 +36,13 @@ def shell(world: World, host: str, script: str) -> None:
     check(done.returncode == 0, f"{script}: {done.stderr}")
 
 
-def start_pair(world: World, block: str) -> Pair:
+def require_packages() -> None:
     if os.geteuid() != 0 or not shutil.which("podman") or not os.path.exists("/usr/lib/ocf/resource.d/heartbeat"):
         raise Skip("it needs root and the packages of [containers]")
+
+
+def start_pair(world: World, block: str) -> Pair:
+    require_packages()
     subprocess.run(["install", "/dev/stdin", world.dir / "engine"], input=ENGINE.encode(), check=True)
     for host in "ab":
         shell(world, host, CREATE)
@@ -109,3 +114,29 @@ def podman_recipe(world: World) -> None:
     world.wait("the new container", 20, lambda: f"{pair.second} runs" in log.read_text())
     check(f"{pair.first} stopped\n{pair.second} runs" in log.read_text(), "the old container has not stopped first")
     check((pair.addresses(pair.first), pair.addresses(pair.second)) == (0, 1), "the address has not moved")
+
+
+@case(seconds=25, timing=STEADY)
+def podman_source_address(world: World) -> None:
+    """IPsrcaddr is added by a reload, and stops at a hand-over. A lost lease leaves the host its routes."""
+    vip = 'vip = "10.77.0.99/24"'
+    source = 'ocf source { agent = "heartbeat:IPsrcaddr" params = { "ipaddress=10.77.0.99", "cidr_netmask=24" } }'
+    require_packages()
+    pair = Pair(world, vip, ocf_root="/usr/lib/ocf")
+
+    def routes(name: str) -> str:
+        return pair.hosts[name].run("ip", "-4", "route")
+
+    world.wait("the address", 10, lambda: pair.addresses(pair.first))
+    before = routes(pair.second)
+    for name in "ab":
+        pair.write(name, vip, source)
+        pair.servers[name].send_signal(signal.SIGHUP)
+    world.wait("the source", 10, lambda: "ocf source has started" in pair.errors(pair.first))
+    pair.hand_over()
+    world.wait("the new source", 15, lambda: "ocf source has started" in pair.errors(pair.second))
+    check("default" in routes(pair.first) and ".99" not in routes(pair.first), routes(pair.first))
+    pair.agents[pair.second].freeze()
+    world.wait("the end of the lease", 10, lambda: not pair.addresses(pair.second))
+    check(routes(pair.second) == before, routes(pair.second))
+    pair.agents[pair.second].kill()

@@ -269,3 +269,21 @@ def vip_refusals(world: World) -> None:
         done = subprocess.run(command, capture_output=True, text=True, timeout=deadline(5), check=False)
         check(done.returncode == status and words in done.stderr, f"{address} {device}: {done}")
     check(f" {host.address}/" in host.run("ip", "-o", "address", "show"), "the host has lost its own address")
+
+
+@case(seconds=8, timing=STEADY)
+def vip_gives_routes_their_source_back(world: World) -> None:
+    """The host's routes outlast an address that was made their source. A route that was added for it goes with it."""
+    site = Site(world, V4)
+    host, source = site.hosts[site.first], f"src {site.address}"
+    before = host.run("ip", "-4", "route")
+    host.ip(
+        f"route change 10.77.0.0/24 dev eth0 proto kernel {source}",
+        f"route change default dev eth0 {source}",
+        f"route add 198.51.100.0/24 via 10.77.0.3 {source}",
+    )
+    site.agents[site.first].freeze()
+    site.await_holders(site.second, seconds=10)
+    after = host.run("ip", "-4", "route")
+    check(after == before, f"the routes were\n{before}and are\n{after}")
+    site.agents[site.first].kill()

@@ -8,6 +8,7 @@ static void read_addresses(const struct resource *resource, struct address_set *
 {
     const json_t *list = json_object_get(resource->definition, "addresses");
     set->count = 0;
+    set->are_secondary = json_is_true(json_object_get(resource->definition, "secondary"));
     for (size_t i = 0; i < json_array_size(list); i++) {
         // actord has validated the texts.
         address_set_add(set, json_string_value(json_array_get(list, i)),
@@ -30,6 +31,8 @@ static bool update(struct resource *resource)
         return false;
     }
     address_set_replace(&resource->addresses, &next);
+    // An agent that needs secondary addresses still needs them for its stop.
+    resource->addresses.are_secondary |= next.are_secondary;
     if (resource->may_run) {
         address_set_hold(&resource->addresses, resource->view->until_ns);
     }

@@ -39,6 +39,19 @@ static void log_address(const struct floating_ip *ip, const char *what, int erro
     dprintf(STDERR_FILENO, "actorctl: %s\n", text);
 }
 
+static uint8_t plain_length(const struct floating_ip *ip)
+{
+    return ip->prefix.family == AF_INET ? 32 : ip->prefix.length;
+}
+
+// Returns the address as the device has it.
+static struct ip_prefix on_device(const struct floating_ip *ip)
+{
+    struct ip_prefix prefix = ip->prefix;
+    prefix.length = ip->length;
+    return prefix;
+}
+
 const char *address_set_add(struct address_set *set, const char *text, const char *device)
 {
     struct floating_ip ip = {0};
@@ -54,6 +67,7 @@ const char *address_set_add(struct address_set *set, const char *text, const cha
     }
     snprintf(ip.text, sizeof ip.text, "%s", text);
     snprintf(ip.device, sizeof ip.device, "%s", device != NULL ? device : "");
+    ip.length = plain_length(&ip);
     set->list[set->count++] = ip;
     return NULL;
 }
@@ -82,6 +96,8 @@ struct survey {
     bool is_taken;   // the host has the address as one of its own
     bool is_covered; // the subnet of an own address of the device includes the floating subnet
     bool is_ahead;   // it precedes all own addresses, so routes without a source would choose it
+    uint8_t length;  // its prefix length on the device, if it is present
+    uint8_t secondary_length; // the prefix length that makes it a secondary IPv4 address; 0: none
 };
 
 static struct survey survey_host(const struct host_addresses *host, const struct floating_ip *ip,
@@ -98,11 +114,15 @@ static struct survey survey_host(const struct host_addresses *host, const struct
         }
         if (other->is_floating) {
             survey.is_present |= is_same;
+            survey.length = is_same ? other->prefix.length : survey.length;
             survey.is_ahead |= is_same && !has_seen_own && ip->prefix.family == AF_INET;
         } else {
+            bool is_inside = ip_prefix_contains(&other->prefix, ip->prefix.bytes);
             has_seen_own |= other->is_primary;
-            survey.is_covered |= other->prefix.length <= ip->prefix.length &&
-                                 ip_prefix_contains(&other->prefix, ip->prefix.bytes);
+            survey.is_covered |= is_inside && other->prefix.length <= ip->prefix.length;
+            if (is_inside && other->is_primary && ip->prefix.family == AF_INET) {
+                survey.secondary_length = other->prefix.length;
+            }
         }
     }
     survey.is_ahead &= has_seen_own && survey.is_covered;
@@ -136,7 +156,11 @@ static int check_address(const struct host_addresses *host, struct floating_ip *
         describe(problem, ip, "cannot find the device (see `ip link`)", error);
         return error;
     }
-    if (survey_host(host, ip, cache->device.index).is_taken) {
+    struct survey survey = survey_host(host, ip, cache->device.index);
+    if (survey.is_present && ip->prefix.family == AF_INET) {
+        ip->length = survey.length; // a killed process may have left a secondary address
+    }
+    if (survey.is_taken) {
         describe(problem, ip,
                  "this host is configured with that address; choose an unused address, or remove "
                  "it with `ip address delete`",
@@ -198,6 +222,67 @@ static void announce_if_due(struct floating_ip *ip, const struct netdev *device,
     ip->announce_ns = now_ns + ip->announce_pause_ns;
 }
 
+// --- The host's routes ---------------------------------------------------------------------------
+
+static void record_route(void *context, const struct host_route *route)
+{
+    struct address_set *set = context;
+    set->routes[set->route_count] = (struct route_source){route->key, route->source};
+    set->route_count++;
+}
+
+static void record_routes_unless_held(struct address_set *set)
+{
+    for (int i = 0; i < set->count; i++) {
+        if (set->list[i].expires_ns != 0) {
+            return;
+        }
+    }
+    set->route_count = 0;
+    netdev_visit_routes(record_route, set);
+}
+
+// The addresses from `first` to before `end` are about to be removed.
+struct removal {
+    const struct address_set *set;
+    const struct floating_ip *first, *end;
+};
+
+static bool is_held_source(const struct floating_ip *ip, uint32_t source)
+{
+    return ip->expires_ns != 0 && ip->prefix.family == AF_INET &&
+           memcmp(ip->prefix.bytes, &source, sizeof source) == 0;
+}
+
+static void keep_route(void *context, const struct host_route *route)
+{
+    const struct removal *removal = context;
+    const struct floating_ip *ip = removal->first;
+    while (ip < removal->end && !is_held_source(ip, route->source)) {
+        ip++;
+    }
+    for (int i = 0; ip < removal->end && i < removal->set->route_count; i++) {
+        const struct route_source *former = &removal->set->routes[i];
+        if (former->key != route->key || former->source == route->source) {
+            continue;
+        }
+        int error = netdev_copy_route(route, former->source);
+        if (error == -EINVAL) { // the host no longer has the former source
+            error = netdev_copy_route(route, 0);
+        }
+        if (error != 0) {
+            log_address(ip, "cannot keep a route that has this source; see `ip route`", error);
+        }
+    }
+}
+
+// Linux deletes an IPv4 route together with its source address. That is right only for the routes
+// that were added after the address.
+static void keep_routes(const struct address_set *set, const struct floating_ip *first, int count)
+{
+    netdev_visit_routes(keep_route, &(struct removal){set, first, first + count});
+}
+
 // --- Removing ------------------------------------------------------------------------------------
 
 static int remove_address(struct floating_ip *ip, struct device_cache *cache)
@@ -207,7 +292,8 @@ static int remove_address(struct floating_ip *ip, struct device_cache *cache)
         netdev_remove_route(&cache->device, &ip->prefix); // after a failure the route expires
     }
     if (error == 0) {
-        error = netdev_remove_address(&cache->device, &ip->prefix);
+        const struct ip_prefix address = on_device(ip);
+        error = netdev_remove_address(&cache->device, &address);
     }
     ip->has_route = false;
     ip->expires_ns = ip->announce_ns = ip->announce_pause_ns = 0;
@@ -228,6 +314,7 @@ static void release_address(struct floating_ip *ip, struct device_cache *cache)
 void address_set_remove(struct address_set *set)
 {
     struct device_cache cache = {0};
+    keep_routes(set, set->list, set->count);
     for (int i = 0; i < set->count; i++) {
         release_address(&set->list[i], &cache);
     }
@@ -270,6 +357,7 @@ void address_set_replace(struct address_set *set, const struct address_set *next
     struct device_cache cache = {0};
     for (int i = set->count - 1; i >= 0; i--) {
         if (find_same(next, &set->list[i]) == NULL) {
+            keep_routes(set, &set->list[i], 1);
             release_address(&set->list[i], &cache);
             set->list[i] = set->list[set->count - 1];
             set->count--;
@@ -292,7 +380,8 @@ static int renew(struct floating_ip *ip, const struct netdev *device, bool needs
     int64_t now_ns = clock_boottime_ns();
     int64_t seconds = MIN(MAX(until_ns - now_ns, 0) / NS_PER_S + 1, IP_FLOATING_LIFETIME_MAX_S);
     ip->expires_ns = now_ns + seconds * NS_PER_S;
-    int error = netdev_add_address(device, &ip->prefix, (uint32_t)seconds);
+    const struct ip_prefix address = on_device(ip);
+    int error = netdev_add_address(device, &address, (uint32_t)seconds);
     if (error == 0 && needs_route) {
         ip->has_route = true;
         error = netdev_add_route(device, &ip->prefix, (uint32_t)seconds);
@@ -303,8 +392,8 @@ static int renew(struct floating_ip *ip, const struct netdev *device, bool needs
     return error;
 }
 
-static int hold_address(const struct host_addresses *host, struct floating_ip *ip,
-                        const struct netdev *device, int64_t until_ns)
+static int hold_address(const struct address_set *set, const struct host_addresses *host,
+                        struct floating_ip *ip, const struct netdev *device, int64_t until_ns)
 {
     struct survey survey = survey_host(host, ip, device->index);
     bool needs_route = !survey.is_covered && !ip_prefix_is_host(&ip->prefix);
@@ -315,8 +404,18 @@ static int hold_address(const struct host_addresses *host, struct floating_ip *i
     if (!device->is_up) {
         return -ENETDOWN;
     }
+    const struct ip_prefix old = on_device(ip);
+    bool is_secondary = set->are_secondary && survey.secondary_length != 0;
+    ip->length = is_secondary ? survey.secondary_length : plain_length(ip);
+    if (survey.is_present && ip->length != old.length) {
+        // In this order the address is never absent, so the routes that use it stay.
+        int error = renew(ip, device, needs_route, until_ns);
+        netdev_remove_address(device, &old);
+        return error;
+    }
     if (survey.is_ahead) {
-        netdev_remove_address(device, &ip->prefix); // adding it again puts it last
+        keep_routes(set, ip, 1);
+        netdev_remove_address(device, &old); // adding it again puts it last
     }
     bool is_current = survey.is_present && !survey.is_ahead && ip->expires_ns > until_ns &&
                       ip->has_route == needs_route;
@@ -329,11 +428,12 @@ int64_t address_set_hold(struct address_set *set, int64_t until_ns)
     struct device_cache cache = {0};
     int64_t now_ns = clock_boottime_ns(), next_ns = now_ns + RENEW_NS;
     int error = netdev_list_addresses(&host);
+    record_routes_unless_held(set);
     for (int i = 0; i < set->count && next_ns != 0; i++) {
         struct floating_ip *ip = &set->list[i];
         bool is_new = ip->expires_ns == 0;
         error = error != 0 ? error : find_device(&cache, ip);
-        error = error != 0 ? error : hold_address(&host, ip, &cache.device, until_ns);
+        error = error != 0 ? error : hold_address(set, &host, ip, &cache.device, until_ns);
         if (error != 0) {
             log_address(ip, "cannot hold the address", error);
             next_ns = 0;

@@ -2,6 +2,8 @@
 // The rtnetlink requests for devices, addresses and routes.
 #include "netdev.h"
 
+#include "util/hash.h"
+
 #include <errno.h>
 #include <libmnl/libmnl.h>
 #include <net/if.h>
@@ -11,7 +13,7 @@
 
 #include <linux/rtnetlink.h>
 
-enum { REQUEST_BYTES = 256, REPLY_BYTES = 32768, ROUTE_METRIC = 2000000000 };
+enum { REQUEST_BYTES = 1024, REPLY_BYTES = 32768, ROUTE_METRIC = 2000000000 };
 
 union request {
     struct nlmsghdr header;
@@ -156,7 +158,7 @@ static void begin_address(union request *request, uint16_t type, uint16_t flags,
 {
     struct ifaddrmsg *change = begin_request(request, type, NLM_F_ACK | flags, sizeof *change);
     change->ifa_family = address->family;
-    change->ifa_prefixlen = address->family == AF_INET ? 32 : address->length;
+    change->ifa_prefixlen = address->length;
     change->ifa_index = device->index;
     mnl_attr_put(&request->header, IFA_LOCAL, address->size, address->bytes);
     mnl_attr_put(&request->header, IFA_ADDRESS, address->size, address->bytes);
@@ -229,4 +231,74 @@ int netdev_remove_route(const struct netdev *device, const struct ip_prefix *add
     begin_route(&request, RTM_DELROUTE, 0, device, address);
     int error = transact(&request, NULL, NULL);
     return error == -ESRCH ? 0 : error;
+}
+
+// --- The host's routes ---------------------------------------------------------------------------
+
+struct route_visit {
+    void (*visit)(void *context, const struct host_route *route);
+    void *context;
+    int count;
+};
+
+static int on_route_attribute(const struct nlattr *attribute, void *context)
+{
+    struct host_route *route = context;
+    uint16_t type = mnl_attr_get_type(attribute);
+    if (type == RTA_PREFSRC) {
+        route->source = mnl_attr_get_u32(attribute);
+    } else if (type == RTA_TABLE || type == RTA_DST || type == RTA_PRIORITY || type == RTA_OIF) {
+        route->key = fnv1a(route->key, attribute, attribute->nla_len);
+    }
+    return MNL_CB_OK;
+}
+
+static int on_route(const struct nlmsghdr *message, void *context)
+{
+    const struct rtmsg *found = mnl_nlmsg_get_payload(message);
+    struct route_visit *visit = context;
+    struct host_route route = {.key = FNV1A_BASIS + found->rtm_dst_len, .detail = message};
+    if (found->rtm_type != RTN_UNICAST) {
+        return MNL_CB_OK;
+    }
+    mnl_attr_parse(message, sizeof *found, on_route_attribute, &route);
+    visit->visit(visit->context, &route);
+    return ++visit->count < NETDEV_ROUTES_MAX ? MNL_CB_OK : MNL_CB_STOP;
+}
+
+int netdev_visit_routes(void (*visit)(void *context, const struct host_route *route), void *context)
+{
+    union request request;
+    struct rtmsg *filter = begin_request(&request, RTM_GETROUTE, NLM_F_DUMP, sizeof *filter);
+    filter->rtm_family = AF_INET;
+    return transact(&request, on_route, &(struct route_visit){.visit = visit, .context = context});
+}
+
+static int copy_unless_source(const struct nlattr *attribute, void *request)
+{
+    if (mnl_attr_get_type(attribute) != RTA_PREFSRC) {
+        mnl_attr_put(request, attribute->nla_type, mnl_attr_get_payload_len(attribute),
+                     mnl_attr_get_payload(attribute));
+    }
+    return MNL_CB_OK;
+}
+
+// NLM_F_REPLACE could hit another device's route to the same destination.
+int netdev_copy_route(const struct host_route *route, uint32_t source)
+{
+    const struct nlmsghdr *message = route->detail;
+    union request request;
+    if (message->nlmsg_len > sizeof request) {
+        return -EMSGSIZE;
+    }
+    struct rtmsg *copy =
+        begin_request(&request, RTM_NEWROUTE, NLM_F_ACK | NLM_F_CREATE, sizeof *copy);
+    memcpy(copy, mnl_nlmsg_get_payload(message), sizeof *copy);
+    copy->rtm_flags &= RTNH_F_ONLINK; // the other flags report a state, and Linux refuses them
+    mnl_attr_parse(message, sizeof *copy, copy_unless_source, &request.header);
+    if (source != 0) {
+        mnl_attr_put_u32(&request.header, RTA_PREFSRC, source);
+    }
+    int error = transact(&request, NULL, NULL);
+    return error == -EEXIST ? 0 : error;
 }

@@ -34,9 +34,7 @@ struct host_addresses {
 // The caller frees `addresses->list`, also after a failure.
 int netdev_list_addresses(struct host_addresses *addresses);
 
-// Adds a floating address without any route, or restarts its lifetime. An IPv4 address is added as
-// /32, because Linux would otherwise make it the subnet's source address when the host's own
-// address is renewed.
+// Adds a floating address, or restarts its lifetime. An IPv6 address gets no route.
 int netdev_add_address(const struct netdev *device, const struct ip_prefix *address,
                        uint32_t lifetime_s);
 
@@ -51,5 +49,23 @@ int netdev_add_route(const struct netdev *device, const struct ip_prefix *addres
 
 // Succeeds if the route is already absent.
 int netdev_remove_route(const struct netdev *device, const struct ip_prefix *address);
+
+// An IPv4 route of any table.
+struct host_route {
+    uint64_t key;       // a hash of its table, destination, metric and device
+    uint32_t source;    // in network byte order; 0: none
+    const void *detail; // for netdev_copy_route()
+};
+
+enum { NETDEV_ROUTES_MAX = 1024 };
+
+// Calls `visit` for the first NETDEV_ROUTES_MAX unicast routes. The limit keeps the call short on
+// a router with a full table.
+int netdev_visit_routes(void (*visit)(void *context, const struct host_route *route),
+                        void *context);
+
+// Adds a route that differs only in its source address. Call from `visit`, for a route that has
+// one.
+int netdev_copy_route(const struct host_route *route, uint32_t source);
 
 #endif
