@@ -58,7 +58,7 @@ AC_ARG_WITH([serf],
 AS_IF([test "x$with_serf" != xno], [
     # Version 6 renamed the pkg-config module.
     PKG_CHECK_EXISTS([msgpack-c], [msgpack_module=msgpack-c], [msgpack_module=msgpack])
-    ACTOR_LIBRARY([MSGPACK], [$msgpack_module >= 4.0], [libmsgpack-dev],
+    ACTOR_LIBRARY([MSGPACK], [$msgpack_module >= 3.1], [libmsgpack-dev],
         [, or leave the Serf transport out with --without-serf])
     AC_DEFINE([HAVE_SERF], [1], [The Serf transport is built, and with it MessagePack.])
     PC_REQUIRES="$PC_REQUIRES $msgpack_module"

@@ -150,10 +150,13 @@ static int pack_item(msgpack_packer *packer, const struct cbor_token *item)
     case TOKEN_FLOAT:
         return msgpack_pack_double(packer, item->real);
     case TOKEN_BYTES:
-        return msgpack_pack_bin_with_body(packer, item->bytes, item->len);
+        return msgpack_pack_bin(packer, item->len) == 0
+                   ? msgpack_pack_bin_body(packer, item->bytes, item->len)
+                   : -1;
     case TOKEN_TEXT:
-        return utf8_is_valid((const char *)item->bytes, item->len)
-                   ? msgpack_pack_str_with_body(packer, item->bytes, item->len)
+        return utf8_is_valid((const char *)item->bytes, item->len) &&
+                       msgpack_pack_str(packer, item->len) == 0
+                   ? msgpack_pack_str_body(packer, item->bytes, item->len)
                    : -1;
     case TOKEN_ARRAY:
         return msgpack_pack_array(packer, (size_t)item->number);

@@ -63,7 +63,8 @@ static void say(struct peer *peer, const void *bytes, size_t len)
 
 static void pack_text(msgpack_packer *packer, const char *text)
 {
-    msgpack_pack_str_with_body(packer, text, strlen(text));
+    msgpack_pack_str(packer, strlen(text));
+    msgpack_pack_str_body(packer, text, strlen(text));
 }
 
 static void pack_header(msgpack_packer *packer, uint64_t seq, const char *error)
@@ -290,7 +291,8 @@ size_t fake_agent_write_event(const struct fake_agent *agent, const char *name, 
     pack_text(&packer, "Name");
     pack_text(&packer, name);
     pack_text(&packer, "Payload");
-    msgpack_pack_bin_with_body(&packer, payload, strlen(payload));
+    msgpack_pack_bin(&packer, strlen(payload));
+    msgpack_pack_bin_body(&packer, payload, strlen(payload));
     size_t len = event.size;
     ck_assert_uint_le(len, size);
     memcpy(out, event.data, len);

@@ -237,7 +237,8 @@ static int write_bytes(void *data, const char *bytes, size_t len)
 
 static void pack_text(struct serf_rpc *rpc, const char *text)
 {
-    msgpack_pack_str_with_body(&rpc->packer, text, strlen(text));
+    msgpack_pack_str(&rpc->packer, strlen(text));
+    msgpack_pack_str_body(&rpc->packer, text, strlen(text));
 }
 
 // Returns the next sequence number: odd for stream requests, even for all others. A late event from
@@ -368,7 +369,8 @@ void serf_rpc_event(struct serf_rpc *rpc, const char *name, const void *payload,
     pack_text(rpc, "Name");
     pack_text(rpc, name);
     pack_text(rpc, "Payload");
-    msgpack_pack_bin_with_body(&rpc->packer, payload, len);
+    msgpack_pack_bin(&rpc->packer, len);
+    msgpack_pack_bin_body(&rpc->packer, payload, len);
     pack_text(rpc, "Coalesce");
     msgpack_pack_false(&rpc->packer);
     flush(rpc);
