@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "subprocess.h"
 
+#include "os/clock.h"
 #include "task.h"
 
 #include <fcntl.h>
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -47,6 +49,7 @@ static void read_lines(const struct subprocess *call, int fd)
         close(fd);
         return;
     }
+    rewind(output);
     while (getline(&line, &size, output) > 0) {
         char *end = strchr(line, '\n'); // a killed program may leave half a line
         if (end != NULL) {
@@ -58,34 +61,37 @@ static void read_lines(const struct subprocess *call, int fd)
     fclose(output);
 }
 
-static int await_exit(pid_t pid, int timeout_ms)
+static int await_exit(const struct subprocess *call, pid_t pid)
 {
-    int status = 0;
+    int status = 0, options = call->timeout_ms > 0 ? WNOHANG : 0;
+    int64_t since_ns = clock_monotonic_ns();
     pid_t ended = 0;
-    for (int waited_ms = 0; (ended = waitpid(pid, &status, timeout_ms > 0 ? WNOHANG : 0)) == 0;
-         waited_ms += POLL_MS) {
-        if (waited_ms >= timeout_ms) {
+    while ((ended = waitpid(pid, &status, options)) == 0) {
+        if (call->may_wait != NULL && call->may_wait(call->context)) {
+            since_ns = clock_monotonic_ns();
+        } else if (clock_monotonic_ns() - since_ns >= call->timeout_ms * NS_PER_MS) {
             kill(pid, SIGKILL);
-            timeout_ms = 0;
+            options = 0;
         }
         poll(NULL, 0, POLL_MS);
     }
     return ended == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+// The output goes to a file, because a child of a killed program could keep a pipe open.
 int subprocess_run(const struct subprocess *call)
 {
-    int ends[2] = {-1, -1};
-    if (call->on_line != NULL && pipe2(ends, O_CLOEXEC) != 0) {
+    int output = call->on_line != NULL ? memfd_create("output", MFD_CLOEXEC) : -1;
+    if (call->on_line != NULL && output < 0) {
         return TASK_NOT_STARTED;
     }
     pid_t pid = fork();
     if (pid == 0) {
-        become_program(call, ends[1]);
+        become_program(call, output);
     }
+    int status = pid > 0 ? await_exit(call, pid) : TASK_NOT_STARTED;
     if (call->on_line != NULL) {
-        close(ends[1]);
-        read_lines(call, ends[0]);
+        read_lines(call, output);
     }
-    return pid > 0 ? await_exit(pid, call->timeout_ms) : TASK_NOT_STARTED;
+    return status;
 }

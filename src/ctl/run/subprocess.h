@@ -9,10 +9,12 @@ struct subprocess {
     const char *const *words; // the program and its arguments; ends in NULL
     bool is_quiet;            // discard the program's standard error
     bool ignores_term;        // it must finish even if a service manager signals all processes
-    // Called for each line of the output, without the newline. If NULL, the output is discarded.
+    // Called after the exit for each line of the output, without the newline. May be NULL.
     void (*on_line)(void *context, char *line);
     void *context;
-    int timeout_ms; // the program is killed after this time; 0: never; needs `on_line` to be NULL
+    int timeout_ms; // the program is killed after this time; 0: never
+    // While this returns true, the timeout does not begin. May be NULL.
+    bool (*may_wait)(const void *context);
 };
 
 // Returns the exit status, which is 126 or 127 if the program cannot be run, or -1 if it was
