@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The blocks of doc/services.md and doc/recipes.md with a Podman container. Podman runs without systemd."""
 
+import json
 import os
 import pathlib
 import shutil
@@ -16,24 +17,26 @@ from world import STEADY, World
 
 # Each host has its own storage.
 ENGINE = """#!/bin/sh
+while [ -e "$DIR/$HOST.hangs" ]; do sleep 0.2; done
 exec podman --root "$DIR/$HOST/root" --runroot "$DIR/$HOST/run" --tmpdir "$DIR/$HOST/tmp" --runtime runc \\
     --storage-driver vfs --cgroup-manager cgroupfs --events-backend none "$@"
 """
 # The container writes through the mount, so each line of the log shows that both were there.
 CREATE = """mkdir -p "$DIR/image/bin" "$DIR/disk" "$DIR/mount"; cp /bin/busybox "$DIR/image/bin/"
 tar -C "$DIR/image" -c . | "$DIR/engine" import - box
-"$DIR/engine" create --name box --network none --ulimit nofile=1024:1024 --ulimit nproc=1024:1024 \\
+"$DIR/engine" create --name box --stop-timeout 2 --network none --ulimit nofile=1024:1024 --ulimit nproc=1024:1024 \\
     -v "$DIR/mount:/data" box /bin/busybox sh -c 'trap "busybox sleep 0.5; echo $0 stopped >>/data/log; exit" TERM
     while :; do echo $0 runs >>/data/log; busybox sleep 0.05; done' "$HOST"
 """
 
 
-def shell(world: World, host: str, script: str) -> None:
+def shell(world: World, host: str, script: str) -> str:
     environment = {**os.environ, "DIR": str(world.dir), "HOST": host}
     done = subprocess.run(
         ["sh", "-ec", script], env=environment, capture_output=True, text=True, timeout=deadline(20), check=False
     )
     check(done.returncode == 0, f"{script}: {done.stderr}")
+    return done.stdout
 
 
 def require_packages() -> None:
@@ -128,7 +131,8 @@ def podman_source_address(world: World) -> None:
         return pair.hosts[name].run("ip", "-4", "route")
 
     world.wait("the address", 10, lambda: pair.addresses(pair.first))
-    before = routes(pair.second)
+    for host in pair.hosts.values():
+        host.ip("route replace default via 10.77.0.254")
     for name in "ab":
         pair.write(name, vip, source)
         pair.servers[name].send_signal(signal.SIGHUP)
@@ -138,5 +142,63 @@ def podman_source_address(world: World) -> None:
     check("default" in routes(pair.first) and ".99" not in routes(pair.first), routes(pair.first))
     pair.agents[pair.second].freeze()
     world.wait("the end of the lease", 10, lambda: not pair.addresses(pair.second))
-    check(routes(pair.second) == before, routes(pair.second))
+    check(routes(pair.second).count("dev eth0") == 2 and ".99" not in routes(pair.second), routes(pair.second))
     pair.agents[pair.second].kill()
+
+
+def start_box(world: World, more: str = "") -> tuple[Pair, dict]:
+    """Returns the hosts, and the state of the running container."""
+    pair = start_pair(world, f"service {{\ncontainer = box engine = podman {more}\n}}\n}}")
+    world.wait("the container", 20, lambda: "container box has started" in pair.errors(pair.first))
+    return pair, json.loads(shell(world, pair.first, '"$DIR/engine" container inspect box'))[0]["State"]
+
+
+def await_start(pair: Pair, name: str, seconds: float = 20) -> None:
+    pair.world.wait(f"the start on {name}", seconds, lambda: "box has started" in pair.errors(name))
+
+
+@case(seconds=40, timing=STEADY)
+def podman_engine_hangs(world: World) -> None:
+    """A dead container moves although its engine never responds."""
+    pair, state = start_box(world)
+    (hangs := world.dir / f"{pair.first}.hangs").touch()
+    world.stack.callback(hangs.unlink)
+    os.kill(state["Pid"], signal.SIGKILL)
+    await_start(pair, pair.second, seconds=25)
+
+
+@case(seconds=40, timing=STEADY)
+def podman_misses_the_end(world: World) -> None:
+    """Without its monitor process, Podman does not see the container end. The role moves all the same."""
+    pair, state = start_box(world)
+    os.kill(state["ConmonPid"], signal.SIGKILL)
+    pair.hand_over()
+    await_start(pair, pair.second)
+    check(f"{pair.first} stopped" in (world.dir / "mount" / "log").read_text(), "it has not ended gracefully")
+
+
+@case(seconds=25, timing=STEADY)
+def podman_container_hangs(world: World) -> None:
+    """After a failed check, a frozen container has its own stop timeout instead of 90 s."""
+    script = 'test ! -e "$DIR/$HOST.ill"'
+    pair, state = start_box(world, f"startup = 0 check {{ exec = {{ sh, -c, '{script}' }} interval = 0.2 }}")
+    os.kill(state["Pid"], signal.SIGSTOP)
+    (world.dir / f"{pair.first}.ill").touch()
+    await_start(pair, pair.second, seconds=15)
+
+
+@case(seconds=30, timing=STEADY)
+def podman_container_is_replaced(world: World) -> None:
+    """The role stays while an updater replaces the container, and the new one stops at a hand-over."""
+    pair, _ = start_box(world)
+    create = CREATE[CREATE.index('"$DIR/engine" create') :].replace("--name box", "--name box --restart always")
+    script = f'"$DIR/engine" rm --force box; sleep 2\n{create}sleep 2; "$DIR/engine" start box'
+    enter = f'nsenter --mount --target {pair.servers[pair.first].pid} "$DIR/engine"'
+    shell(world, pair.first, script.replace('"$DIR/engine"', enter))
+    world.wait("the warning", 10, lambda: "has the restart policy always" in pair.errors(pair.first))
+    check("giving up" not in pair.errors(pair.first), "the role has moved")
+    pair.hand_over()
+    await_start(pair, pair.second)
+    log = world.dir / "mount" / "log"
+    world.wait("the successor's run", 10, lambda: log.read_text().count(f"{pair.second} runs") > 20)
+    check(pair.first not in log.read_text().split(f"{pair.second} runs", 1)[1].split(), "it ran on both hosts")

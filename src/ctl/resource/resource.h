@@ -16,8 +16,11 @@ enum { RESOURCE_NAME_BYTES = 256, RESOURCE_CAUSE_BYTES = 400, RESOURCE_WORDS_MAX
 struct container {
     char engine[1024];
     char id[65];
+    char cgroup[128];  // the part of its cgroup's path that ends in `id`; empty: never seen
     _Atomic pid_t pid; // of its first process; 0: unknown
     int skipped;       // monitors since the engine was last queried
+    bool is_replaced;  // it was removed, and its replacement has not run yet
+    bool has_policy;   // its engine restarts it
 };
 
 // Lies in shared memory, because actions run in child processes, and because the runner and the
@@ -28,6 +31,7 @@ struct resource {
     json_t *definition; // from `actord --print-services`; invalid in halt() and fence()
     const struct role_view *view;
     atomic_bool may_run;              // it was started, and has been neither stopped nor fenced
+    bool is_hung;                     // a check has failed, and the service sets no `grace`
     bool has_run;                     // a start has succeeded
     int restarts;                     // its manager's count of automatic restarts
     int64_t interval_ns;              // time until the next monitor on the leader

@@ -143,7 +143,7 @@ static void add_resource(struct executor *executor, json_t *definition, int rank
     if (item->rank != 0) {
         json_decref(resource->definition);
     }
-    resource->may_run = resource->has_run = false;
+    resource->may_run = resource->has_run = resource->is_hung = false;
     resource->kind = kind_of(definition);
     resource->definition = json_incref(definition);
     resource->view = &executor->service->view;
@@ -264,6 +264,7 @@ void executor_update(struct executor *executor)
         }
     }
     executor->epoch = epoch;
+    executor->has_grace = json_is_true(json_object_get(definition, "has_grace"));
     sequence->grace_ns = (int64_t)(json_number_value(json_object_get(definition, "grace")) * 1e9);
     sequence->startup_ns =
         (int64_t)(json_number_value(json_object_get(definition, "startup")) * 1e9);
@@ -319,6 +320,13 @@ static void finish(struct executor *executor, int index, enum resource_status st
     if (item->phase == PHASE_IDLE) {
         resource->may_run = false;
         guardian_dismiss(resource);
+    }
+    if (finding == FINDING_FAILED && item->type == ITEM_CHECK && !executor->has_grace) {
+        for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+            if (executor->sequence.items[i].is_wanted) {
+                executor->resources[i].is_hung = true;
+            }
+        }
     }
     log_finding(executor, resource, finding);
 }

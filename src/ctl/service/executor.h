@@ -14,6 +14,7 @@ struct executor {
     struct sequence sequence;
     unsigned version; // of the service's definition
     int64_t epoch;    // with which the command was defined
+    bool has_grace;   // the service sets `grace`
     struct worker {
         pid_t pid; // 0: none
         int64_t deadline_ns;

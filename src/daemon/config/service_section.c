@@ -476,6 +476,7 @@ char *service_section_json(cfg_t *section, int end_line, struct service_report *
     json_t *service = json_pack(
         "{s:f, s:f, s:o}", "grace", seconds_of(&builder, section, "grace", 0, 90), "startup",
         seconds_of(&builder, section, "startup", 0, 30), "resources", builder.resources);
+    json_object_set_new(service, "has_grace", json_boolean(text_of(section, "grace") != NULL));
     separate_ready(service, json_object_get(service, "resources"), cfg_size(section, "ready"));
     add_comparison(&builder, section, service);
     char *text = report->error[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
