@@ -103,6 +103,20 @@ START_TEST(standby_leaves_a_oneshot_job_alone)
 }
 END_TEST
 
+START_TEST(restart_after_a_kill_is_another_run)
+{
+    struct unit_state state = {0};
+    ck_assert(!unit_state_is_same_run(&state, 0));
+    unit_state_read(&state, "InactiveExitTimestampMonotonic", "100");
+    unit_state_read(&state, "ActiveEnterTimestampMonotonic", "110");
+    ck_assert(unit_state_is_same_run(&state, 110));
+    unit_state_read(&state, "InactiveExitTimestampMonotonic", "200");
+    ck_assert(!unit_state_is_same_run(&state, 110));
+    unit_state_read(&state, "ActiveEnterTimestampMonotonic", "210");
+    ck_assert(!unit_state_is_same_run(&state, 110));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("unit_state");
@@ -114,6 +128,7 @@ int main(void)
     tcase_add_test(tests, tied_unit_stopped_by_hand_is_reported_once);
     tcase_add_test(tests, tied_unit_must_start_if_it_is_wanted);
     tcase_add_test(tests, standby_leaves_a_oneshot_job_alone);
+    tcase_add_test(tests, restart_after_a_kill_is_another_run);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

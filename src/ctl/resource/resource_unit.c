@@ -112,13 +112,13 @@ static void halt(struct resource *resource)
 
 static bool fence(struct resource *resource)
 {
-    return unit_set_kill(&resource->units);
+    return unit_set_kill(&resource->units, false);
 }
 
 static enum resource_status kill_units(struct resource *resource)
 {
     halt(resource);
-    fence(resource);
+    unit_set_kill(&resource->units, true);
     return stop(resource);
 }
 

@@ -56,7 +56,8 @@ static bool add_unit(struct unit_set *set, const char *name)
     }
     struct unit *unit = &set->list[set->count];
     snprintf(unit->name, sizeof unit->name, "%s", name);
-    unit->has_kill_file = false;
+    unit->has_kill_file = unit->is_empty = unit->only_cleans_up = false;
+    unit->active_us = 0;
     unit->duty = (struct unit_duty){.since_us = clock_monotonic_ns() / 1000};
     set->count++;
     return true;
@@ -120,10 +121,21 @@ static void on_property(void *context, char *line)
     unit_state_read(&poll->set->list[poll->at].state, key, value);
     if (strcmp(key, "ControlGroup") == 0) {
         set_kill_file(&poll->set->list[poll->at], value);
+        poll->set->list[poll->at].has_cgroup = value[0] != '\0';
     }
     while (value != NULL && *value != '\0') {
         read_relation(poll, key, unquote(strsep(&value, " ")));
     }
+}
+
+static void note_workload(struct unit *unit)
+{
+    bool is_stopping = unit->state.activity == UNIT_DEACTIVATING;
+    if (!is_stopping || !unit_state_is_same_run(&unit->state, unit->active_us)) {
+        unit->is_empty = unit->state.activity == UNIT_ACTIVE && !unit->has_cgroup;
+    }
+    unit->only_cleans_up = unit->is_empty && is_stopping;
+    unit->active_us = unit->state.active_us;
 }
 
 // Queries the state of all listed units. Adds every unit that is tied to a listed unit, and repeats
@@ -143,6 +155,9 @@ static bool poll_units(struct poll_state *poll)
         }
         has_response = systemctl(WORDS("show", properties), set->list, poll->queried,
                                  (struct subprocess){.on_line = on_property, .context = poll});
+    }
+    for (size_t i = 0; has_response && i < set->count; i++) {
+        note_workload(&set->list[i]);
     }
     snprintf(set->cause, sizeof set->cause, "%s", has_response ? "" : "systemctl has failed");
     return has_response;
@@ -314,7 +329,8 @@ enum resource_status unit_set_stop(struct unit_set *set)
 void unit_set_kill_cgroups(const struct unit_set *set)
 {
     for (const struct unit *unit = set->list; unit < set->list + set->count; unit++) {
-        int fd = unit->has_kill_file ? open(unit->kill_file, O_WRONLY | O_CLOEXEC) : -1;
+        bool has_workload = unit->has_kill_file && !unit->only_cleans_up;
+        int fd = has_workload ? open(unit->kill_file, O_WRONLY | O_CLOEXEC) : -1;
         if (fd >= 0) {
             (void)!write(fd, "1", 1);
             close(fd);
@@ -322,13 +338,44 @@ void unit_set_kill_cgroups(const struct unit_set *set)
     }
 }
 
-// `systemctl stop` prevents an automatic restart, and `systemctl kill` covers units that are still
-// starting and systems without cgroup.kill.
-bool unit_set_kill(const struct unit_set *set)
+// The units' states, apart from the set, which the caller must not change.
+struct states {
+    size_t at;
+    struct unit_state list[UNIT_SET_MAX];
+};
+
+static void on_state(void *context, char *line)
 {
+    struct states *states = context;
+    char *value = line;
+    const char *key = strsep(&value, "=");
+    states->at += value == NULL;
+    if (value != NULL && states->at < UNIT_SET_MAX) {
+        unit_state_read(&states->list[states->at], key, value);
+    }
+}
+
+// `systemctl stop` prevents an automatic restart. `systemctl kill` covers units that have begun to
+// start since the last poll, and systems without cgroup.kill. In any other unit the workload is
+// dead, so the processes there are stop commands.
+bool unit_set_kill(const struct unit_set *set, bool is_final)
+{
+    const struct subprocess quiet = {.is_quiet = true, .timeout_ms = KILL_TIMEOUT_MS};
+    struct states states = {0};
     bool is_stopping = systemctl(WORDS("stop", "--no-block"), set->list, set->count,
                                  (struct subprocess){.timeout_ms = KILL_TIMEOUT_MS});
-    systemctl(WORDS("kill", "--signal=KILL"), set->list, set->count,
-              (struct subprocess){.is_quiet = true, .timeout_ms = KILL_TIMEOUT_MS});
+    if (is_final || access("/sys/fs/cgroup/init.scope/cgroup.kill", W_OK) != 0 ||
+        !systemctl(WORDS("show", "--property=" UNIT_STATE_PROPERTIES), set->list, set->count,
+                   (struct subprocess){
+                       .on_line = on_state, .context = &states, .timeout_ms = KILL_TIMEOUT_MS})) {
+        systemctl(WORDS("kill", "--signal=KILL"), set->list, set->count, quiet);
+        return is_stopping;
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        if (states.list[i].start_us != 0 &&
+            !unit_state_is_same_run(&states.list[i], set->list[i].active_us)) {
+            systemctl(WORDS("kill", "--signal=KILL"), &set->list[i], 1, quiet);
+        }
+    }
     return is_stopping;
 }

@@ -24,8 +24,13 @@ struct unit_set {
         char name[UNIT_NAME_BYTES];
         char kill_file[UNIT_PATH_BYTES];
         atomic_bool has_kill_file;
-        bool is_wanted;  // the first unit pulls it in
-        bool is_blocked; // its stop waits for the job of another unit
+        bool has_cgroup;
+        // From the last complete poll:
+        int64_t active_us; // when it last became active
+        bool is_empty;     // it had no processes before its stop, like a oneshot unit that remains
+        bool only_cleans_up; // it is empty and stopping, so its processes are stop commands
+        bool is_wanted;      // the first unit pulls it in
+        bool is_blocked;     // its stop waits for the job of another unit
         struct unit_state state;
         struct unit_duty duty;
     } list[UNIT_SET_MAX];
@@ -43,10 +48,11 @@ enum resource_status unit_set_probe(struct unit_set *set);
 // Returns when all units are down, or when systemd does not respond.
 enum resource_status unit_set_stop(struct unit_set *set);
 
-// Kills the processes in the units' known cgroups. Works at once, even if systemd is busy.
+// Kills the workload in the units' known cgroups. Works at once, even if systemd is busy.
 void unit_set_kill_cgroups(const struct unit_set *set);
 
-// Has systemd kill the units and prevent their restart. Returns whether it has accepted that.
-bool unit_set_kill(const struct unit_set *set);
+// Has systemd stop the units, and kill whatever unit_set_kill_cgroups() may have missed, or with
+// `is_final` also the stop commands. Returns whether systemd has accepted the stop.
+bool unit_set_kill(const struct unit_set *set, bool is_final);
 
 #endif

@@ -41,6 +41,8 @@ void unit_state_read(struct unit_state *state, const char *key, const char *valu
         state->conditions_us = number;
     } else if (is(key, "InactiveExitTimestampMonotonic")) {
         state->start_us = number;
+    } else if (is(key, "ActiveEnterTimestampMonotonic")) {
+        state->active_us = number;
     } else if (is(key, "ActiveExitTimestampMonotonic")) {
         state->stop_us = number;
     } else if (is(key, "ExecMainExitTimestampMonotonic")) {
@@ -110,6 +112,11 @@ bool unit_state_is_stray(const struct unit_state *state)
 {
     return state->activity == UNIT_ACTIVE ||
            (state->activity == UNIT_ACTIVATING && !state->is_oneshot);
+}
+
+bool unit_state_is_same_run(const struct unit_state *state, int64_t active_us)
+{
+    return active_us != 0 && state->active_us == active_us && state->start_us <= active_us;
 }
 
 bool unit_state_is_down(const struct unit_state *state)

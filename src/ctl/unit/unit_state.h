@@ -12,7 +12,7 @@
 #define UNIT_STATE_PROPERTIES                                                        \
     "LoadState,ActiveState,SubState,Type,Job,NRestarts,TriggeredBy,ConditionResult," \
     "ConditionTimestampMonotonic,InactiveExitTimestampMonotonic,"                    \
-    "ActiveExitTimestampMonotonic,ExecMainExitTimestampMonotonic"
+    "ActiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic,ExecMainExitTimestampMonotonic"
 
 enum unit_activity { UNIT_INACTIVE, UNIT_ACTIVATING, UNIT_ACTIVE, UNIT_DEACTIVATING, UNIT_FAILED };
 
@@ -22,7 +22,7 @@ struct unit_state {
     bool is_loaded, is_oneshot, has_job, awaits_restart, meets_conditions;
     bool is_triggered; // a socket, timer or path starts it on demand
     int restarts;
-    int64_t conditions_us, start_us, stop_us, exit_us;
+    int64_t conditions_us, start_us, active_us, stop_us, exit_us;
 };
 
 // Records one line of `systemctl show`.
@@ -43,6 +43,9 @@ enum resource_status unit_state_judge(const struct unit_state *state, struct uni
 
 // Returns whether the unit must not be left as it is on a standby.
 bool unit_state_is_stray(const struct unit_state *state);
+
+// Returns whether the unit has not begun to start since it became active at `active_us`.
+bool unit_state_is_same_run(const struct unit_state *state, int64_t active_us);
 
 bool unit_state_is_down(const struct unit_state *state);
 
