@@ -177,6 +177,30 @@ def standby_is_tested(pair: Pair) -> None:
     check(leader.run(show) == before, "the service was interrupted")
 
 
+def parts_and_stop_commands(pair: Pair) -> None:
+    """a standby starts no part of a declared unit, and a lost lease kills the part but lets ExecStop= finish"""
+    head = "[Unit]\nWants=part.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/head\n"
+    part = "[Unit]\nPartOf=head.service\n[Service]\nRestart=always\n"
+    part += """ExecStart=/bin/sh -c 'trap "" TERM; touch /run/part; exec sleep 601'\n"""
+    for guest in pair.guests:
+        guest.write("/etc/systemd/system/head.service", head + "ExecStop=/bin/sh -c 'sleep 2; rm /run/head'")
+        guest.write("/etc/systemd/system/part.service", part + "ExecStopPost=/bin/sh -c 'sleep 2; rm /run/part'")
+        guest.write(CONFIG, TRANSPORT + "group web { service { unit = head.service } }")
+    pair.everywhere("systemctl daemon-reload; systemctl stop actord")
+    pair.everywhere("systemctl start actord")
+    old = wait("a leader", 30, lambda: next((guest for guest in pair.guests if guest.succeeds("ls /run/part")), None))
+    new = next(guest for guest in pair.guests if guest is not old)
+    wait("a standby", 30, lambda: "1 standby can take over" in old.attempt("actorctl check").stdout)
+    new.run("systemctl restart head; sleep 1; test ! -e /run/part")
+    old.run("systemctl kill --kill-who=main --signal=STOP actord")
+    wait("the part on the successor", 30, lambda: new.succeeds("test -e /run/part"))
+    check(not old.succeeds("pgrep -fx 'sleep 601'"), "the part has outlived the lease")
+    wait("the stop commands", 10, lambda: old.succeeds("test ! -e /run/head && test ! -e /run/part"))
+    old.attempt("systemctl kill --kill-who=main --signal=CONT actord")
+    pair.everywhere("systemctl stop --no-block actord")
+    pair.everywhere("systemctl kill --signal=KILL part || true; systemctl stop actord")
+
+
 def tied_units(pair: Pair) -> None:
     """a unit of actord-role@ moves the role when it exits or keeps crashing, but not when it is stopped by hand"""
     unit = manual.block("service-unit") + "[Service]\nExecStart=/bin/sleep 600\nRestart=on-failure\nRestartSec=3"
@@ -212,5 +236,6 @@ STEPS: tuple[Callable[[Pair], None], ...] = (
     actord_is_replaced,
     reboots,
     standby_is_tested,
+    parts_and_stop_commands,
     tied_units,
 )

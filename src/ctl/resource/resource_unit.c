@@ -19,21 +19,21 @@
 // A drop-in in /run makes systemd skip the unit's start while a marker file exists. The marker lies
 // in the runtime directory of actord-serve.service, so it disappears however that service ends.
 // Returns false for `actorctl unit`, and outside of a systemd service.
-static bool find_marker(const struct resource *resource, char path[PATH_MAX])
+static bool find_marker(const struct resource *resource, const char *unit, char path[PATH_MAX])
 {
     const char *directory = getenv("RUNTIME_DIRECTORY");
     if (!resource->units.is_declared || directory == NULL || getenv("INVOCATION_ID") == NULL) {
         return false;
     }
-    snprintf(path, PATH_MAX, "%s/%s.standby", directory, resource->name);
+    snprintf(path, PATH_MAX, "%s/%s.standby", directory, unit);
     return true;
 }
 
-static void install_drop_in(const struct resource *resource, const char *marker)
+// Returns whether the drop-in is new.
+static bool install_drop_in(const char *unit, const char *marker)
 {
-    static const char *const reload[] = {"systemctl", "daemon-reload", NULL};
-    char directory[RESOURCE_NAME_BYTES + 32], path[RESOURCE_NAME_BYTES + 64];
-    snprintf(directory, sizeof directory, "/run/systemd/system/%s.d", resource->name);
+    char directory[UNIT_NAME_BYTES + 32], path[UNIT_NAME_BYTES + 64];
+    snprintf(directory, sizeof directory, "/run/systemd/system/%.255s.d", unit);
     snprintf(path, sizeof path, "%s/actord-serve.conf", directory);
     mkdir(directory, 0755);
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
@@ -43,27 +43,44 @@ static void install_drop_in(const struct resource *resource, const char *marker)
                 "[Unit]\nConditionPathExists=!%s\n",
                 marker);
         close(fd);
-        subprocess_run(&(struct subprocess){.words = reload});
     } else if (errno != EEXIST) {
         dprintf(STDERR_FILENO, "actorctl: cannot write %s: %s; %s can start on this standby\n",
-                path, strerror(errno), resource->name);
+                path, strerror(errno), unit);
     }
+    return fd >= 0;
 }
 
+// systemd starts the units that a skipped unit wants, so each tied unit needs a marker too. That is
+// a link to the declared unit's marker, and so ends with it even if the unit has been untied.
 static void forbid_start(const struct resource *resource)
 {
-    char marker[PATH_MAX];
-    if (find_marker(resource, marker) && access(marker, F_OK) != 0) {
-        install_drop_in(resource, marker);
-        mknod(marker, S_IFREG | 0644, 0);
+    static const char *const reload[] = {"systemctl", "daemon-reload", NULL};
+    const struct unit_set *set = &resource->units;
+    char declared[PATH_MAX], marker[PATH_MAX];
+    bool needs_reload = false;
+    if (!find_marker(resource, resource->name, declared)) {
+        return;
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        if (!find_marker(resource, set->list[i].name, marker) || access(marker, F_OK) == 0) {
+            continue;
+        }
+        needs_reload |= install_drop_in(set->list[i].name, marker);
+        unlink(marker); // a dangling link
+        (void)!(i == 0 ? mknod(marker, S_IFREG | 0644, 0) : symlink(declared, marker));
+    }
+    if (needs_reload) {
+        subprocess_run(&(struct subprocess){.words = reload});
     }
 }
 
 static void allow_start(struct resource *resource)
 {
     char marker[PATH_MAX];
-    if (find_marker(resource, marker)) {
-        unlink(marker);
+    for (size_t i = 0; i < resource->units.count; i++) {
+        if (find_marker(resource, resource->units.list[i].name, marker)) {
+            unlink(marker);
+        }
     }
 }
 
@@ -85,6 +102,9 @@ static void init(struct resource *resource)
 
 static enum resource_status start(struct resource *resource)
 {
+    if (resource->units.is_declared) {
+        unit_set_probe(&resource->units); // finds the tied units
+    }
     allow_start(resource);
     return report(resource, unit_set_start(&resource->units));
 }
@@ -101,8 +121,9 @@ static enum resource_status stop(struct resource *resource)
 
 static enum resource_status probe(struct resource *resource)
 {
+    enum resource_status status = unit_set_probe(&resource->units);
     forbid_start(resource);
-    return report(resource, unit_set_probe(&resource->units));
+    return report(resource, status);
 }
 
 static void halt(struct resource *resource)
