@@ -3,71 +3,15 @@
 #include "ocf_metadata.h"
 
 #include "format/duration.h"
-#include "os/clock.h"
-#include "util/time_units.h"
+#include "program_output.h"
 
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#define RUN_MAX_NS (5 * NS_PER_S)
 #define BLANKS " \t\r\n"
 
-enum { OUTPUT_MAX_BYTES = 1 << 20, VALUE_BYTES = 160, TIMEOUT_MAX_S = 86400 };
-
-// --- Running the agent ---------------------------------------------------------------------------
-
-static _Noreturn void become_agent(const char *path, int output)
-{
-    int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
-    setpgid(0, 0);
-    dup2(nothing, STDIN_FILENO);
-    dup2(output, STDOUT_FILENO);
-    dup2(nothing, STDERR_FILENO);
-    execl(path, path, "meta-data", (char *)NULL);
-    _exit(1);
-}
-
-// Fills `text`, which is zeroed and has room for OUTPUT_MAX_BYTES and a terminator.
-static void read_output(const char *path, char *text)
-{
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return;
-    }
-    pid_t pid = fork();
-    if (pid == 0) {
-        become_agent(path, ends[1]);
-    }
-    close(ends[1]);
-    struct pollfd output = {.fd = ends[0], .events = POLLIN};
-    int64_t end_ns = clock_boottime_ns() + RUN_MAX_NS;
-    size_t used = 0;
-    for (;;) {
-        int left_ms = (int)((end_ns - clock_boottime_ns()) / NS_PER_MS);
-        if (left_ms <= 0 || poll(&output, 1, left_ms) <= 0) {
-            break;
-        }
-        ssize_t len = read(ends[0], text + used, OUTPUT_MAX_BYTES - used);
-        if (len <= 0) {
-            break;
-        }
-        used += (size_t)len;
-    }
-    close(ends[0]);
-    if (pid > 0) {
-        kill(-pid, SIGKILL);
-        kill(pid, SIGKILL);
-        waitpid(pid, NULL, 0);
-    }
-}
-
-// --- Scanning ------------------------------------------------------------------------------------
+enum { VALUE_BYTES = 160, TIMEOUT_MAX_S = 86400 };
 
 // Returns the text after the next "<" that begins no comment and no CDATA section, or NULL.
 static const char *next_tag(const char *at)
@@ -161,12 +105,11 @@ static json_t *scan(const char *text)
 
 json_t *ocf_metadata_read(const char *root, const char *path)
 {
-    char *text = path != NULL ? calloc(1, OUTPUT_MAX_BYTES + 1) : NULL;
-    if (text == NULL) {
+    if (path == NULL) {
         return NULL;
     }
     setenv("OCF_ROOT", root, 0);
-    read_output(path, text);
+    char *text = program_output((const char *[]){path, "meta-data", NULL});
     json_t *metadata = scan(text);
     free(text);
     return metadata;
