@@ -225,7 +225,7 @@ bool check_run(const struct settings *settings)
     services_check(settings, NULL, &errors);
     bool is_valid = errors.count == 0;
     if (is_valid) {
-        services_check_parameters(settings, &warnings);
+        services_inspect(settings, &warnings);
     }
     log_and_clear(&errors, ACTOR_LOG_ERROR);
     log_and_clear(&warnings, ACTOR_LOG_WARNING);

@@ -5,6 +5,7 @@
 #include "ocf_metadata.h"
 #include "os/ip_prefix.h"
 #include "os/path.h"
+#include "program_output.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -221,7 +222,7 @@ static void check_host(const json_t *service, const struct raw_value *section,
     }
 }
 
-// --- OCF meta-data -------------------------------------------------------------------------------
+// --- What OCF agents and container engines report ------------------------------------------------
 
 // Returns NULL for a resource of another kind.
 static json_t *read_metadata(const json_t *resource)
@@ -276,7 +277,25 @@ static void check_parameters(const json_t *resource, const char *where,
     json_decref(metadata);
 }
 
-void services_check_parameters(const struct settings *settings, struct diagnostics *warnings)
+static void check_restart_policy(const json_t *resource, const char *where,
+                                 struct diagnostics *warnings)
+{
+    const char *name = text_of(resource, "name"), *policy = "";
+    char *text = program_output(
+        (const char *[]){text_of(resource, "engine"), "container", "inspect", name, NULL});
+    json_t *description = json_loads(text, 0, NULL);
+    json_unpack(description, "[{s:{s:{s:s}}}]", "HostConfig", "RestartPolicy", "Name", &policy);
+    if (policy[0] != '\0' && strcmp(policy, "no") != 0) {
+        diagnostics_add(warnings, where,
+                        "container %s: with the restart policy %s, its engine can start it on a "
+                        "standby; create it with --restart=no",
+                        name, printable_text(policy).text);
+    }
+    json_decref(description);
+    free(text);
+}
+
+void services_inspect(const struct settings *settings, struct diagnostics *warnings)
 {
     for (int i = 0; i < settings->group_count; i++) {
         const struct raw_value *section =
@@ -284,7 +303,12 @@ void services_check_parameters(const struct settings *settings, struct diagnosti
         json_t *service = load(section);
         const json_t *resources = json_object_get(service, "resources");
         for (size_t j = 0; j < json_array_size(resources); j++) {
-            check_parameters(json_array_get(resources, j), origin_of(section, j).text, warnings);
+            const json_t *resource = json_array_get(resources, j);
+            if (is_kind(resource, "container")) {
+                check_restart_policy(resource, origin_of(section, j).text, warnings);
+            } else {
+                check_parameters(resource, origin_of(section, j).text, warnings);
+            }
         }
         json_decref(service);
     }

@@ -11,9 +11,9 @@
 void services_check(const struct settings *settings, const struct settings *running,
                     struct diagnostics *errors);
 
-// Adds a warning for each OCF parameter that is unknown, or required and missing. Runs the OCF
-// agents, and therefore blocks.
-void services_check_parameters(const struct settings *settings, struct diagnostics *warnings);
+// Adds a warning for each OCF parameter that is unknown, or required and missing, and for each
+// container with a restart policy. Runs the OCF agents and the engines, and therefore blocks.
+void services_inspect(const struct settings *settings, struct diagnostics *warnings);
 
 // Whether the IP address is a floating address of any service.
 bool services_have_address(const struct settings *settings, const char *ip);

@@ -17,6 +17,7 @@ struct condition {
     bool is_failing;  // the service keeps failing there
     bool is_starting; // the host leads, and not all resources of its service run
     bool is_disabled; // by the operator
+    bool has_restart_policy;                 // an engine can start one of its containers on its own
     char obstacle[CONDITION_TEXT_MAX + 1];   // why it cannot run the service
     char stuck[CONDITION_TEXT_MAX + 1];      // a resource that cannot be stopped
     char pending[CONDITION_TEXT_MAX + 1];    // on the leader: why its service is not up

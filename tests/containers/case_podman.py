@@ -13,6 +13,7 @@ import manual
 from case_serve import Pair
 from cases import case
 from clock import Skip, check, deadline, now
+from processes import ACTORD
 from world import STEADY, World
 
 # Each host has its own storage.
@@ -196,6 +197,10 @@ def podman_container_is_replaced(world: World) -> None:
     enter = f'nsenter --mount --target {pair.servers[pair.first].pid} "$DIR/engine"'
     shell(world, pair.first, script.replace('"$DIR/engine"', enter))
     world.wait("the warning", 10, lambda: "has the restart policy always" in pair.errors(pair.first))
+    pair.await_cause(pair.second, "restart-policy", f"a container on {pair.first} ")
+    for name in "ab":
+        said = shell(world, name, f'"{ACTORD}" --check -c "$DIR/$HOST.conf" 2>&1')
+        check(("with the restart policy always" in said) == (name == pair.first), said)
     check("giving up" not in pair.errors(pair.first), "the role has moved")
     pair.hand_over()
     await_start(pair, pair.second)

@@ -70,10 +70,13 @@ void resource_report_update(struct resource_report *report, struct service *serv
     const struct resource *resources = is_leading ? service->leading : service->standing_by;
     uint64_t hash = FNV1A_BASIS + inspection->results;
     int count = 0, running = 0;
+    bool has_policy = false;
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
         const char *state = resources[i].state;
         hash = state != NULL ? fnv1a(hash, state, strlen(state)) : hash;
         count += state != NULL;
+        has_policy |= state != NULL && resources[i].kind == &container_kind &&
+                      resources[i].container.has_policy;
         running += state != NULL && strcmp(state, "running") == 0;
     }
     if (count == 0 || (hash == report->hash && !is_due)) {
@@ -82,12 +85,13 @@ void resource_report_update(struct resource_report *report, struct service *serv
     unsigned unanswered = has_keeper ? atomic_fetch_add(&service->unanswered, is_due) + is_due : 0;
     char unready[SERVICE_FINDING_BYTES];
     memcpy(unready, inspection->unready, sizeof unready);
-    send_report(agent, json_pack("{s:o, s:I, s:i, s:o*, s:O*, s:O*}", "resources",
+    send_report(agent, json_pack("{s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b}", "resources",
                                  list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
                                  (json_int_t)inspection->generation, "tests", inspection->tests,
                                  "unready", unready[0] != '\0' ? service_plain_text(unready) : NULL,
                                  "digests", inspection->digests, "secret",
-                                 json_object_get(inspection->definition, "secret")));
+                                 json_object_get(inspection->definition, "secret"), "autostart",
+                                 has_policy));
     *report = (struct resource_report){hash, clock_boottime_ns() + REPEAT_NS, running == count,
                                        unanswered >= FROZEN_REPORTS};
 }

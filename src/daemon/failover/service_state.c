@@ -129,6 +129,7 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     state->may_outlive = false;
     state->reported = (struct condition){.tests = number_of(report, "tests", INT32_MAX),
                                          .digest_count = (int)json_array_size(state->digests)};
+    state->reported.has_restart_policy = json_is_true(json_object_get(report, "autostart"));
     read_text(report, "unready", state->reported.unready);
     json_array_foreach(state->digests, i, item)
     {
@@ -202,10 +203,11 @@ void condition_write(const struct condition *condition, json_t *object)
                  condition->digests[i]);
     }
     json_t *value,
-        *all = json_pack("{s:i, s:i, s:i, s:b, s:b, s:b, s:s, s:s, s:s, s:s, s:s}", "lacks",
+        *all = json_pack("{s:i, s:i, s:i, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:s, s:s}", "lacks",
                          condition->lacks, "check", condition->check, "tests", condition->tests,
                          "failing", condition->is_failing, "starting", condition->is_starting,
-                         "disabled", condition->is_disabled, "cause", condition->obstacle, "stuck",
+                         "disabled", condition->is_disabled, "autostart",
+                         condition->has_restart_policy, "cause", condition->obstacle, "stuck",
                          condition->stuck, "pending", condition->pending, "unready",
                          condition->unready, "digests", digests);
     const char *key;
@@ -228,6 +230,7 @@ struct condition condition_read(const json_t *object)
                                   .is_starting = json_is_true(json_object_get(object, "starting")),
                                   .is_disabled = json_is_true(json_object_get(object, "disabled")),
                                   .digest_count = (int)MIN(count, CONDITION_DIGESTS_MAX)};
+    condition.has_restart_policy = json_is_true(json_object_get(object, "autostart"));
     read_text(object, "cause", condition.obstacle);
     read_text(object, "stuck", condition.stuck);
     read_text(object, "pending", condition.pending);
@@ -255,8 +258,13 @@ bool condition_shorten(json_t *object)
 
 uint64_t condition_hash(const struct condition *condition)
 {
-    const int numbers[] = {condition->lacks,      condition->check,       condition->tests,
-                           condition->is_failing, condition->is_starting, condition->is_disabled};
+    const int numbers[] = {condition->lacks,
+                           condition->check,
+                           condition->tests,
+                           condition->is_failing,
+                           condition->is_starting,
+                           condition->is_disabled,
+                           condition->has_restart_policy};
     const char *const texts[] = {condition->obstacle, condition->stuck, condition->pending,
                                  condition->unready};
     uint64_t hash = 0; // both functions keep it 0 for an input of 0

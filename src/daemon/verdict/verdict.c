@@ -80,6 +80,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_HOSTS_DIFFER] = {"hosts-differ", LEVEL_DEGRADED, false,
                             "make the hosts equal and run `actorctl reload`, or set "
                             "`compare-hosts = false` if they differ on purpose"},
+    [CAUSE_RESTART_POLICY] = {"restart-policy", LEVEL_DEGRADED, false,
+                              "create it with --restart=no; `actord --check` there names it"},
     [CAUSE_MOVE_WITHHELD] = {"move-withheld", LEVEL_DEGRADED, false,
                              "repair that host and run `actorctl reload` there, or move the "
                              "service with `actorctl handover --steady`"},

@@ -319,6 +319,12 @@ static void assess_hosts(const struct facts *facts, struct causes *causes)
             causes_add(causes, CAUSE_SERVICE_STUCK, "%s cannot be stopped on %s",
                        host->condition.stuck, host->name);
         }
+        if (host->condition.has_restart_policy) {
+            causes_add(
+                causes, CAUSE_RESTART_POLICY,
+                "a container on %s has a restart policy, so it can start while another host leads",
+                host->name);
+        }
         if (host->presence == HOST_SILENT && !host->condition.is_disabled) {
             causes_add(causes, CAUSE_MEMBER_SILENT, "the member %s is silent", host->name);
         } else if (host->presence == HOST_ONE_WAY) {
