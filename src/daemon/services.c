@@ -167,8 +167,9 @@ static void check_resource(const json_t *resource, bool follows_ocf, const char 
     } else if (is_kind(resource, "ocf") && (path == NULL || !path_may_exist(path))) {
         diagnostics_add(
             errors, where,
-            "ocf %s: there is no agent %s; correct the name, or install resource-agents", name,
-            printable_text(path != NULL ? path : "").text);
+            "ocf %s: there is no agent %s; correct the name, or install resource-agents (on "
+            "Ubuntu, resource-agents-base and resource-agents-extra)",
+            name, printable_text(path != NULL ? path : "").text);
     } else if (is_kind(resource, "container") && !path_has_program(engine)) {
         diagnostics_add(errors, where,
                         "container %s: there is no program %s; install it, or set engine", name,
