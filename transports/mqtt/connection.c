@@ -118,6 +118,7 @@ bool mqtt_is_connected(const struct actor_transport *transport)
 static void subscribe_all(struct actor_transport *transport)
 {
     mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
+    transport->early_packets = 0;
     // Test whether this broker answers a dummy UNSUBSCRIBE, the cheapest substitute for a ping.
     mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE);
     // The broker may refuse the presence subscription; the link comes up regardless.

@@ -73,12 +73,14 @@ void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topi
     mqtt_connection_retry_later(transport, RETRY_LIMITS_MS, reason);
 }
 
-void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic)
+void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic,
+                                 uint64_t max_ms)
 {
     topic->is_probe_deferred = true;
     if (!uv_is_active((uv_handle_t *)&transport->echo_timer)) {
         uv_update_time(transport->config.loop);
-        uv_timer_start(&transport->echo_timer, on_echo_due, jitter_within_ms(ECHO_MS), 0);
+        uv_timer_start(&transport->echo_timer, on_echo_due,
+                       jitter_within_ms(max_ms < ECHO_MS ? max_ms : ECHO_MS), 0);
     }
 }
 

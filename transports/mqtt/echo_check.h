@@ -28,9 +28,11 @@ int64_t mqtt_echo_check_missing_ns(const struct actor_transport *transport);
 // subscription works. A host callback may leave the group or close the transport during this call.
 void mqtt_echo_check_probe(struct actor_transport *transport, struct topic *topic);
 
-// Sends the topic's test packet after a random delay. When many nodes start at once, a packet from
-// another node may arrive first and make the test unnecessary.
-void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic);
+// Sends the topic's test packet after a random delay of up to `max_ms`, and at most a second. When
+// many nodes start at once, a packet from another node may arrive first and make the test
+// unnecessary.
+void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic *topic,
+                                 uint64_t max_ms);
 
 // Tells the host that the packet sent at `sent_ns` was acknowledged. Does nothing unless the link
 // is up.

@@ -10,6 +10,23 @@
 #include <stdio.h>
 #include <string.h>
 
+enum {
+    SLOW_MS = 50,      // a subscription that takes longer may have waited behind those of a crowd
+    CROWD_PACKETS = 8, // packets of other nodes during the subscription that show a crowd
+    CROWD_WAIT_MS = 60000, // how long such packets postpone the timeout of the subscription
+};
+
+static uint64_t connected_for_ms(const struct actor_transport *transport)
+{
+    return uv_now(transport->config.loop) - transport->connected_ms;
+}
+
+static bool is_crowded(const struct actor_transport *transport)
+{
+    return mqtt_presence_is_crowded(transport->presence) ||
+           (transport->state == SUBSCRIBING && transport->early_packets >= CROWD_PACKETS);
+}
+
 // Handles the result of a subscribe request. Paho's own errors (negative codes) are ignored,
 // because a "connection lost" event follows them.
 static void on_subscribed(struct actor_transport *transport, const struct mqtt_item *item)
@@ -25,8 +42,11 @@ static void on_subscribed(struct actor_transport *transport, const struct mqtt_i
         mqtt_connection_retry_later(transport, RETRY_REFUSED_MS, reason);
         return;
     }
-    if (mqtt_presence_is_crowded(transport->presence)) {
-        mqtt_echo_check_defer_probe(transport, topic);
+    uint64_t waited_ms = connected_for_ms(transport);
+    if (is_crowded(transport)) {
+        mqtt_echo_check_defer_probe(transport, topic, UINT64_MAX);
+    } else if (transport->state == SUBSCRIBING && waited_ms > SLOW_MS) {
+        mqtt_echo_check_defer_probe(transport, topic, 4 * waited_ms);
     } else {
         mqtt_echo_check_probe(transport, topic);
     }
@@ -66,9 +86,14 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
                       const struct mqtt_item *item)
 {
     int64_t sent_ns = mqtt_echoes_match(&topic->echoes, item->bytes, item->len);
+    transport->early_packets += sent_ns == 0 && transport->early_packets < CROWD_PACKETS;
     if (sent_ns != 0) {
         mqtt_echo_check_on_echo(transport, topic, sent_ns);
-    } else if (transport->state == SUBSCRIBING && mqtt_presence_is_crowded(transport->presence)) {
+    } else if (transport->state == SUBSCRIBING && is_crowded(transport)) {
+        // The broker is working off a queue, and a new connection would only lengthen that.
+        if (connected_for_ms(transport) < CROWD_WAIT_MS) {
+            mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
+        }
         mqtt_connection_set_verified(transport, topic, true);
         mqtt_connection_report_up_if_verified(transport);
     } else if (transport->state == UP) {

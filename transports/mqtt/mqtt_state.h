@@ -84,7 +84,8 @@ struct actor_transport {
     int flap_count;              // short-lived connections in a row
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
     uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
-    uint64_t connected_ms;       // uv_now() time of the last successful connect
+    int early_packets;     // received from other nodes since the subscription began; saturates
+    uint64_t connected_ms; // uv_now() time of the last successful connect
     int broker_port;
     char broker_address[64]; // the broker's IP address; "" before the first connection
     int64_t confirmed_ns;    // send time of the newest acknowledged request
