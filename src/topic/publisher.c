@@ -366,12 +366,18 @@ static void on_timer(struct publisher *p, const struct publisher_input *in,
 static void on_stop(struct publisher *p, const struct publisher_input *in,
                     struct publisher_effects *fx)
 {
+    // The publisher may be stopping too, so every agent reports at least its own changes.
+    for (int i = p->count - 1; i >= 0 && p->other[0] != '\0'; i--) {
+        if (!is_same_member(p->changes[i].key, key_of(in->self))) {
+            remove_change(p, i);
+        }
+    }
     int first = p->phase == PHASE_PUBLISHED ? p->batch : 0, end = MIN(p->count, notice_room(in));
     uint64_t own = published(p, key_of(in->self)).key;
     assign_ids(p, end);
     fx->changes = p->changes + first;
     fx->count = MAX(end - first, 0);
-    fx->lists_members = true;
+    fx->lists_members = p->other[0] == '\0';
     begin_notice(fx, first == 0 ? receipt_prefix : claim_prefix);
     if (first == 0 && (own & KEY_JOIN) != 0 && end < notice_room(in)) {
         add_item(fx, own | KEY_QUERY, 0); // the answer that a newcomer could no longer get
@@ -430,7 +436,7 @@ void publisher_step(struct publisher *p, const struct publisher_input *in,
         on_interruption(p, in);
         break;
     case PUBLISHER_STOP:
-        if (in->is_connected && p->other[0] == '\0') {
+        if (in->is_connected) {
             on_stop(p, in, fx);
         }
         break;
