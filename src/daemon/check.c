@@ -51,7 +51,7 @@ static void print_strict(const struct settings *settings, const struct group_set
     check_strict_print_guarantees(settings, group);
 }
 
-static void print_turns(const struct actor_times *times, bool is_prompt)
+static void print_turns(const struct actor_times *times, bool is_prompt, bool is_minimal)
 {
     printf("  next turn, process killed: at most %g s\n",
            bound(is_prompt ? times->told_turn_ns : times->turn_ns));
@@ -59,8 +59,8 @@ static void print_turns(const struct actor_times *times, bool is_prompt)
     printf("  two nodes hold the turn only during a partition, one on each side, or for at most %g "
            "s after a message took longer than %g s\n",
            seconds(times->cycle_ns), seconds(times->gap_ns));
-    printf("  %.0f turns a day; each costs the whole group one beacon and one member list\n",
-           times->turns_a_day);
+    printf("  %.0f turns a day; each costs the whole group one beacon%s\n", times->turns_a_day,
+           is_minimal ? "" : " and one member list");
 }
 
 static void print_group(const struct settings *settings, const struct group_settings *group)
@@ -77,10 +77,16 @@ static void print_group(const struct settings *settings, const struct group_sett
            seconds(times.cycle_ns), seconds(times.gap_ns), seconds(times.settle_ns),
            seconds(actor_config_steady_time(config, ACTOR_TIME_LEASE)));
     unsigned voters = actor_config_voters(config);
-    print_failover(is_prompt && voters == 0 ? prompt_ns : silent_ns, silent_ns, prompt_ns);
+    bool has_leader = !settings->is_minimal || !group->never_leads;
+    if (has_leader) {
+        print_failover(is_prompt && voters == 0 ? prompt_ns : silent_ns, silent_ns, prompt_ns);
+    } else {
+        printf("  no steady leader under the profile minimal; `never = false` enables it\n");
+    }
     check_voting_print(settings, group);
     printf("  idle packets: %.1f per second%s\n",
-           (voters > 0 ? voters : 1) / heartbeat + 2 * times.turns_a_day / 86400,
+           (voters > 0 ? voters : has_leader) / heartbeat +
+               (settings->is_minimal ? 1 : 2) * times.turns_a_day / 86400,
            settings->added_link_count > 0 ? " on each link" : "");
     if (settings->added_link_count > 0) {
         printf("  %d links: the loss of one changes no role, and the bounds hold while any link "
@@ -89,7 +95,7 @@ static void print_group(const struct settings *settings, const struct group_sett
     }
     printf("  the failover bounds hold while messages take less than a quarter gap (%g s)\n",
            seconds(times.gap_ns / 4));
-    print_turns(&times, is_prompt);
+    print_turns(&times, is_prompt, settings->is_minimal);
     if (settings->is_encrypted) {
         printf("  all packets are encrypted: Python nodes cannot take part, and a killed process "
                "is treated like a silent host\n");

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Joins and leaves on the event topic (PROTOCOL.md S8), and the traffic that they cost."""
 import json
+import subprocess
 
 import api
 from cases import case
 from clock import check, now
-from processes import Broker
+from processes import ACTORD, Broker
 from site_of_hosts import Site, unicast
 from world import TOLERANT, World
 
@@ -174,3 +175,28 @@ def metrics_count_bytes(world: World) -> None:
     site.start("cd", "--gap", "0.05", "--cycle", "0.3", group="h", url=unicast("10.77.0.3", "10.77.0.4"))
     for name in "bc":
         compare_bytes(world, site.hosts[name], site.agents[name])
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def agents_that_stop_together_all_leave(world: World) -> None:
+    world.start_broker()
+    tap = world.tap("actor/g/event")
+    nodes = world.group("abc")
+    for name in "abc":
+        await_change(world, tap, "join", name)
+    world.await_turns(3, after=now())
+    begin = now()
+    for node in nodes:
+        node.terminate()
+    for name in "abc":
+        await_change(world, tap, "leave", name, begin)
+
+
+@case(seconds=2)
+def minimal_profile_leads_for_a_service(world: World) -> None:
+    file = Site(world).dir / "minimal.conf"
+    for group, leads in (("", False), ('service { exec = { "sleep", "9" } }', True)):
+        file.write_text(f"profile = minimal\ngroup g {{ {group} }}\n")
+        file.chmod(0o644)
+        printed = subprocess.run([ACTORD, "-c", file, "--check"], capture_output=True, text=True, check=True).stdout
+        check(("no steady leader" not in printed) == leads and "member list" not in printed, printed)

@@ -26,7 +26,6 @@ static const struct {
     {"minimal", "lease", "longest", NULL},
     {"minimal", "keepalive", "120", NULL},
     {"minimal", "topics", "members", NULL},
-    {"minimal", "never", "true", NULL},
 };
 
 static bool is_tcp_url(const char *url)
@@ -48,6 +47,15 @@ static bool uses_tcp(const struct raw_values *raw_values)
     return uses;
 }
 
+static bool has_service(const struct raw_values *raw_values)
+{
+    bool has = false;
+    for (int i = 0; i < raw_values->count; i++) {
+        has |= raw_values->all[i].setting == &raw_values_service;
+    }
+    return has;
+}
+
 // Adds the values of the chosen profile, if any, with the lowest precedence. Returns false if out
 // of memory.
 static bool expand_profile(struct raw_values *raw_values)
@@ -64,7 +72,9 @@ static bool expand_profile(struct raw_values *raw_values)
             return false;
         }
     }
-    return true;
+    return profile == NULL || strcmp(profile, "minimal") != 0 ||
+           raw_values_add(raw_values, option_by_name("never"), FROM_PROFILE, NULL, "--profile",
+                          has_service(raw_values) ? "false" : "true");
 }
 
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
