@@ -178,10 +178,12 @@ static void check_resource(const json_t *resource, bool follows_ocf, const char 
         diagnostics_add(errors, where,
                         "unit %s: this host has no such unit; correct the name, or install it",
                         name);
-    } else if (json_object_get(resource, "exec") != NULL && !follows_ocf &&
-               !path_has_program(name)) {
-        diagnostics_add(errors, where, "%s %s: there is no such program; correct it, or install it",
-                        text_of(resource, "kind"), printable_text(name).text);
+    } else if (json_object_get(resource, "exec") != NULL && !follows_ocf) {
+        const char *defect = path_program_defect(name);
+        if (defect != NULL) {
+            diagnostics_add(errors, where, "%s %s: %s; correct it, or install it",
+                            text_of(resource, "kind"), printable_text(name).text, defect);
+        }
     }
     if (user != NULL && getpwnam(user) == NULL) {
         diagnostics_add(errors, where, "user %s: this host has no such user; create it",

@@ -14,4 +14,8 @@ bool path_is_in_directories(const char *directories, const char *name);
 // `name` is a path, or is searched in $PATH and in the system's directories.
 bool path_has_program(const char *name);
 
+// Returns why no user could start the program, as a static text, or NULL. A name without a slash
+// only has to exist.
+const char *path_program_defect(const char *name);
+
 #endif

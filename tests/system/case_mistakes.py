@@ -335,6 +335,58 @@ def program_not_installed(site: Site) -> Mistake:
     return Mistake({"a": (1, "no-standby", "no such program")}, lambda: program.symlink_to("/bin/sleep"))
 
 
+def script(path: Path, interpreter: str = "/bin/sh", mode: int = 0o755, body: str = "exec sleep 7200") -> None:
+    path.write_text(f"#!{interpreter}\n{body}\n")
+    path.chmod(mode)
+
+
+def defect_on_b(site: Site, service: str, words: str, repair: Callable[[], object]) -> Mistake:
+    """`service` has @ in place of the host's name."""
+    for name in "ab":
+        site.start(name, service=service.replace("@", name) + "\ncompare-hosts = false")
+    site.serve("ab")
+    return Mistake(dict.fromkeys("ab", (1, "no-standby", words)), repair)
+
+
+@mistake
+def program_not_executable(site: Site) -> Mistake:
+    script(site.dir / "a.app")
+    script(site.dir / "b.app", mode=0o644)
+    return defect_on_b(site, f'exec = {{ "{site.dir}/@.app" }}', "executable file", lambda: script(site.dir / "b.app"))
+
+
+@mistake
+def program_lacks_interpreter(site: Site) -> Mistake:
+    script(site.dir / "a.app", "/usr/bin/env sh")
+    script(site.dir / "b.app", "/nonexistent")
+    return defect_on_b(site, f'exec = {{ "{site.dir}/@.app" }}', "interpreter", lambda: script(site.dir / "b.app"))
+
+
+@sampled
+def program_of_check_not_installed(site: Site) -> Mistake:
+    script(site.dir / "a.check", body="true")
+    service = f'{COMMAND}\ncheck {{ exec = {{ "{site.dir}/@.check" }} }}'
+    words = "check number 1 cannot run (there is no such program)"
+    return defect_on_b(site, service, words, lambda: script(site.dir / "b.check", body="true"))
+
+
+@mistake
+def program_of_check_lacks_interpreter(site: Site) -> Mistake:
+    script(site.dir / "a.check", body="true")
+    script(site.dir / "b.check", "/usr/bin/env no-such-shell")
+    service = f'{COMMAND}\ncheck {{ exec = {{ "{site.dir}/@.check" }} }}'
+    return defect_on_b(site, service, "interpreter", lambda: script(site.dir / "b.check", body="true"))
+
+
+@mistake
+def program_has_unknown_user(site: Site) -> Mistake:
+    site.start("a", service=COMMAND)
+    site.start("b", service=f"{COMMAND}\nuser = nosuchuser")
+    site.serve("ab")
+    symptoms = dict.fromkeys("ab", (1, "no-standby", "exec cannot run (there is no user nosuchuser)"))
+    return Mistake(symptoms, lambda: site.start("b", service=COMMAND))
+
+
 @sampled
 def resource_cannot_be_stopped(site: Site) -> Mistake:
     site.install_ocf_agent()

@@ -48,6 +48,33 @@ static bool become_user(const struct resource *resource)
     return true;
 }
 
+static const char *program_of(const struct resource *resource)
+{
+    return json_string_value(json_array_get(json_object_get(resource->definition, "exec"), 0));
+}
+
+bool resource_may_execute(struct resource *resource, bool follows_ocf)
+{
+    const char *user = resource_text(resource, "user"), *program = program_of(resource);
+    const char *defect = NULL;
+    if (user != NULL && getpwnam(user) == NULL) {
+        resource_explain(resource, RESOURCE_ABSENT, "there is no user %s", user);
+        return false;
+    }
+    if (!become_user(resource)) {
+        defect = "`serve` must run as root to change the user";
+    } else if (program == NULL || follows_ocf) {
+        return true;
+    } else if (strchr(program, '/') != NULL && access(program, X_OK) != 0 && errno == EACCES &&
+               path_program_defect(program) == NULL) {
+        defect = "its user may not execute the program";
+    } else if (resource->kind == &check_kind) { // a command has a probe for the other defects
+        defect = path_program_defect(program);
+    }
+    resource_explain(resource, RESOURCE_ABSENT, "%s", defect != NULL ? defect : "");
+    return defect == NULL;
+}
+
 // --- The command ---------------------------------------------------------------------------------
 
 // The command has a supervisor of its own, which finds all its descendants. The service's
@@ -120,10 +147,9 @@ static enum resource_status monitor_command(struct resource *resource)
 
 static enum resource_status probe_command(struct resource *resource)
 {
-    const json_t *words = json_object_get(resource->definition, "exec");
-    return path_has_program(json_string_value(json_array_get(words, 0)))
-               ? RESOURCE_STOPPED
-               : resource_explain(resource, RESOURCE_ABSENT, "there is no such program");
+    const char *defect = path_program_defect(program_of(resource));
+    return defect == NULL ? RESOURCE_STOPPED
+                          : resource_explain(resource, RESOURCE_ABSENT, "%s", defect);
 }
 
 static enum resource_status end_command(struct resource *resource, enum order_type kind)

@@ -117,6 +117,31 @@ static void run_test(struct service *service, struct resource *resource, const c
     }
 }
 
+// Ends the round if the command or a check could not be started. Changes the user.
+static void test_programs(struct service *service, const json_t *resources)
+{
+    static struct resource resource;
+    char *unready = service->draft.unready, subject[32] = "exec";
+    bool follows_ocf = false;
+    int checks = 0;
+    snprintf(unready, SERVICE_FINDING_BYTES, "the search for its user and programs has timed out");
+    limit_step(READ_MAX_NS);
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        resource.definition = json_array_get(resources, i);
+        resource.kind = &exec_kind;
+        follows_ocf |= resource_text(&resource, "provider") != NULL;
+        if (strcmp(resource_text(&resource, "kind"), "check") == 0) {
+            resource.kind = &check_kind;
+            snprintf(subject, sizeof subject, "check number %d", ++checks);
+        }
+        if (!resource_may_execute(&resource, follows_ocf)) {
+            snprintf(unready, SERVICE_FINDING_BYTES, "%s cannot run (%.120s)", subject,
+                     resource.cause);
+            _exit(0);
+        }
+    }
+}
+
 // A check is named by its number, because its command may contain a secret.
 static _Noreturn void run_tests(struct service *service, const json_t *definition)
 {
@@ -131,6 +156,7 @@ static _Noreturn void run_tests(struct service *service, const json_t *definitio
         run_test(service, &resource, subject,
                  follows_addresses ? RESOURCE_ABSENT : RESOURCE_FAILED);
     }
+    test_programs(service, json_object_get(definition, "resources"));
     for (size_t i = 0; i < json_array_size(checks); i++) {
         resource.kind = &check_kind;
         resource.definition = json_array_get(checks, i);
@@ -168,12 +194,13 @@ static void update_test(struct inspection *inspection, struct service *service, 
     const json_t *checks = json_object_get(inspection->definition, "ready");
     struct round *round = &inspection->test;
     bool has_result = collect_round(round), follows_addresses;
-    if (json_array_size(checks) == 0 &&
-        find_validated(inspection->definition, &follows_addresses) == NULL) {
-        set_unready(inspection, service, "");
+    // A hand-over waits for `ready` and a validation, but not for the search for programs.
+    bool is_awaited = json_array_size(checks) > 0 ||
+                      find_validated(inspection->definition, &follows_addresses) != NULL;
+    if (!is_awaited) {
         inspection->tests = 0;
-        inspection->is_tested = true;
-    } else if (service_is_locked_by_other(service, LOCK_KEEPER)) {
+    }
+    if (service_is_locked_by_other(service, LOCK_KEEPER)) {
         abort_round(round);
         round->due_ns = 0;
         if (is_up) {
@@ -181,7 +208,7 @@ static void update_test(struct inspection *inspection, struct service *service, 
         }
     } else if (has_result) {
         set_unready(inspection, service, service->draft.unready);
-        inspection->tests = (int)(inspection->answering % INT32_MAX) + 1;
+        inspection->tests = is_awaited ? (int)(inspection->answering % INT32_MAX) + 1 : 0;
         inspection->is_tested = true;
         inspection->results++;
         if (inspection->unready[0] != '\0') {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Finds out whether this host could take over a service: runs `ready` and OCF `validate-all` while
-// the host stands by, and reads the files of `compare` always. Each round is a child of the standby
-// process, because it may hang.
+// Finds out whether this host could take over a service: looks for its user and programs and runs
+// `ready` and OCF `validate-all` while the host stands by, and reads the files of `compare` always.
+// Each round is a child of the standby process, because it may hang.
 #ifndef CTL_SERVICE_INSPECTION_H
 #define CTL_SERVICE_INSPECTION_H
 
@@ -20,7 +20,7 @@ struct inspection {
     unsigned requests;  // the agent's requests for a test that have been seen
     unsigned answering; // those that had been seen when the last test began
     unsigned results;   // grows whenever the results below may have changed
-    int tests;          // 1 plus the requests that a test has answered; 0: there is nothing to test
+    int tests;          // 1 plus the requests that a test has answered; 0: no test is awaited
     bool is_tested;     // the first test has ended
     char unready[SERVICE_FINDING_BYTES]; // why the last test has failed; "": it has passed
     json_t *digests;                     // of the last comparison, as the agent takes them
