@@ -7,6 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+// The obstacle that a host with `never` announces. Other members know that setting only by this
+// text.
+#define OBSTACLE_NEVER_LEADS "it is configured not to lead"
+
 enum { CONDITION_TEXT_MAX = 200, CONDITION_DIGESTS_MAX = 48 };
 
 // Texts are empty where they do not apply.

@@ -419,6 +419,23 @@ def command_crashes_everywhere(site: Site) -> Mistake:
 
 
 @mistake
+def service_check_fails_from_the_start(site: Site) -> Mistake:
+    flag = site.dir / "flag"
+    site.start("ab", service=f'{COMMAND}\nstartup = 300\ncheck {{ exec = {{ "test", "-e", "{flag}" }} }}')
+    site.serve("ab")
+    return Mistake(dict.fromkeys("ab", (2, "service-down", "check number 1 is failing")), flag.touch)
+
+
+@mistake
+def standby_never_leads(site: Site) -> Mistake:
+    site.start("a", service=COMMAND)
+    site.start("b", "--never", service=COMMAND)
+    site.serve("ab")
+    symptoms = dict.fromkeys("ab", (1, "no-standby", "b (it is configured not to lead)"))
+    return Mistake(symptoms, lambda: site.start("b", service=COMMAND))
+
+
+@mistake
 def service_check_never_passes(site: Site) -> Mistake:
     flag = site.dir / "flag"
     probe = f'check {{ exec = {{ "test", "-e", "{flag}" }} interval = 1 fall = 1 }}'

@@ -248,6 +248,42 @@ START_TEST(facts_give_causes)
 }
 END_TEST
 
+// The standby "b" is this node.
+static const struct {
+    const char *sentence, *remedy;
+    struct host_record standby;
+} standbys[] = {
+    {"b (it is disabled)",
+     "`actorctl enable`",
+     {RUNNER, .is_unready = true, .condition.is_disabled = true}},
+    {"b (it is disabled)",
+     "`actorctl enable`",
+     {.presence = HOST_LEFT, .condition.is_disabled = true}},
+    {"b (a runner does not respond)", "resume", {RUNNER, .troubles = TROUBLE_UNRESPONSIVE}},
+    {"b (x fails)", "tested again", {RUNNER, .condition.unready = "x fails"}},
+    {"b (no runner", "start `actorctl serve`", {NO_RUNNER}},
+    {"b (it is configured not to lead)", "`never = false`", {RUNNER, .is_observer = true}},
+    {"b (it is configured not to lead)",
+     "`never = false`",
+     {RUNNER, .condition.obstacle = OBSTACLE_NEVER_LEADS}},
+    {"b (it is silent)", "prefix and transport", {.presence = HOST_SILENT}},
+};
+
+START_TEST(remedy_fits_the_standby)
+{
+    struct host_record hosts[] = {standbys[_i].standby, {.name = "a", RUNNER}};
+    const struct facts facts = {.leader = "a", .hosts = hosts, .host_count = 2, .link_count = 1};
+    struct verdict verdict = {0};
+    struct causes causes;
+    hosts[0].name[0] = 'b';
+    verdict_assess(&facts, &causes);
+    verdict_update(&verdict, &causes, &(struct verdict_timing){.now_ns = NS_PER_S});
+    ck_assert_ptr_nonnull(
+        strstr(verdict_sentence(&verdict, CAUSE_NO_STANDBY), standbys[_i].sentence));
+    ck_assert_ptr_nonnull(strstr(verdict_remedy(&verdict, CAUSE_NO_STANDBY), standbys[_i].remedy));
+}
+END_TEST
+
 START_TEST(each_cause_has_a_code_and_a_remedy_and_failures_come_first)
 {
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
@@ -385,6 +421,7 @@ int main(void)
     Suite *suite = suite_create("verdict");
     TCase *tests = tcase_create("verdict");
     tcase_add_loop_test(tests, facts_give_causes, 0, sizeof rows / sizeof *rows);
+    tcase_add_loop_test(tests, remedy_fits_the_standby, 0, sizeof standbys / sizeof *standbys);
     tcase_add_test(tests, each_cause_has_a_code_and_a_remedy_and_failures_come_first);
     tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
     tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);

@@ -57,12 +57,13 @@ static void update_state(struct executor *executor, int index)
     const struct item *item = &executor->sequence.items[index];
     bool must_run = executor->sequence.mode == SEQUENCE_LEADING && item->is_wanted;
     bool is_up = item->phase == PHASE_ACTIVE && (item->type != ITEM_CHECK || item->has_passed);
+    bool has_failed_check = item->type == ITEM_CHECK && item->status == RESOURCE_FAILED;
     executor->resources[index].rank = item->rank;
     executor->resources[index].state =
         sequence_is_free(item)      ? NULL
         : item->phase == PHASE_IDLE ? (item->status == RESOURCE_ABSENT ? "absent" : "stopped")
         : !must_run ? (item->failures > 0 && item->type != ITEM_CHECK ? "stuck" : "stopping")
-        : !is_up    ? "starting"
+        : !is_up    ? (has_failed_check ? "failing" : "starting")
         : item->status <= RESOURCE_UNKNOWN ? "running"
                                            : "failing";
 }

@@ -102,7 +102,7 @@ static const char *cause_of(const struct agent_group *group)
         return state->obstacle;
     }
     if (state->placer.placement.self.runners > 0 && group->settings->never_leads) {
-        return "it is configured not to lead";
+        return OBSTACLE_NEVER_LEADS;
     }
     return state->placer.placement.self.runners == 0 || agent_group_is_enabled(group) ? NULL
            : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? "it is disabled"

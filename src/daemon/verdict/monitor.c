@@ -66,6 +66,12 @@ static const char *sentence_of(const struct agent_group *group, enum cause cause
                                      : drained_sentence;
 }
 
+static const char *remedy_of(const struct agent_group *group, enum cause cause)
+{
+    return watched_of(group) != NULL ? verdict_remedy(&watched_of(group)->verdict, cause)
+                                     : cause_kind(cause)->remedy;
+}
+
 const char *monitor_summary(const struct agent_group *group)
 {
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
@@ -82,10 +88,10 @@ static json_t *causes_json(const struct agent_group *group)
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         const struct cause_kind *kind = cause_kind(cause);
         if (monitor_has_cause(group, cause)) {
-            json_array_append_new(causes,
-                                  json_pack("{s:s, s:s, s:s, s:s}", "code", kind->code, "state",
-                                            level_text(kind->level), "sentence",
-                                            sentence_of(group, cause), "remedy", kind->remedy));
+            json_array_append_new(causes, json_pack("{s:s, s:s, s:s, s:s}", "code", kind->code,
+                                                    "state", level_text(kind->level), "sentence",
+                                                    sentence_of(group, cause), "remedy",
+                                                    remedy_of(group, cause)));
         }
     }
     return causes;
@@ -152,7 +158,7 @@ static void log_changes(const struct agent_group *group, const struct verdict_ch
         if (changes->begins[cause] && log_level >= ACTOR_LOG_WARNING) {
             log_printf(ACTOR_LOG_WARNING, "group %s: %s (%s): %s -> %s", group->settings->name,
                        level_text(kind->level), kind->code, sentence_of(group, cause),
-                       kind->remedy);
+                       remedy_of(group, cause));
         } else if (changes->ends[cause] && log_level >= ACTOR_LOG_NOTICE) {
             log_printf(ACTOR_LOG_NOTICE, "group %s: %s has ended; the verdict is %s",
                        group->settings->name, kind->code, level_text(monitor_level(group)));

@@ -197,6 +197,8 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
             memcpy(verdict->causes.sentences[i], causes->sentences[i], SENTENCE_BYTES);
             if (i == CAUSE_SERVICE_DOWN) {
                 verdict->causes.is_in_transition = causes->is_in_transition;
+            } else if (i == CAUSE_NO_STANDBY) {
+                verdict->causes.standby_remedy = causes->standby_remedy;
             }
         }
         changes.is_any |= changes.begins[i] || changes.ends[i];
@@ -220,6 +222,12 @@ const char *verdict_sentence(const struct verdict *verdict, enum cause cause)
 {
     bool is_timed = cause == CAUSE_SERVICE_DOWN && verdict->timed[0] != '\0';
     return is_timed ? verdict->timed : verdict->causes.sentences[cause];
+}
+
+const char *verdict_remedy(const struct verdict *verdict, enum cause cause)
+{
+    const char *remedy = cause == CAUSE_NO_STANDBY ? verdict->causes.standby_remedy : NULL;
+    return remedy != NULL ? remedy : kinds[cause].remedy;
 }
 
 bool verdict_is_changing(const struct verdict *verdict)

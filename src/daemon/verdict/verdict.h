@@ -62,7 +62,8 @@ enum { SENTENCE_BYTES = 400 };
 // The causes that hold at one moment. Zero-initialize before use.
 struct causes {
     char sentences[CAUSE_COUNT][SENTENCE_BYTES]; // "": the cause does not hold
-    bool is_in_transition; // the service is down because its leader starts, stops or doubts it
+    bool is_in_transition;      // the service is down because its leader starts, stops or doubts it
+    const char *standby_remedy; // static; NULL: the general remedy of CAUSE_NO_STANDBY fits
 };
 
 // Adds text to a sentence, after `separator` unless it is the first. Control characters and invalid
@@ -112,5 +113,8 @@ enum level verdict_level(const struct verdict *verdict);
 
 // Returns the sentence of a cause that counts.
 const char *verdict_sentence(const struct verdict *verdict, enum cause cause);
+
+// Returns the remedy that fits that sentence.
+const char *verdict_remedy(const struct verdict *verdict, enum cause cause);
 
 #endif

@@ -68,7 +68,7 @@ void verdict_explain(const struct host_record *host, enum hindrance hindrance,
                                   ? "one of the runners is missing"
                                   : "no runner (actorctl serve, run, unit or vip) is connected",
         [HINDRANCE_OBSTACLE] = host->condition.obstacle,
-        [HINDRANCE_OBSERVER] = "it is configured not to lead",
+        [HINDRANCE_OBSERVER] = OBSTACLE_NEVER_LEADS,
         [HINDRANCE_ABSENT] = absences[host->presence],
     };
     const char *missing = leader != NULL ? host_missing_runner(host, leader) : NULL;
@@ -196,6 +196,58 @@ static void assess_leader(const struct facts *facts, const struct service_facts 
     }
 }
 
+// Returns NULL for a host that is absent or unheard, which the general remedy covers.
+static const char *remedy_for(const struct host_record *host, enum hindrance hindrance)
+{
+    static const char *const remedies[HINDRANCE_ABSENT + 1] = {
+        [HINDRANCE_FAILED_START] =
+            "repair the service on that host, and run `actorctl reload` there",
+        [HINDRANCE_BACKOFF] = "read the log of that host's runner, and repair the service there",
+        [HINDRANCE_NOT_READY] = "repair that on the standby, which is tested again every 10 s",
+        [HINDRANCE_DISABLED] = "run `actorctl check` on that host, which names the cause",
+        [HINDRANCE_RUNNERS] = "start `actorctl serve` or the missing runner on that host",
+        [HINDRANCE_UNRESPONSIVE] = "resume or restart `actorctl serve` or the other runner there",
+        [HINDRANCE_OBSTACLE] = "repair that on the standby; its log has the details",
+        [HINDRANCE_CHECK] = "repair what the check tests; that host's log names the check",
+        [HINDRANCE_OBSERVER] = "set `never = false` on that host, or add a host that may lead",
+    };
+    if (hindrance >= HINDRANCE_UNHEARD && host->condition.is_disabled) {
+        return "run `actorctl enable` on that host after the maintenance";
+    }
+    if (hindrance == HINDRANCE_OBSTACLE &&
+        strcmp(host->condition.obstacle, OBSTACLE_NEVER_LEADS) == 0) {
+        return remedies[HINDRANCE_OBSERVER];
+    }
+    return remedies[hindrance];
+}
+
+// The remedy is that for the host which lacks the least. Observers are named only if there is no
+// other host.
+static void report_no_standby(const struct service_facts *service, const struct facts *facts,
+                              char list[SENTENCE_BYTES], struct causes *causes)
+{
+    bool names_observers = list[0] == '\0';
+    enum hindrance least = HINDRANCE_ABSENT;
+    FOR_HOSTS(host, facts)
+    {
+        enum hindrance hindrance = host_hindrance(host, service->runners, service->now_ns);
+        if (host == service->leader || host->is_observer != names_observers) {
+            continue;
+        }
+        if (names_observers) {
+            char reason[SENTENCE_BYTES];
+            verdict_is_able(service, host, reason);
+            sentence_add(list, ", ", "%s (%s)", host->name, reason);
+        }
+        if (hindrance <= least) {
+            least = hindrance;
+            causes->standby_remedy = remedy_for(host, hindrance);
+        }
+    }
+    causes_add(causes, CAUSE_NO_STANDBY, "no standby can take over from %s: %s",
+               service->leader->name, list[0] != '\0' ? list : "no other member is known");
+}
+
 // A node without a service may be alone, unless it has had company.
 static void assess_standbys(const struct facts *facts, const struct service_facts *service,
                             struct causes *causes)
@@ -212,8 +264,7 @@ static void assess_standbys(const struct facts *facts, const struct service_fact
             causes_add(causes, CAUSE_HOST_UNABLE, "this host cannot take over: %s", reason);
         }
     } else if (list[0] != '\0' || service->runners > 0) {
-        causes_add(causes, CAUSE_NO_STANDBY, "no standby can take over from %s: %s",
-                   service->leader->name, list[0] != '\0' ? list : "no other member is known");
+        report_no_standby(service, facts, list, causes);
     }
 }
 
