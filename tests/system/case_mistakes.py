@@ -340,12 +340,21 @@ def script(path: Path, interpreter: str = "/bin/sh", mode: int = 0o755, body: st
     path.chmod(mode)
 
 
+def serve_without_standby(site: Site, words: str, repair: Callable[[], object]) -> Mistake:
+    """On a busy machine, `serve` may start so late that the verdict is `failed` at first."""
+    site.serve("ab")
+    site.world.wait(
+        f"only degraded, with `{words}`", 2 * NAMED_WITHIN,
+        lambda: all(verdict.get("state") == "degraded" and words in verdict["summary"]
+                    for verdict in map(verdict_of, site.agents.values())))
+    return Mistake(dict.fromkeys("ab", (1, "no-standby", words)), repair)
+
+
 def defect_on_b(site: Site, service: str, words: str, repair: Callable[[], object]) -> Mistake:
     """`service` has @ in place of the host's name."""
     for name in "ab":
         site.start(name, service=service.replace("@", name) + "\ncompare-hosts = false")
-    site.serve("ab")
-    return Mistake(dict.fromkeys("ab", (1, "no-standby", words)), repair)
+    return serve_without_standby(site, words, repair)
 
 
 @mistake
@@ -382,9 +391,8 @@ def program_of_check_lacks_interpreter(site: Site) -> Mistake:
 def program_has_unknown_user(site: Site) -> Mistake:
     site.start("a", service=COMMAND)
     site.start("b", service=f"{COMMAND}\nuser = nosuchuser")
-    site.serve("ab")
-    symptoms = dict.fromkeys("ab", (1, "no-standby", "exec cannot run (there is no user nosuchuser)"))
-    return Mistake(symptoms, lambda: site.start("b", service=COMMAND))
+    words = "exec cannot run (there is no user nosuchuser)"
+    return serve_without_standby(site, words, lambda: site.start("b", service=COMMAND))
 
 
 @sampled
@@ -430,9 +438,8 @@ def service_check_fails_from_the_start(site: Site) -> Mistake:
 def standby_never_leads(site: Site) -> Mistake:
     site.start("a", service=COMMAND)
     site.start("b", "--never", service=COMMAND)
-    site.serve("ab")
-    symptoms = dict.fromkeys("ab", (1, "no-standby", "b (it is configured not to lead)"))
-    return Mistake(symptoms, lambda: site.start("b", service=COMMAND))
+    words = "b (it is configured not to lead)"
+    return serve_without_standby(site, words, lambda: site.start("b", service=COMMAND))
 
 
 @mistake
