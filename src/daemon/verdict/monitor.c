@@ -20,7 +20,12 @@
 #define ASK_EVERY_NS (30 * NS_PER_S)
 #define CONFIRM_AFTER_NS (27 * NS_PER_S) // shortly before a difference counts
 
-enum { SOON_MS = 100 }; // lets a burst of events share one assessment
+enum {
+    SOON_MS = 100, // lets a burst of events share one assessment
+    // An assessment reads every member, so it waits longer for each one above a small group's size.
+    SMALL_GROUP = 32,
+    MS_PER_MEMBER = 20,
+};
 
 static const char drained_sentence[] = "this node is disabled, and has left the group";
 static const char joining_sentence[] = "this node has only just joined the group";
@@ -37,6 +42,7 @@ struct watched {
 struct monitor {
     struct agent *agent;
     uv_timer_t timer;
+    uint64_t pause_ms;                  // added to the short waits
     struct watched *groups[GROUPS_MAX]; // NULL while not in the group
     struct link_findings findings;
     struct collected_facts collected;
@@ -258,20 +264,25 @@ static void on_timer(uv_timer_t *timer)
 {
     struct monitor *monitor = timer->data;
     bool is_changing = false;
+    int others = 0;
     facts_diagnose(monitor->agent->link, &monitor->findings);
     for (struct agent_group *group = agent_next_group(monitor->agent, NULL); group != NULL;
          group = agent_next_group(monitor->agent, group)) {
         if (!watched_of(group)->is_leaving && !group->is_departing) {
             assess(monitor, group);
+            others = MAX(others, group->state.others);
             is_changing |= verdict_is_changing(&watched_of(group)->verdict);
         }
     }
-    uv_timer_start(timer, on_timer, is_changing ? VERDICT_BUSY_MS : VERDICT_IDLE_MS, 0);
+    monitor->pause_ms = (uint64_t)MAX(others - SMALL_GROUP, 0) * MS_PER_MEMBER;
+    uint64_t busy_ms = MIN(VERDICT_BUSY_MS + monitor->pause_ms, VERDICT_IDLE_MS);
+    uv_timer_start(timer, on_timer, is_changing ? busy_ms : VERDICT_IDLE_MS, 0);
 }
 
 static void assess_within(struct monitor *monitor, uint64_t wait_ms)
 {
     uv_timer_t *timer = &monitor->timer;
+    wait_ms += wait_ms > 0 ? monitor->pause_ms : 0;
     if (!uv_is_closing((uv_handle_t *)timer) && uv_timer_get_due_in(timer) > wait_ms) {
         uv_timer_start(timer, on_timer, wait_ms, 0);
     }
