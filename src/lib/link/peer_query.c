@@ -6,10 +6,13 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum {
     DELAY_MS = 1500, // the wait before a query; a node normally announces itself by then
     JITTER_MS = 500,
+    CROWD = 32, // each further peer lengthens the jitter, because one response serves all
+    JITTER_PER_PEER_MS = 100,
     QUERIES_MAX = 3, // queries per node; bounds the traffic if a node never responds
     NAMES_MAX = 16,  // nodes queried at once; limited because each response is broadcast
     TEXT_MAX = 200,  // the maximum length of a query packet's text; fits every transport
@@ -25,8 +28,9 @@ static void on_timer(uv_timer_t *timer);
 static void schedule(struct actor_link *link)
 {
     if (!uv_is_active((uv_handle_t *)&link->peer_query.timer)) {
-        uv_timer_start(&link->peer_query.timer, on_timer, DELAY_MS + link_random(link) % JITTER_MS,
-                       0);
+        uint64_t crowd = MAX(json_object_size(link->peers.known), CROWD) - CROWD;
+        uint64_t jitter_ms = link_random(link) % (JITTER_MS + crowd * JITTER_PER_PEER_MS);
+        uv_timer_start(&link->peer_query.timer, on_timer, DELAY_MS + jitter_ms, 0);
     }
 }
 
