@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 static void on_timer(uv_timer_t *timer);
@@ -100,9 +101,23 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
     host_report_down(&transport->config, &transport->reported, reason);
 }
 
+// A node's arrival is several messages to all others. If hundreds sent theirs at once, the broker
+// could not answer new connections in time, and each abandoned one would send a will to all. So the
+// link stays down for a random part of a time that grows with the arrivals since it connected.
+static uint64_t crowd_delay_ms(const struct actor_transport *transport)
+{
+    uint64_t arrivals = (uint64_t)MAX(transport->arrivals - ARRIVALS_FREE, 0);
+    uint64_t up_ms = transport->connected_ms + arrivals * transport->ms_per_arrival;
+    return up_ms - MIN(up_ms, uv_now(transport->config.loop));
+}
+
 void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
 {
-    if (transport->state == SUBSCRIBING && transport->unverified_count == 0) {
+    bool is_ready = transport->state == SUBSCRIBING && transport->unverified_count == 0;
+    uint64_t delay_ms = crowd_delay_ms(transport);
+    if (is_ready && delay_ms > 0) {
+        mqtt_connection_set_state(transport, SUBSCRIBING, delay_ms);
+    } else if (is_ready) {
         mqtt_connection_set_state(transport, UP, 0);
         mqtt_presence_up(transport->presence, transport->limits.retains,
                          transport->negotiation.connect_params.keepalive_s);
@@ -118,7 +133,8 @@ bool mqtt_is_connected(const struct actor_transport *transport)
 static void subscribe_all(struct actor_transport *transport)
 {
     mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
-    transport->early_packets = 0;
+    transport->early_packets = transport->arrivals = 0;
+    transport->ms_per_arrival = jitter_within_ms(ARRIVAL_MS);
     // Test whether this broker answers a dummy UNSUBSCRIBE, the cheapest substitute for a ping.
     mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE);
     // The broker may refuse the presence subscription; the link comes up regardless.
@@ -328,7 +344,11 @@ static void on_timer(uv_timer_t *timer)
         end_probe(transport);
         break;
     case SUBSCRIBING:
-        mqtt_connection_retry_later(transport, backoff_take_ms(&transport->retry), UNCONFIRMED);
+        if (transport->unverified_count == 0) {
+            mqtt_connection_report_up_if_verified(transport);
+        } else {
+            mqtt_connection_retry_later(transport, backoff_take_ms(&transport->retry), UNCONFIRMED);
+        }
         break;
     case SEND_ONLY:
         subscribe_all(transport);

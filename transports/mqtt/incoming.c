@@ -13,13 +13,7 @@
 enum {
     SLOW_MS = 50,      // a subscription that takes longer may have waited behind those of a crowd
     CROWD_PACKETS = 8, // packets of other nodes during the subscription that show a crowd
-    CROWD_WAIT_MS = 60000, // how long such packets postpone the timeout of the subscription
 };
-
-static uint64_t connected_for_ms(const struct actor_transport *transport)
-{
-    return uv_now(transport->config.loop) - transport->connected_ms;
-}
 
 static bool is_crowded(const struct actor_transport *transport)
 {
@@ -42,8 +36,8 @@ static void on_subscribed(struct actor_transport *transport, const struct mqtt_i
         mqtt_connection_retry_later(transport, RETRY_REFUSED_MS, reason);
         return;
     }
-    uint64_t waited_ms = connected_for_ms(transport);
-    if (is_crowded(transport)) {
+    uint64_t waited_ms = uv_now(transport->config.loop) - transport->connected_ms;
+    if (is_crowded(transport) || topic->is_verified) {
         mqtt_echo_check_defer_probe(transport, topic, UINT64_MAX);
     } else if (transport->state == SUBSCRIBING && waited_ms > SLOW_MS) {
         mqtt_echo_check_defer_probe(transport, topic, 4 * waited_ms);
@@ -90,11 +84,15 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
     if (sent_ns != 0) {
         mqtt_echo_check_on_echo(transport, topic, sent_ns);
     } else if (transport->state == SUBSCRIBING && is_crowded(transport)) {
-        // The broker is working off a queue, and a new connection would only lengthen that.
-        if (connected_for_ms(transport) < CROWD_WAIT_MS) {
-            mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
+        if (transport->early_packets == CROWD_PACKETS && transport->arrivals < 3 * ARRIVALS_FREE) {
+            transport->arrivals = 3 * ARRIVALS_FREE; // those nodes are about to arrive
         }
-        mqtt_connection_set_verified(transport, topic, true);
+        // A test packet would go to the whole crowd. The echo check still finds a silent topic.
+        struct topic *each;
+        CHANNEL_LIST_EACH(each, transport->groups)
+        {
+            mqtt_connection_set_verified(transport, each, true);
+        }
         mqtt_connection_report_up_if_verified(transport);
     } else if (transport->state == UP) {
         // Take the group name from `item`, because the callback may leave the group and free
@@ -109,6 +107,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     if (mqtt_presence_receive(transport->presence, item->text, item->bytes, item->len,
                               item->retain)) {
         if (transport->state == SUBSCRIBING) {
+            transport->arrivals += !item->retain && transport->arrivals < ARRIVALS_MAX;
             // The broker is still delivering messages, so restart the subscription timeout.
             mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
         } else if (transport->state == UP && mqtt_presence_is_withheld(transport->presence) &&

@@ -27,7 +27,11 @@ enum {
     PROBE_MS = 500,       // time for a TCP test of whether the broker is still running
     FLAP_WARN_COUNT = 4,  // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000, // timeout for the confirmation of all subscriptions
-    PACKET_MAX = 4096,    // maximum packet size (PROTOCOL.md M2)
+    ARRIVALS_FREE =
+        8, // other nodes that may arrive during the subscription without delaying this one
+    ARRIVALS_MAX = ARRIVALS_FREE + 100,
+    ARRIVAL_MS = 300,  // longest delay for each further one
+    PACKET_MAX = 4096, // maximum packet size (PROTOCOL.md M2)
     CLIENT_ID_MAX = 128,
 };
 
@@ -84,8 +88,10 @@ struct actor_transport {
     int flap_count;              // short-lived connections in a row
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
     uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
-    int early_packets;     // received from other nodes since the subscription began; saturates
-    uint64_t connected_ms; // uv_now() time of the last successful connect
+    int early_packets;       // received from other nodes since the subscription began; saturates
+    int arrivals;            // new presence messages in that time, up to ARRIVALS_MAX
+    uint64_t ms_per_arrival; // how long each of them delays this node; random
+    uint64_t connected_ms;   // uv_now() time of the last successful connect
     int broker_port;
     char broker_address[64]; // the broker's IP address; "" before the first connection
     int64_t confirmed_ns;    // send time of the newest acknowledged request
