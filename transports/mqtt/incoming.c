@@ -84,8 +84,8 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
     if (sent_ns != 0) {
         mqtt_echo_check_on_echo(transport, topic, sent_ns);
     } else if (transport->state == SUBSCRIBING && is_crowded(transport)) {
-        if (transport->early_packets == CROWD_PACKETS && transport->arrivals < 3 * ARRIVALS_FREE) {
-            transport->arrivals = 3 * ARRIVALS_FREE; // those nodes are about to arrive
+        if (transport->early_packets == CROWD_PACKETS && transport->arrivals < ARRIVALS_OF_CROWD) {
+            transport->arrivals = ARRIVALS_OF_CROWD;
         }
         // A test packet would go to the whole crowd. The echo check still finds a silent topic.
         struct topic *each;

@@ -27,10 +27,11 @@ enum {
     PROBE_MS = 500,       // time for a TCP test of whether the broker is still running
     FLAP_WARN_COUNT = 4,  // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000, // timeout for the confirmation of all subscriptions
-    ARRIVALS_FREE =
-        8, // other nodes that may arrive during the subscription without delaying this one
-    ARRIVALS_MAX = ARRIVALS_FREE + 100,
-    ARRIVAL_MS = 300,  // longest delay for each further one
+    // While a node subscribes, each arrival of another node beyond the first few delays it.
+    ARRIVALS_FREE = 8,
+    ARRIVALS_OF_CROWD = 48, // assumed as soon as packets show a crowd
+    ARRIVALS_MAX = 300,
+    ARRIVAL_MS = 100,  // the longest delay for each
     PACKET_MAX = 4096, // maximum packet size (PROTOCOL.md M2)
     CLIENT_ID_MAX = 128,
 };
