@@ -22,7 +22,7 @@ enum {
     PREFIX_BYTES = sizeof claim_prefix - 1,
     NUMBER_BYTES = 8,
     ITEM_BYTES = 2 * NUMBER_BYTES, // a key and an identifier
-    MEMBERS_PER_GAP = 32,          // random delays grow with the group, as in rule M5
+    MEMBERS_PER_GAP = 32,          // waits grow with the group, as in rule M5
     RECEIPT_GAPS = 2,    // the publisher's time to see a change, publish it and send the receipt
     EARLY_GAPS = 8,      // how much sooner another agent may see the same change
     STALL_GAPS = 4,      // an agent steps twice in this time, to notice that it was stalled
@@ -51,6 +51,13 @@ static bool is_same_change(uint64_t a, uint64_t b)
 static bool is_late(uint64_t key)
 {
     return (key & KEY_LATE) != 0;
+}
+
+// The gap in which an agent measures its waits for others. A large group's broker may be slow, and
+// every agent that gave up too early would publish all joins again.
+static int64_t long_gap_ns(const struct publisher_input *in)
+{
+    return in->gap_ns * (1 + in->members / MEMBERS_PER_GAP);
 }
 
 uint64_t publisher_new_id(struct publisher *p)
@@ -196,7 +203,7 @@ static void yield(struct publisher *p, const struct publisher_input *in, int pos
     p->changes[position].id = id;
     p->changes[position].key |= KEY_REPEAT;
     if (!p->is_publisher && p->phase == PHASE_WAITING) {
-        p->pause_ns = in->now_ns + (1 + RECEIPT_GAPS) * in->gap_ns;
+        p->pause_ns = in->now_ns + (1 + RECEIPT_GAPS) * long_gap_ns(in);
     }
 }
 
@@ -295,7 +302,7 @@ static void claim(struct publisher *p, const struct publisher_input *in,
 {
     p->phase = PHASE_CLAIMED;
     p->batch = batch_size(p, in);
-    p->pause_ns = in->now_ns + (p->is_publisher ? 0 : in->gap_ns); // for rival claims and answers
+    p->pause_ns = in->now_ns + (p->is_publisher ? 0 : long_gap_ns(in)); // for rivals and answers
     assign_ids(p, p->batch);
     begin_notice(fx, claim_prefix);
     for (const struct change *change = p->changes; change < p->changes + p->batch; change++) {
@@ -335,9 +342,9 @@ static int64_t turn_ns(const struct publisher *p, const struct publisher_input *
     int64_t at_ns = p->pause_ns;
     if (p->count > 0) {
         int gaps = p->other[0] != '\0' || in->is_observer ? RECEIPT_GAPS : 0;
-        at_ns = MAX(at_ns, p->changes[0].seen_ns + gaps * in->gap_ns);
+        at_ns = MAX(at_ns, p->changes[0].seen_ns + gaps * long_gap_ns(in));
     }
-    uint64_t span_ns = (uint64_t)(in->gap_ns * (1 + in->members / MEMBERS_PER_GAP));
+    uint64_t span_ns = (uint64_t)long_gap_ns(in);
     return at_ns + (int64_t)(splitmix_mix(p->seed ^ (uint64_t)at_ns) % span_ns);
 }
 
