@@ -114,18 +114,26 @@ static void read_keys(struct reload *reload)
     }
 }
 
+// The part of the validation that has no effects.
+static void check_settings(const struct settings *current, struct settings *next,
+                           struct reload_report *report)
+{
+    struct diagnostics *errors = &report->errors;
+    report->restart_cause = find_restart_cause(current, next);
+    check_new_files(current, next, errors);
+    services_check(next, current, errors);
+    check_joins(current, next, report->restart_cause != NULL, errors);
+    preflight_duplicate_listeners(next, errors);
+    if (errors->count == 0) {
+        listener_check_free(current, next, errors);
+    }
+}
+
 static void validate(struct reload *reload)
 {
     struct reload_report *report = &reload->report;
     struct diagnostics *errors = &report->errors;
-    report->restart_cause = find_restart_cause(reload->current, reload->next);
-    check_new_files(reload->current, reload->next, errors);
-    services_check(reload->next, reload->current, errors);
-    check_joins(reload->current, reload->next, report->restart_cause != NULL, errors);
-    preflight_duplicate_listeners(reload->next, errors);
-    if (errors->count == 0) {
-        listener_check_free(reload->current, reload->next, errors);
-    }
+    check_settings(reload->current, reload->next, report);
     if (errors->count == 0) {
         modules_prepare(reload->agent, reload->next, errors);
     }
@@ -281,6 +289,25 @@ void reload_begin(struct reload *reload, struct settings *next)
         reload->report.restart_cause = NULL;
         discard(&reload->next);
     }
+}
+
+void reload_preview(const struct settings *current, struct settings *next,
+                    struct reload_report *report)
+{
+    if (next != NULL) {
+        check_settings(current, next, report);
+    }
+    if (next == NULL || report->errors.count > 0) {
+        report->restart_cause = NULL;
+    } else if (report->restart_cause == NULL) {
+        for (int i = 0; i < current->group_count; i++) {
+            const char *name = current->groups[i].name;
+            if (must_leave(current, next, name)) {
+                snprintf(report->left[report->left_count++], sizeof *report->left, "%s", name);
+            }
+        }
+    }
+    discard(&next);
 }
 
 // Switches to the new settings and joins their groups. Some errors, such as a database that another

@@ -24,6 +24,11 @@ bool reload_is_running(const struct reload *reload);
 // NULL and put the cause into the report's errors. Call reload_advance() afterwards.
 void reload_begin(struct reload *reload, struct settings *next);
 
+// Reports what a reload would do, except for errors that only show when a listener is opened, a
+// key is read or a group is joined. Takes `next` as reload_begin() does.
+void reload_preview(const struct settings *current, struct settings *next,
+                    struct reload_report *report);
+
 // Runs the reload until it ends or has to wait. Returns true if it has ended and `report` holds the
 // result. Otherwise call again after agent->await_stop() has been called.
 bool reload_advance(struct reload *reload);

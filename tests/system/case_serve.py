@@ -329,12 +329,8 @@ def serve_reloads_in_order(world: World) -> None:
     pair = Pair(world, ocf("disk"), ocf("route"))
     name = pair.first
     pair.await_log((name, STARTS[:2], 0))
-
-    def reload(*lines: str) -> None:
-        pair.write(name, ADDRESSES, *lines)
-        pair.servers[name].send_signal(signal.SIGHUP)
-
-    reload(ocf("disk", "timeout = 77"), ocf("route"))
+    pair.write(name, ADDRESSES, ocf("disk", "timeout = 77"), ocf("route"))
+    pair.servers[name].send_signal(signal.SIGHUP)
     world.wait("the new timeout", 5, lambda: (world.dir / f"{name}.disk.monitor.timeout").read_text() == "77000\n")
     world.wait("the addresses", 5, lambda: pair.addresses(name) == 2)
     changed = ocf("disk", 'params = "mark=2"')
@@ -345,7 +341,12 @@ def serve_reloads_in_order(world: World) -> None:
         ((changed, ocf("route"), pair.command()), "stop:exec start:route start:exec"),
         ((ocf("route"), changed), "stop:exec stop:route stop:disk2 start:route start:disk2"),
     ):
-        reload(*lines)
+        pair.write(name, ADDRESSES, *lines)
+        for options in (["--dry-run"], ["--dry-run"], []):
+            check(not pair.log.read_text(), f"a dry run has done {pair.log.read_text()}")
+            done = ctl(pair.agents[name], "reload", *options)
+            plan = " ".join(map(":".join, re.findall(r"group g: (\w+) (?:ocf )?(\w+)", done.stdout)))
+            check(done.returncode == 0 and plan == actions.replace("2", ""), done)
         pair.await_log((name, actions.split(), 2))
 
 
@@ -399,6 +400,40 @@ def serve_keeps_role_after_killed_keeper(world: World) -> None:
     check(not pair.log.read_text(), f"meanwhile: {pair.log.read_text()}")
     blocker.unlink()
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
+
+
+@case(seconds=10, timing=STEADY)
+def serve_reports_a_refused_reload(world: World) -> None:
+    """`actorctl reload` fails if only `serve` refuses the file, or is silent. A dry run predicts the agent's part."""
+    pair = Pair(world, ocf("disk"))
+    name, agent, server = pair.first, pair.agents[pair.first], pair.servers[pair.first]
+    pair.await_log((name, ["start:disk"], 0))
+    for head, lines, status, words in (
+        ("", pair.lines, 0, "serve would restart nothing"),
+        ("prefer = 90", pair.lines, 0, "group g would be left"),
+        ("prefix = other", pair.lines, 0, "would stop all services and restart, because prefix"),
+        ("no-such-key = 1", pair.lines, 1, "no-such-key"),
+    ):
+        pair.head = head
+        pair.write(name, *lines)
+        done = ctl(agent, "reload", "--dry-run")
+        check(done.returncode == status and words in done.stdout + done.stderr, done)
+
+    # Only the agent can see this program, because `serve` has a mount namespace of its own.
+    (world.dir / "hidden").mkdir()
+    (world.dir / "hidden/program").touch(0o755)
+    mount = ["mount", "-t", "tmpfs", "none", f"{world.dir}/hidden"]
+    pair.hosts[name].run("nsenter", "--mount", "--target", str(server.pid), *mount)
+    pair.head = ""
+    pair.write(name, f'exec = "{world.dir}/hidden/program"')
+    for options in (["--dry-run"], []):
+        done = ctl(agent, "reload", *options)
+        check(done.returncode == 1 and re.search("the new services: .*no such program", done.stderr), done)
+    server.send_signal(signal.SIGSTOP)
+    done = ctl(agent, "reload", "--timeout", "2")
+    server.send_signal(signal.SIGCONT)
+    check(done.returncode == 1 and "has not answered in time" in done.stderr, done)
+    check(not pair.log.read_text(), f"the service was touched: {pair.log.read_text()}")
 
 
 @case(seconds=12, timing=STEADY)

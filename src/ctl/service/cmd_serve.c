@@ -8,6 +8,7 @@
 #include "ctl/run/subprocess.h"
 #include "guardian.h"
 #include "keeper.h"
+#include "reload_plan.h"
 #include "standby_watch.h"
 #include "util/time_units.h"
 
@@ -42,10 +43,18 @@ struct server {
     json_t *services; // the output of `actord --print-services` that is in force
     struct entry *entries;
     struct subscription reloads;
+    json_t *outcome;   // of the last reload: the lists "changes" and "errors"
+    json_t *questions; // the agent's events that ask for an outcome
     int signals;
     bool wants_reload, is_exiting;
     int status;
 };
+
+static bool is_event(const json_t *event, const char *wanted)
+{
+    const char *name = json_string_value(json_object_get(event, "event"));
+    return name != NULL && strcmp(name, wanted) == 0;
+}
 
 // --- The configuration ---------------------------------------------------------------------------
 
@@ -84,8 +93,8 @@ static json_t *find_service(const struct server *server, const json_t *services,
 }
 
 // Logs what is wrong with the new or changed services on this host, and returns whether anything
-// is.
-static bool has_new_problems(const struct server *server, const json_t *services)
+// is. Also appends it to `errors`, unless that is NULL.
+static bool has_new_problems(const struct server *server, const json_t *services, json_t *errors)
 {
     const char *group;
     json_t *problem;
@@ -95,6 +104,7 @@ static bool has_new_problems(const struct server *server, const json_t *services
         const json_t *next = find_service(server, services, group);
         if (next != NULL && !json_equal(next, find_service(server, server->services, group))) {
             fail(STATUS_REFUSED, "%s", json_string_value(problem));
+            json_array_append(errors, problem);
             has_any = true;
         }
     }
@@ -221,12 +231,59 @@ static bool apply_services(struct server *server, bool is_changed)
     return has_any;
 }
 
+// Returns what a reload to `services`, which may be NULL, does: the lists "changes" and "errors".
+static json_t *plan_reload(const struct server *server, const json_t *services)
+{
+    json_t *changes = json_array(), *errors = json_array(), *definition;
+    const char *group;
+    if (services == NULL) {
+        json_array_append_new(errors, json_string("it cannot use the file; its log has the cause"));
+    } else if (!has_new_problems(server, services, errors)) {
+        json_object_foreach(json_object_get(server->services, "services"), group, definition)
+        {
+            if (find_service(server, services, group) == NULL) {
+                reload_plan_describe(group, find_service(server, server->services, group), NULL,
+                                     changes);
+            }
+        }
+        json_object_foreach(json_object_get(services, "services"), group, definition)
+        {
+            if (find_service(server, services, group) != NULL) {
+                reload_plan_describe(group, find_service(server, server->services, group),
+                                     definition, changes);
+            }
+        }
+    }
+    return json_pack("{s:o, s:o}", "changes", changes, "errors", errors);
+}
+
+static void answer_questions(struct server *server)
+{
+    struct agent agent = server->agent;
+    agent.response_timeout_s = 1;
+    for (size_t i = 0; i < json_array_size(server->questions); i++) {
+        json_t *question = json_array_get(server->questions, i);
+        bool is_preview = is_event(question, "preview");
+        json_t *services = is_preview ? read_services(server->args) : NULL;
+        json_object_update_new(question, is_preview ? plan_reload(server, services)
+                                                    : json_incref(server->outcome));
+        char *body = json_dumps(question, JSON_COMPACT), error_text[ERROR_MAX_BYTES];
+        long status = 0;
+        free(http_request_send(&agent, "PUT", "/v1/reload/services", body, &status, error_text));
+        free(body);
+        json_decref(services);
+    }
+    json_array_clear(server->questions);
+}
+
 // Returns whether a new configuration is in force.
 static bool reload(struct server *server)
 {
     json_t *services = read_services(server->args);
     server->wants_reload = false;
-    if (services == NULL || has_new_problems(server, services)) {
+    json_decref(server->outcome);
+    server->outcome = plan_reload(server, services);
+    if (services == NULL || json_array_size(json_object_get(server->outcome, "errors")) > 0) {
         fail(STATUS_REFUSED, "the reload is refused, and the services stay as they are");
         json_decref(services);
         return false;
@@ -266,10 +323,14 @@ static void read_signals(struct server *server)
     }
 }
 
-static void on_reloaded(void *context, const json_t *event)
+static void on_event(void *context, const json_t *event)
 {
-    (void)event;
-    ((struct server *)context)->wants_reload = true;
+    struct server *server = context;
+    if (is_event(event, "reloaded")) {
+        server->wants_reload = true;
+    } else {
+        json_array_append_new(server->questions, json_deep_copy(event));
+    }
 }
 
 // Waits for a signal, or for the agent to report that it has started or accepted a reload.
@@ -328,7 +389,7 @@ static bool choose_agent(struct server *server)
 static int serve(struct server *server)
 {
     json_t *services = read_services(server->args);
-    has_new_problems(server, services);
+    has_new_problems(server, services, NULL);
     server->services = services;
     if (services == NULL || !choose_agent(server)) {
         return STATUS_USAGE;
@@ -343,6 +404,7 @@ static int serve(struct server *server)
         read_signals(server);
         reap(server);
         is_changed = server->wants_reload && !server->is_exiting && reload(server);
+        answer_questions(server);
     }
     return server->status;
 }
@@ -352,14 +414,19 @@ int cmd_serve(const struct agent *agent, const struct args *args)
     struct server server = {.args = args,
                             .agent = *agent,
                             .entries = calloc(ENTRIES_MAX, sizeof *server.entries),
+                            .questions = json_array(),
                             .signals = watch_signals()};
-    server.reloads = (struct subscription){
-        .agent = &server.agent, .path = "/v1/reload", .on_event = on_reloaded, .context = &server};
+    server.reloads = (struct subscription){.agent = &server.agent,
+                                           .path = "/v1/reload?answers=1",
+                                           .on_event = on_event,
+                                           .context = &server};
     int status = server.entries != NULL && server.signals >= 0
                      ? serve(&server)
                      : fail(RUN_ERROR, "cannot start: %s", strerror(errno));
     subscription_close(&server.reloads);
     json_decref(server.services);
+    json_decref(server.outcome);
+    json_decref(server.questions);
     free(server.entries);
     return status;
 }

@@ -3,6 +3,7 @@
 
 #include "guardian.h"
 #include "os/clock.h"
+#include "reload_plan.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -81,21 +82,6 @@ static const struct resource_kind *kind_of(const json_t *definition)
     return NULL;
 }
 
-// Whether two definitions of an OCF resource differ at most in how the resource is watched.
-static bool is_same_ocf(json_t *old, json_t *next)
-{
-    static const char *const watch_keys[] = {"interval", "timeout", "timeouts"};
-    json_t *a = json_copy(old), *b = json_copy(next);
-    for (size_t i = 0; i < sizeof watch_keys / sizeof *watch_keys; i++) {
-        json_object_del(a, watch_keys[i]);
-        json_object_del(b, watch_keys[i]);
-    }
-    bool is_same = kind_of(old) == &ocf_kind && json_equal(a, b);
-    json_decref(a);
-    json_decref(b);
-    return is_same;
-}
-
 // Returns whether the resource has the definition, or has been changed to it without a stop.
 static bool adopt(struct resource *resource, struct item *item, json_t *definition)
 {
@@ -103,7 +89,7 @@ static bool adopt(struct resource *resource, struct item *item, json_t *definiti
     if (json_equal(old, definition)) {
         return true;
     }
-    if (is_same_ocf(old, definition)) {
+    if (reload_plan_is_same(old, definition)) {
         // The pointer must stay, because a worker follows it into its own copy of the heap.
         json_object_clear(old);
         json_object_update(old, definition);

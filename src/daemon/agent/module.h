@@ -72,6 +72,8 @@ struct agent {
     void (*await_stop)(struct agent *agent);
     // Requests a reload. Returns the `serial` that the reload's report will have.
     uint64_t (*request_reload)(struct agent *agent);
+    // Fills a zeroed report as a reload would, but changes nothing.
+    void (*preview_reload)(struct agent *agent, struct reload_report *report);
     // Sends an event of the agent's own to the readers of the API. Takes `event`, and adds the
     // common fields. NULL while there is no API.
     void (*publish)(struct agent_group *group, struct json_t *event);

@@ -8,6 +8,7 @@
 #include "page_route.h"
 #include "registration.h"
 #include "reload_route.h"
+#include "serve_route.h"
 #include "shard_route.h"
 #include "strict_routes.h"
 
@@ -50,6 +51,7 @@ struct api {
     struct listener listeners[LISTENERS_MAX];
     const struct listener *default_listener; // the listener at the default endpoint, or NULL
     struct reload_waiter *reload_waiters;
+    struct serve_route serve_route;
 };
 
 // --- Queries -------------------------------------------------------------------------------------
@@ -242,6 +244,7 @@ static void announce_reload(struct api *api, struct stream *reader)
         stream_send_event(reader, text);
     } else if (text != NULL) {
         event_stream_publish_only(api->events, reloads_group, text);
+        event_stream_publish_only(api->events, SERVE_ROUTE_GROUP, text);
     }
     free(text);
     json_decref(event);
@@ -251,8 +254,10 @@ static void announce_reload(struct api *api, struct stream *reader)
 static void get_reload(void *context, const struct request *request, struct response *response)
 {
     struct api *api = context;
-    const struct reader_options options = {.group = reloads_group,
-                                           .is_runner = auth_may_change(api->agent, request)};
+    bool may_change = auth_may_change(api->agent, request);
+    bool answers = may_change && request_query(request, "answers") != NULL;
+    const struct reader_options options = {.group = answers ? SERVE_ROUTE_GROUP : reloads_group,
+                                           .is_runner = may_change};
     bool has_missed = false;
     response->stream = event_stream_subscribe(api->events, &options, &has_missed);
     if (response->stream == NULL) {
@@ -463,6 +468,23 @@ static void post_reload(void *context, const struct request *request, struct res
     reload_route_post(&api->reload_waiters, api->agent, response);
 }
 
+static void post_preview(void *context, const struct request *request, struct response *response)
+{
+    (void)request;
+    reload_route_preview(((struct api *)context)->agent, response);
+}
+
+static void ask_serve(void *context, const struct request *request, struct response *response)
+{
+    struct api *api = context;
+    serve_route_ask(&api->serve_route, api->events, request, response);
+}
+
+static void put_answer(void *context, const struct request *request, struct response *response)
+{
+    serve_route_answer(&((struct api *)context)->serve_route, request, response);
+}
+
 // --- Routes --------------------------------------------------------------------------------------
 
 static const struct route routes[] = {
@@ -495,6 +517,9 @@ static const struct route routes[] = {
     {"POST", "/v1/decode", post_decode},
     {"GET", "/v1/reload", get_reload},
     {"POST", "/v1/reload", post_reload},
+    {"POST", "/v1/reload/preview", post_preview},
+    {"POST", "/v1/reload/services", ask_serve},
+    {"PUT", "/v1/reload/services", put_answer},
     {"GET", "/metrics", get_metrics},
     {"GET", "/live", get_live},
     {"GET", "/ready", get_ready},

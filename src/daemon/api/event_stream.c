@@ -147,6 +147,15 @@ void event_stream_publish_only(struct event_stream *events, const char *group, c
 
 // --- Readers -------------------------------------------------------------------------------------
 
+int event_stream_count_readers(const struct event_stream *events, const char *group)
+{
+    int count = 0;
+    for (int i = 0; i < PLACES; i++) {
+        count += wants(&events->readers[i], group) && events->readers[i].group[0] != '\0';
+    }
+    return count;
+}
+
 static void on_ended(void *context, const struct stream *stream)
 {
     struct event_stream *events = context;

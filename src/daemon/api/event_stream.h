@@ -47,6 +47,9 @@ void event_stream_publish_transient(struct event_stream *events, const char *gro
 // Like event_stream_publish_transient(), but leaves out the readers of all groups.
 void event_stream_publish_only(struct event_stream *events, const char *group, const char *json);
 
+// Returns the number of readers that follow only this group.
+int event_stream_count_readers(const struct event_stream *events, const char *group);
+
 // Adds a reader. If its `last_id` is NULL, unknown or too old, `*has_missed` becomes true and the
 // caller must send the current state. Returns NULL if there are too many readers, or if out of
 // memory.

@@ -70,7 +70,7 @@ static json_t *error_json(const char *line)
     return text != NULL ? text : json_string(printable_text(line).text);
 }
 
-void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report)
+static json_t *report_json(const struct reload_report *report)
 {
     json_t *errors = json_array(), *left = json_array();
     for (int i = 0; i < report->errors.count && i < DIAGNOSTICS_MAX; i++) {
@@ -82,9 +82,23 @@ void reload_route_respond(struct reload_waiter **waiters, const struct reload_re
     const char *result = report->errors.count > 0        ? "refused"
                          : report->restart_cause != NULL ? "restarting"
                                                          : "applied";
-    respond(*waiters, report->serial,
-            json_pack("{s:s, s:o, s:o, s:s?}", "result", result, "errors", errors, "left", left,
-                      "cause", report->restart_cause));
+    return json_pack("{s:s, s:o, s:o, s:s?}", "result", result, "errors", errors, "left", left,
+                     "cause", report->restart_cause);
+}
+
+void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report)
+{
+    respond(*waiters, report->serial, report_json(report));
+}
+
+void reload_route_preview(struct agent *agent, struct response *response)
+{
+    struct reload_report report = {0};
+    agent->preview_reload(agent, &report);
+    json_t *body = report_json(&report);
+    response->body = json_dumps(body, 0);
+    json_decref(body);
+    diagnostics_clear(&report.errors);
 }
 
 void reload_route_cancel(struct reload_waiter **waiters)

@@ -16,6 +16,9 @@ void reload_route_post(struct reload_waiter **waiters, struct agent *agent,
 // file. Later requests wait for the next reload.
 void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report);
 
+// Responds with the result that a reload would have.
+void reload_route_preview(struct agent *agent, struct response *response);
+
 // Responds to all requests, because the agent stops or restarts.
 void reload_route_cancel(struct reload_waiter **waiters);
 
