@@ -233,40 +233,10 @@ static void get_events(void *context, const struct request *request, struct resp
     response->stream = stream;
 }
 
-// The readers of reloads follow a group of this name, which no real group can have.
-static const char reloads_group[] = "/";
-
-static void announce_reload(struct api *api, struct stream *reader)
-{
-    json_t *event = json_pack("{s:s}", "event", "reloaded");
-    char *text = json_dumps(event, 0);
-    if (text != NULL && reader != NULL) {
-        stream_send_event(reader, text);
-    } else if (text != NULL) {
-        event_stream_publish_only(api->events, reloads_group, text);
-        event_stream_publish_only(api->events, SERVE_ROUTE_GROUP, text);
-    }
-    free(text);
-    json_decref(event);
-}
-
-// The stream begins with an event, because the reader may have missed a reload or a restart.
 static void get_reload(void *context, const struct request *request, struct response *response)
 {
-    struct api *api = context;
-    bool may_change = auth_may_change(api->agent, request);
-    bool answers = may_change && request_query(request, "answers") != NULL;
-    const struct reader_options options = {.group = answers ? SERVE_ROUTE_GROUP : reloads_group,
-                                           .is_runner = may_change};
-    bool has_missed = false;
-    response->stream = event_stream_subscribe(api->events, &options, &has_missed);
-    if (response->stream == NULL) {
-        response_error(response, 503, "too many event stream readers");
-        return;
-    }
-    announce_reload(api, response->stream);
-    stream_limit(response->stream, BACKLOG_MAX_BYTES);
-    response->type = "text/event-stream";
+    const struct api *api = context;
+    reload_route_get(api->events, auth_may_change(api->agent, request), request, response);
 }
 
 static void post_decode(void *context, const struct request *request, struct response *response)
@@ -756,7 +726,7 @@ static void on_reloaded(void *self, const struct reload_report *report)
     struct api *api = self;
     reload_route_respond(&api->reload_waiters, report);
     if (report->errors.count == 0) {
-        announce_reload(api, NULL);
+        reload_route_announce(api->events);
     }
     for (int i = 0; i < LISTENERS_MAX; i++) {
         if (!is_wanted(api, &api->listeners[i])) {

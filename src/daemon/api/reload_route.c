@@ -2,10 +2,13 @@
 #include "reload_route.h"
 
 #include "daemon/http/stream.h"
+#include "serve_route.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { BACKLOG_MAX_BYTES = 65536 };
 
 // An HTTP request that waits for a reload. Freed when its connection has ended.
 struct reload_waiter {
@@ -99,6 +102,33 @@ void reload_route_preview(struct agent *agent, struct response *response)
     response->body = json_dumps(body, 0);
     json_decref(body);
     diagnostics_clear(&report.errors);
+}
+
+// The readers of reloads follow a group of this name, which no real group can have.
+static const char reloads_group[] = "/";
+static const char reloaded_event[] = "{\"event\": \"reloaded\"}";
+
+void reload_route_announce(struct event_stream *events)
+{
+    event_stream_publish_only(events, reloads_group, reloaded_event);
+    event_stream_publish_only(events, SERVE_ROUTE_GROUP, reloaded_event);
+}
+
+// The stream begins with an event, because the reader may have missed a reload or a restart.
+void reload_route_get(struct event_stream *events, bool may_change, const struct request *request,
+                      struct response *response)
+{
+    bool answers = may_change && request_query(request, "answers") != NULL, has_missed = false;
+    const struct reader_options options = {.group = answers ? SERVE_ROUTE_GROUP : reloads_group,
+                                           .is_runner = may_change};
+    response->stream = event_stream_subscribe(events, &options, &has_missed);
+    if (response->stream == NULL) {
+        response_error(response, 503, "too many event stream readers");
+        return;
+    }
+    stream_send_event(response->stream, reloaded_event);
+    stream_limit(response->stream, BACKLOG_MAX_BYTES);
+    response->type = "text/event-stream";
 }
 
 void reload_route_cancel(struct reload_waiter **waiters)
