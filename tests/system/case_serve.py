@@ -65,6 +65,12 @@ def ocf(name: str, more: str = "") -> str:
     return f'ocf {name} {{ agent = "test:Agent" interval = 0.5 {more} }}'
 
 
+def send_all(pids: set[int], number: int) -> None:
+    for pid in sorted(pids):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
 class Pair:
     """Hosts a and b, each with an agent and `actorctl serve`. The service starts on `first`."""
 
@@ -115,8 +121,12 @@ class Pair:
         return server
 
     def remove(self, name: str, server: subprocess.Popen) -> None:
-        for pid in family_of(server.pid) if server.poll() is None else ():
-            subprocess.run(["kill", "-KILL", str(pid)], capture_output=True, check=False)
+        """Suspends all processes first. Otherwise the survivors start actions that write into the directory."""
+        suspended: set[int] = set()
+        while server.poll() is None and (found := set(family_of(server.pid)) - suspended):
+            send_all(found, signal.SIGSTOP)
+            suspended |= found
+        send_all(suspended, signal.SIGKILL)
         server.wait()
         self.world.trace.append(f"actorctl serve on {name}:\n{self.errors(name)}")
 
