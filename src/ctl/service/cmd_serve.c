@@ -263,7 +263,7 @@ static void answer_questions(struct server *server)
     agent.response_timeout_s = 1;
     for (size_t i = 0; i < json_array_size(server->questions); i++) {
         json_t *question = json_array_get(server->questions, i);
-        bool is_preview = is_event(question, "preview");
+        bool is_preview = json_is_true(json_object_get(question, "preview"));
         json_t *services = is_preview ? read_services(server->args) : NULL;
         json_object_update_new(question, is_preview ? plan_reload(server, services)
                                                     : json_incref(server->outcome));
@@ -328,7 +328,7 @@ static void on_event(void *context, const json_t *event)
     struct server *server = context;
     if (is_event(event, "reloaded")) {
         server->wants_reload = true;
-    } else {
+    } else if (is_event(event, "report")) {
         json_array_append_new(server->questions, json_deep_copy(event));
     }
 }

@@ -106,12 +106,24 @@ void reload_route_preview(struct agent *agent, struct response *response)
 
 // The readers of reloads follow a group of this name, which no real group can have.
 static const char reloads_group[] = "/";
-static const char reloaded_event[] = "{\"event\": \"reloaded\"}";
+
+// Returns the text, which the caller frees, or NULL.
+static char *reloaded_event(void)
+{
+    json_t *event = json_pack("{s:s}", "event", "reloaded");
+    char *text = json_dumps(event, 0);
+    json_decref(event);
+    return text;
+}
 
 void reload_route_announce(struct event_stream *events)
 {
-    event_stream_publish_only(events, reloads_group, reloaded_event);
-    event_stream_publish_only(events, SERVE_ROUTE_GROUP, reloaded_event);
+    char *text = reloaded_event();
+    if (text != NULL) {
+        event_stream_publish_only(events, reloads_group, text);
+        event_stream_publish_only(events, SERVE_ROUTE_GROUP, text);
+    }
+    free(text);
 }
 
 // The stream begins with an event, because the reader may have missed a reload or a restart.
@@ -126,7 +138,11 @@ void reload_route_get(struct event_stream *events, bool may_change, const struct
         response_error(response, 503, "too many event stream readers");
         return;
     }
-    stream_send_event(response->stream, reloaded_event);
+    char *text = reloaded_event();
+    if (text != NULL) {
+        stream_send_event(response->stream, text);
+    }
+    free(text);
     stream_limit(response->stream, BACKLOG_MAX_BYTES);
     response->type = "text/event-stream";
 }

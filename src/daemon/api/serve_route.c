@@ -4,7 +4,6 @@
 #include "daemon/http/stream.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -54,11 +53,14 @@ void serve_route_ask(struct serve_route *route, struct event_stream *events,
                                         .missing = servers,
                                         .result = result};
     route->questions = question;
-    char event[80];
-    snprintf(event, sizeof event, "{\"event\": \"%s\", \"id\": %lld}",
-             request_query(request, "preview") != NULL ? "preview" : "report",
-             (long long)question->id);
-    event_stream_publish_only(events, SERVE_ROUTE_GROUP, event);
+    json_t *event = json_pack("{s:s, s:I, s:b}", "event", "report", "id", (json_int_t)question->id,
+                              "preview", request_query(request, "preview") != NULL);
+    char *text = json_dumps(event, 0);
+    if (text != NULL) {
+        event_stream_publish_only(events, SERVE_ROUTE_GROUP, text);
+    }
+    free(text);
+    json_decref(event);
 }
 
 static void add_answer(struct serve_question *question, json_t *answer)
