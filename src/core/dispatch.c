@@ -63,7 +63,8 @@ static void handle_vers(struct engine *e, const struct message *m, struct effect
         join_python_received(e);
         return;
     }
-    if (m->minimal && !e->config.is_minimal && e->vers.introduce && e->self.enabled) {
+    if (CORE_HAS_PRESENCE && m->minimal && !e->config.is_minimal && e->vers.introduce &&
+        e->self.enabled) {
         vers_introduce_soon(e); // the newcomer must know that this node needs lists (rule S9)
     }
     beacon_recv_note_follower(e, m);

@@ -31,7 +31,7 @@ static struct message *emit_vers(struct engine *e, struct effects *fx)
     m->away_s = (uint32_t)((away_ns + NS_PER_S - 1) / NS_PER_S);
 #endif
     m->preference = e->config.preference;
-    m->minimal = e->config.is_minimal;
+    m->minimal = CORE_HAS_PRESENCE && e->config.is_minimal;
     m->rules = RULES_CURRENT;
     if (m->unready) {
         e->vers.last_end_ns = e->now_ns;
@@ -140,8 +140,8 @@ void vers_introduce_if_unlisted(struct engine *e)
 {
     int64_t from_ns = later(e->now_ns, e->suspend.quiet_until_ns), span_ns = left_out_span_ns(e);
     bool may_introduce = may_introduce_again(e);
-    if (e->config
-            .is_minimal) { // the list will not be repeated, so the response can only be delayed
+    // A minimal group does not repeat the list, so the response can only be delayed.
+    if (CORE_HAS_PRESENCE && e->config.is_minimal) {
         may_introduce = e->self.enabled;
         from_ns = later(from_ns, e->vers.last_vers_ns + 2 * e->params.gap_ns);
     }

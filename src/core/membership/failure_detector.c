@@ -41,7 +41,9 @@ static void leave_member(struct engine *e, node_id id, enum member_reason reason
     event->who = nodes_name(&e->nodes, id);
     event->member_reason = reason;
     node->member = false;
-    node->is_end_reported = true;
+    if (CORE_HAS_PRESENCE && e->config.has_ghosts) {
+        node->is_end_reported = true;
+    }
 }
 
 // Whether `incarnation` belongs to a different process than the known one (rule H1).
@@ -175,19 +177,22 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
         note_rules(e, id, m->rules, fx);
-        node->needs_lists = e->config.is_minimal && !m->minimal;
+        if (CORE_HAS_PRESENCE && e->config.is_minimal) {
+            node->needs_lists = !m->minimal;
+        }
     }
     if (in_flight) {
         return;
     }
     // On Serf, a new process may be the first sign that the old one has crashed (rule H4).
-    if (e->config.has_ghosts && is_outdated(node, m->nonce) && !node->is_end_reported &&
-        !node->is_away) {
-        leave_member(e, id, MEMBER_LOST, fx);
+    if (CORE_HAS_PRESENCE && e->config.has_ghosts && m->nonce != 0) {
+        if (is_outdated(node, m->nonce) && !node->is_end_reported && !node->is_away) {
+            leave_member(e, id, MEMBER_LOST, fx);
+        }
+        node->is_end_reported = false;
     }
     node->last_message_ns = e->now_ns;
     if (m->nonce != 0) {
-        node->is_end_reported = false;
         node->incarnation = m->nonce;
     }
     if (m->type == MESSAGE_VERS) {

@@ -45,7 +45,7 @@ bool view_matches_members(const struct engine *e)
 
 bool lists_only_changes(const struct engine *e)
 {
-    bool is_quiet = e->config.is_minimal;
+    bool is_quiet = CORE_HAS_PRESENCE && e->config.is_minimal;
     for (uint32_t i = 0; i < e->nodes.count && is_quiet; i++) {
         const struct node *node = nodes_get(&e->nodes, e->nodes.order[i]);
         is_quiet = !(node->needs_lists && node->member);
