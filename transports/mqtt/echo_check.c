@@ -220,7 +220,8 @@ void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *to
     if (oldest_ns > transport->reprobed_ns) {
         transport->reprobed_ns = 0;
     }
-    if (oldest_ns == INT64_MAX && !is_subscribing(transport, false)) {
+    bool owes_probe = transport->state == SUBSCRIBING && find_deferred(transport) != NULL;
+    if (oldest_ns == INT64_MAX && !is_subscribing(transport, false) && !owes_probe) {
         uv_timer_stop(&transport->echo_timer);
     }
     mqtt_connection_report_up_if_verified(transport);

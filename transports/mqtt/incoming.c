@@ -39,7 +39,8 @@ static void on_subscribed(struct actor_transport *transport, const struct mqtt_i
     uint64_t waited_ms = uv_now(transport->config.loop) - transport->connected_ms;
     if (is_crowded(transport) || topic->is_verified) {
         mqtt_echo_check_defer_probe(transport, topic, UINT64_MAX);
-    } else if (transport->state == SUBSCRIBING && waited_ms > SLOW_MS) {
+    } else if (transport->state == SUBSCRIBING && waited_ms > SLOW_MS &&
+               !mqtt_has_many_groups(transport)) {
         mqtt_echo_check_defer_probe(transport, topic, 4 * waited_ms);
     } else {
         mqtt_echo_check_probe(transport, topic);
