@@ -373,7 +373,7 @@ static void on_timer(struct publisher *p, const struct publisher_input *in,
 static void on_stop(struct publisher *p, const struct publisher_input *in,
                     struct publisher_effects *fx)
 {
-    // The publisher may be stopping too, so every agent reports at least its own changes.
+    // The publisher may be stopping too, so another agent reports its own changes.
     for (int i = p->count - 1; i >= 0 && p->other[0] != '\0'; i--) {
         if (!is_same_member(p->changes[i].key, key_of(in->self))) {
             remove_change(p, i);
@@ -443,7 +443,8 @@ void publisher_step(struct publisher *p, const struct publisher_input *in,
         on_interruption(p, in);
         break;
     case PUBLISHER_STOP:
-        if (in->is_connected) {
+        // A publisher that missed the receipt would repeat the leave, maybe after the next join.
+        if (in->is_connected && (in->is_ordered || p->other[0] == '\0')) {
             on_stop(p, in, fx);
         }
         break;

@@ -60,6 +60,7 @@ struct publisher_input {
     const char *self;
     int members;
     size_t notice_max; // the largest application message
+    bool is_ordered;   // a notice arrives before the sender's leave, as on the broker itself
     bool is_observer;  // a message would make this agent a member, so it sends none
     bool is_connected; // to the broker
     bool is_acked;     // the broker has acknowledged all published changes

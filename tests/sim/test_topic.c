@@ -138,6 +138,7 @@ static bool step(int index, struct publisher_input input)
     input.self = world_name(trial.world, index);
     input.notice_max = trial.seed % 2 == 0 ? 48 : 3900;
     input.is_connected = is_connected(index);
+    input.is_ordered = trial.kind != EVENTS_TO;
     input.is_acked = now_ns() >= node->acked_ns;
     publisher_step(&node->publisher, &input, &effects);
     node->deadline_ns = effects.deadline_ns;

@@ -148,6 +148,7 @@ static void step(struct group_topic *topic, struct publisher_input input)
     input.self = actor_link_name(topic->link);
     input.members = topic->group->state.others;
     input.notice_max = actor_tell_max(topic->group->actor);
+    input.is_ordered = topic->link == topic->group->agent->link;
     input.is_observer = !topic->is_member;
     input.is_connected = brokers.is_up;
     input.is_acked = proven_ns == 0 || proven_ns >= topic->published_ns;
