@@ -387,7 +387,8 @@ static void on_stop(struct publisher *p, const struct publisher_input *in,
     fx->lists_members = p->other[0] == '\0';
     begin_notice(fx, first == 0 ? receipt_prefix : claim_prefix);
     if (first == 0 && (own & KEY_JOIN) != 0 && end < notice_room(in)) {
-        add_item(fx, own | KEY_QUERY, 0); // the answer that a newcomer could no longer get
+        // The answer that a newcomer could no longer get. Its identifier matches no change.
+        add_item(fx, own | KEY_QUERY, publisher_new_id(p));
     }
     for (int i = 0; i < end; i++) {
         add_item(fx, p->changes[i].key, p->changes[i].id);
