@@ -4,32 +4,21 @@
 #include "maintenance.h"
 
 #include "daemon/base/log.h"
+#include "stored_record.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 static const char drained[] = "drained\n", disabled[] = "disabled\n";
 
-// Builds the path of the marker file, GROUP+NODE.disabled. The node name is included because
-// several agents may share the directory. Names cannot contain a plus sign.
-static bool find_path(const struct agent *agent, const char *group, char path[PATH_MAX])
-{
-    const char *directories = getenv("STATE_DIRECTORY"); // systemd separates several by colons
-    return directories != NULL && directories[0] != '\0' &&
-           snprintf(path, PATH_MAX, "%.*s/%s+%s.disabled", (int)strcspn(directories, ":"),
-                    directories, group, actor_link_name(agent->link)) < PATH_MAX;
-}
-
 // The node is disabled if the file exists, even if a crash has left the file empty.
 enum participation maintenance_load(const struct agent *agent, const char *group)
 {
     char path[PATH_MAX], text[sizeof drained] = "";
-    if (!find_path(agent, group, path) || access(path, F_OK) != 0) {
+    if (!stored_record_path(agent, group, "disabled", path) || access(path, F_OK) != 0) {
         return PARTICIPATION_UNSET;
     }
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -57,7 +46,7 @@ void maintenance_store(const struct agent *agent, const char *group, enum partic
 {
     char path[PATH_MAX];
     int error = 0;
-    if (!find_path(agent, group, path)) {
+    if (!stored_record_path(agent, group, "disabled", path)) {
         return;
     }
     if (state == PARTICIPATION_DISABLED || state == PARTICIPATION_DRAINED) {

@@ -7,6 +7,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -78,6 +80,20 @@ static bool is_regular_or_absent(const char *path)
     return lstat(path, &status) != 0 || S_ISREG(status.st_mode);
 }
 
+// Makes a rename survive a power cut. Returns 0 or an errno. A directory that this user cannot
+// read, or whose file system cannot flush it, is no error.
+static int flush_directory(const char *path)
+{
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof copy, "%s", path);
+    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int error = fd < 0 || fsync(fd) != 0 ? errno : 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return error == EACCES || error == EINVAL ? 0 : error;
+}
+
 // Replaces the file atomically. Returns 0 or an errno; a failure leaves the old file intact.
 static int replace(const struct atomic_file *file, const char *text, bool must_keep_owner)
 {
@@ -96,8 +112,9 @@ static int replace(const struct atomic_file *file, const char *text, bool must_k
     }
     if (error != 0) {
         unlink(file->temp_path);
+        return error;
     }
-    return error;
+    return flush_directory(file->path);
 }
 
 // Overwrites the file in place. Disk space is reserved first, so that a full disk does not leave

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Stores the highest leader epoch (fencing token) of each group in $STATE_DIRECTORY, so that epochs
 // keep growing even if all nodes restart with a wrong clock.
-#include "daemon/agent/module.h"
+#include "daemon/agent/stored_record.h"
 
 #include "daemon/base/atomic_file.h"
 #include "daemon/base/log.h"
@@ -16,13 +16,12 @@
 #include <unistd.h>
 
 struct epoch_file {
-    struct atomic_file *writer; // NULL in a Raft group, whose database stores the term
+    struct atomic_file *writer; // NULL without a state directory, or if Raft stores the term
     uint64_t stored;
     bool is_restored; // the fencing token from the file has been passed to the library
 };
 
 struct epoch_files {
-    char directory[PATH_MAX];
     struct epoch_file per_group[GROUPS_MAX];
 };
 
@@ -52,39 +51,24 @@ static uint64_t read_epoch(const char *path)
 
 static enum status open_files(struct agent *agent, void **self)
 {
-    const char *directories = getenv("STATE_DIRECTORY"); // systemd separates several by colons
     (void)agent;
-    if (directories == NULL || directories[0] == '\0') {
-        return STATUS_OK;
-    }
-    struct epoch_files *files = calloc(1, sizeof *files);
-    if (files == NULL) {
-        return STATUS_ERROR;
-    }
-    snprintf(files->directory, sizeof files->directory, "%.*s", (int)strcspn(directories, ":"),
-             directories);
-    *self = files;
-    return STATUS_OK;
+    *self = calloc(1, sizeof(struct epoch_files));
+    return *self != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
-// Reads the group's epoch file, GROUP+NODE.epoch. The node name is included because several agents
-// may share the directory. Names cannot contain a plus sign.
 static void join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct epoch_files *files = self;
     struct epoch_file *file = &files->per_group[group->number];
-    char *path;
+    char path[PATH_MAX];
     if (group->settings->is_strict) {
         return;
     }
-    if (asprintf(&path, "%s/%s+%s.epoch", files->directory, group->settings->name,
-                 actor_link_name(group->agent->link)) < 0) {
-        *has_memory = false;
+    if (!stored_record_path(group->agent, group->settings->name, "epoch", path)) {
         return;
     }
     *file = (struct epoch_file){.writer = atomic_file_new(path), .stored = read_epoch(path)};
     *has_memory &= file->writer != NULL;
-    free(path);
 }
 
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
