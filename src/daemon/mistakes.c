@@ -2,6 +2,7 @@
 #include "mistakes.h"
 
 #include "daemon/config/raw_values.h"
+#include "daemon/config/service_mistakes.h"
 #include "format/url.h"
 #include "os/endpoint.h"
 #include "os/secret_file.h"
@@ -400,5 +401,6 @@ void mistakes_find(const struct settings *settings, struct diagnostics *warnings
     }
     for (int i = 0; i < settings->group_count; i++) {
         review_group(&review, &settings->groups[i]);
+        service_mistakes_find(settings, &settings->groups[i], warnings);
     }
 }

@@ -15,12 +15,14 @@ KEY = "AB" * 32
 UDP, SERF = "transport = udp://239.255.77.77?iface=lo", "transport = serf://127.0.0.1:1"
 MQTT, MQTTS = "transport = mqtt://127.0.0.1:1", "transport = mqtts://127.0.0.1:1"
 SERVICE = "group g { service { vip = 192.0.2.9/24 device = lo } }"
+IS_ACTIVE = "check { exec = { sh, -c, 'systemctl is-active web' } }"
 
 
 def run(world: World, text: str, *options: str) -> subprocess.CompletedProcess:
     (world.dir / "a.conf").write_text(text + "\n")
     return subprocess.run([ACTORD, "-c", "a.conf", *options], cwd=world.dir, capture_output=True, text=True,
-                          env={**os.environ, "XDG_RUNTIME_DIR": str(world.dir)}, timeout=deadline(10), check=False)
+                          env={**os.environ, "XDG_RUNTIME_DIR": str(world.dir), "SYSTEMD_UNIT_PATH": str(world.dir)},
+                          timeout=deadline(10), check=False)
 
 
 @case(seconds=3)
@@ -79,6 +81,13 @@ def check_has_no_effects(world: World) -> None:
 MISTAKES = (  # a mistake, its repair, the exit status, and words of the message
     ("group g { }", "transport = local: group g { }", 0, "elects its own leader"),
     (f"{UDP} tls {{ key = group.key }}", f"{UDP} key-file = group.key", 0, "belongs in key-file"),
+    (f'{UDP} node = a voters = "a b c"', f"{UDP} node = a voters = {{\na\nb\nc\n}}", 0, "is one item"),
+    (f"{UDP} {SERVICE.replace('.9/', '.0/')}", f"{UDP} {SERVICE.replace('.9/24', '.0/31')}", 0, "network address"),
+    (f"{UDP} {SERVICE.replace('.9/', '.255/')}", f"{UDP} {SERVICE.replace('.9/24', '.255/16')}", 0, "broadcast"),
+    (f"{UDP} check {{ exec = no-such-test }}", f"{UDP} check {{ exec = true }}", 0, "no such program"),
+    (f"{UDP} group g {{ {IS_ACTIVE} service {{ unit = web }} }}",
+     f"{UDP} group g {{ service {{ unit = web {IS_ACTIVE} }} }}", 0, "move the check into service"),
+    (f"{UDP} include(open/*.conf)", f"{UDP} include(*.more)", 0, "can write the included directory open"),
     (f"{UDP} key = group.key", UDP, 2, "encrypts the group is key-file"),
     (f"{MQTT} tls {{ ca = word }}", f"{MQTTS} tls {{ ca = word }}", 0, "a.conf:1: ca: this TLS setting has no effect"),
     (f"{MQTTS} tls {{ key = word }}", f"{MQTTS} tls {{ key = word cert = word }}", 0, "without its certificate"),
@@ -129,6 +138,9 @@ def check_names_mistakes(world: World) -> None:
                        "commented": "# the broker\nsecret", "hash": "#secret"}.items():
         (world.dir / name).write_text(text + "\n")
     (world.dir / "a.conf").touch(0o600)
+    (world.dir / "web.service").touch()
+    (world.dir / "open").mkdir()
+    (world.dir / "open").chmod(0o777)
     for mistake, repair, status, words in MISTAKES:
         done = run(world, mistake, "--check")
         check(done.returncode == status and words in done.stderr, f"{mistake}: {done.returncode} {done.stderr}")

@@ -54,13 +54,13 @@ END_TEST
 
 START_TEST(lists_have_each_element_once)
 {
-    static const char *const places[] = {"/a", "/b", "/c", "/d"};
+    static const char *const places[] = {"/a", "/b", "/c", "/d", "/e", "/f"};
     read_text("listen = { /a, /b }\n"
               "listen = /c\n"
-              "listen += { /d }\n");
+              "listen += {\n/d # one a line\n'/e'\n\n/f\n}\n");
     ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
-    ck_assert_int_eq(settings.listen_count, 4);
-    for (int i = 0; i < 4; i++) {
+    ck_assert_int_eq(settings.listen_count, 6);
+    for (int i = 0; i < 6; i++) {
         ck_assert_str_eq(settings.listen[i], places[i]);
     }
 }
@@ -123,6 +123,14 @@ static const struct {
     {"group g { service { unit = a check { } } }\n", "x.conf:1: service: check: exactly one of"},
     {"group g { service { unit = a check { exec = b fall = 0 } } }\n",
      "x.conf:1: service: check: fall must be"},
+    {"voters = a, b\n", "x.conf:1: unexpected , after the value of voters; write a list"},
+    {"voters = a b\n", "x.conf:1: unexpected text after the value of voters; write a list"},
+    {"voters = \"a\" \"b\"\n", "x.conf:1: unexpected text after the value of voters; write a list"},
+    {"voters = [\"a\", \"b\"]\n",
+     "x.conf:1: unexpected text after the value of voters; write a list"},
+    {"check { exec = a -v }\n", "x.conf:1: unexpected text after the value of exec; write a list"},
+    {"voters = { a b }\n", "x.conf:1: voters: separate the items with commas"},
+    {"voters = { a, b\ngap = 1\n", "x.conf:1: voters: this list lacks its }"},
     {"cycle = 5 moons\n", "x.conf:1: unexpected text after the value of cycle; put a value"},
     {"# a\n// b\n/* c\n*/ gap = 1 # d\ncycle = ten\n", "x.conf:5: cycle ten: must be"},
     {"# a\r\n\r\ncycle = ten\r\n", "x.conf:3: cycle ten: must be"},

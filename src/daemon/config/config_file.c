@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
+#include <libgen.h>
 #include <limits.h>
 #include <math.h>
 #include <stdarg.h>
@@ -442,6 +443,30 @@ static int on_glob_error(const char *path, int error)
     return error != ENOENT && error != ENOTDIR;
 }
 
+static bool may_others_write(const struct stat *status)
+{
+    return (status->st_uid != 0 && status->st_uid != geteuid()) ||
+           (status->st_mode & (S_IWGRP | S_IWOTH)) != 0;
+}
+
+// Warns of each directory of the pattern in which other users can add or remove files. Changes
+// `pattern`.
+static void review_directories(struct files *files, char *pattern, const char *where)
+{
+    glob_t found = {0};
+    struct stat status;
+    glob(dirname(pattern), GLOB_ONLYDIR, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        if (stat(found.gl_pathv[i], &status) == 0 && may_others_write(&status)) {
+            diagnostics_add(&files->raw_values->warnings, where,
+                            "other users can write the included directory %s, and so change the "
+                            "settings; use `chown root` and `chmod go-w`",
+                            printable_text(found.gl_pathv[i]).text);
+        }
+    }
+    globfree(&found);
+}
+
 // Reads the files that match the glob pattern of an include directive. A relative pattern starts at
 // the directory of the including file, `from`.
 static void include(struct files *files, const char *from, const char *entry)
@@ -464,6 +489,7 @@ static void include(struct files *files, const char *from, const char *entry)
         read_file(files, found.gl_pathv[i], where);
     }
     globfree(&found);
+    review_directories(files, path, where);
 }
 
 // Returns why a file cannot be included here, or NULL.
@@ -501,8 +527,7 @@ static void read_file(struct files *files, const char *path, const char *where)
                         error);
         return;
     }
-    if ((status.st_uid != 0 && status.st_uid != geteuid()) ||
-        (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+    if (may_others_write(&status)) {
         memcpy(files->raw_values->unsafe_file, printable_text(path).text, PRINTABLE_MAX_BYTES);
     }
     char *includes = parse_text(files->raw_values, path, text, files->diagnostics);

@@ -2,6 +2,7 @@
 #include "config_scan.h"
 
 #include "format/duration.h"
+#include "service_section.h"
 
 #include <ctype.h>
 #include <stdarg.h>
@@ -13,6 +14,7 @@
 enum { DEPTH_MAX = 16, WORD_MAX = 64 };
 
 #define QUOTE_ADVICE "put a value with blanks, commas, brackets or # in quotes"
+#define LIST_ADVICE "write a list with braces and commas, as in { \"first\", \"second\" }"
 
 // What the scanner expects the next word to be.
 enum position { KEY, TITLE, VALUE, ELEMENT };
@@ -40,6 +42,7 @@ struct scan {
     int depth;
     bool is_for_services;
     enum call call;
+    bool follows_item; // the previous token is an item of a list
 };
 
 // Reports only the first syntax error, because later errors may be caused by the first.
@@ -66,6 +69,31 @@ static struct brace *innermost(struct scan *scan)
 static bool starts_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool has_list(const cfg_opt_t *options, const char *key)
+{
+    bool has = false;
+    for (; options != NULL && options->name != NULL; options++) {
+        has |= (options->flags & CFGF_LIST) != 0 && strcmp(options->name, key) == 0;
+        has |= has_list(options->subopts, key);
+    }
+    return has;
+}
+
+static bool takes_list(const char *key)
+{
+    const struct option_def *setting = option_by_key(key);
+    if (setting != NULL && setting->may_repeat) {
+        return true;
+    }
+    return strcmp(key, "event") == 0 || has_list(service_section_option().subopts, key);
+}
+
+// Returns the remedy for further text after the value of a key.
+static const char *advice_for(const char *key)
+{
+    return takes_list(key) ? LIST_ADVICE : QUOTE_ADVICE;
 }
 
 // --- Characters ----------------------------------------------------------------------------------
@@ -280,7 +308,8 @@ static void record_action_key(struct scan *scan)
     size_t used = strlen(section->keys);
     snprintf(entry, sizeof entry, " %s ", scan->key);
     if (strstr(section->keys, entry) != NULL) {
-        report_error(scan, scan->line, "%s is set twice in this section", scan->key);
+        report_error(scan, scan->line, "%s is set twice in this section; %s", scan->key,
+                     takes_list(scan->key) ? LIST_ADVICE : "remove one");
     }
     snprintf(section->keys + used, sizeof section->keys - used, "%s", entry);
 }
@@ -304,11 +333,41 @@ static void copy_key(struct scan *scan)
         (*next == '\0' || strchr("=+{(", *next) == NULL) && strcmp(key, "on") != 0 &&
         strcmp(key, "check") != 0 && strcmp(key, "tls") != 0 && strcmp(key, "ocf") != 0 &&
         strcmp(key, "service") != 0 && strcmp(key, "ready") != 0) {
-        report_error(scan, scan->line, "unexpected text after the value of %s; " QUOTE_ADVICE,
-                     scan->key);
+        report_error(scan, scan->line, "unexpected text after the value of %s; %s", scan->key,
+                     advice_for(scan->key));
     }
     snprintf(scan->key, sizeof scan->key, "%.*s", WORD_MAX - 1, printable_text(key).text);
     fputs(key, scan->out);
+}
+
+// Warns if the quoted value that begins at `start` looks like a whole list. An event may have
+// commas, and so may the text of a KEY=TEXT.
+static void warn_if_list(struct scan *scan, const char *start)
+{
+    const char *separator = start + 1 + strcspn(start + 1, " ,=\"'");
+    bool has_several = *separator == ' ' || *separator == ',';
+    if (has_several && takes_list(scan->key) && strcmp(scan->key, "event") != 0) {
+        char where[PRINTABLE_MAX_BYTES];
+        snprintf(where, sizeof where, "%s:%d", scan->name, scan->line);
+        diagnostics_add(scan->warnings, where, "%s: the quoted text is one item; " LIST_ADVICE,
+                        scan->key);
+    }
+}
+
+static void copy_quoted_word(struct scan *scan)
+{
+    const char *start = scan->at;
+    copy_quoted(scan);
+    if (scan->position == VALUE) {
+        warn_if_list(scan, start);
+    } else if (scan->position == KEY) {
+        bool is_stray = strchr(",]}\n", scan->at[strspn(scan->at, " \t")]) != NULL;
+        if (is_stray && scan->line == scan->token_line && takes_list(scan->key)) {
+            report_error(scan, scan->line, "unexpected text after the value of %s; " LIST_ADVICE,
+                         scan->key);
+        }
+        scan->key[0] = '\0';
+    }
 }
 
 static void copy_word(struct scan *scan)
@@ -317,13 +376,18 @@ static void copy_word(struct scan *scan)
     if (is_typographic_quote(scan->at)) {
         report_error(scan, scan->line, "typographic quotes are not allowed; use \" or '");
     }
+    if (scan->follows_item && scan->line == scan->token_line) {
+        report_error(
+            scan, scan->line,
+            "%s: separate the items with commas or line ends, and put one with blanks in quotes",
+            scan->key);
+    } else if (scan->follows_item) {
+        fputc(',', scan->out);
+    }
     if (scan->position == KEY && !is_quoted && !is_variable(scan)) {
         copy_key(scan);
     } else if (is_quoted) {
-        if (scan->position == KEY) {
-            scan->key[0] = '\0';
-        }
-        copy_quoted(scan);
+        copy_quoted_word(scan);
     } else {
         copy_unquoted(scan);
     }
@@ -358,8 +422,11 @@ static void copy_punctuation(struct scan *scan)
 {
     char c = *scan->at;
     if (scan->position == KEY && scan->key[0] != '\0' && strchr(",(=", c) != NULL) {
-        report_error(scan, scan->line, "unexpected %c after the value of %s; " QUOTE_ADVICE, c,
-                     scan->key);
+        report_error(scan, scan->line, "unexpected %c after the value of %s; %s", c, scan->key,
+                     advice_for(scan->key));
+    } else if (scan->follows_item && (c == '=' || c == '{')) {
+        report_error(scan, innermost(scan)->line,
+                     "%s: this list lacks its }, or an item with %c needs quotes", scan->key, c);
     } else if (c == '{') {
         open_brace(scan);
     } else if (c == '}') {
@@ -415,6 +482,7 @@ static void scan_next(struct scan *scan)
             copy_punctuation(scan);
         }
         fputc(' ', scan->out);
+        scan->follows_item = is_word && scan->position == ELEMENT && scan->call == NO_CALL;
         scan->token_line = scan->line;
     }
 }
