@@ -401,18 +401,14 @@ bool services_have_address(const struct settings *settings, const char *ip)
     struct ip_prefix wanted, address;
     bool has = false, is_valid = ip_prefix_parse(&wanted, ip) == NULL;
     for (int i = 0; is_valid && i < settings->raw_values->groups; i++) {
-        json_t *service =
-            load(raw_values_service_of(settings->raw_values, settings->raw_values->group[i]));
-        const json_t *resources = json_object_get(service, "resources"), *addresses = NULL;
-        for (size_t j = 0; addresses == NULL && j < json_array_size(resources); j++) {
-            addresses = json_object_get(json_array_get(resources, j), "addresses");
-        }
+        json_t *addresses =
+            raw_values_addresses_of(settings->raw_values, settings->raw_values->group[i]);
         for (size_t j = 0; j < json_array_size(addresses); j++) {
             has |= ip_prefix_parse(&address, json_string_value(json_array_get(addresses, j))) ==
                        NULL &&
                    ip_prefix_has_same_address(&address, &wanted);
         }
-        json_decref(service);
+        json_decref(addresses);
     }
     return has;
 }

@@ -93,7 +93,7 @@ def verdict_in_every_output(world: World) -> None:
     check_plain("check", done.stdout[:-1])
     for command, first, words in (
         ("status", "g: failed", alone["remedy"]),
-        ("why", "This node is the steady", "no-standby"),
+        ("why", "g: failed", "This node is the steady"),
         ("members", "GROUP", "echo `id`"),
     ):
         lines = on_terminal(ACTORCTL, "--socket", node.socket, command)

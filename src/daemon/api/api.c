@@ -26,6 +26,7 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -200,7 +201,10 @@ static void get_events(void *context, const struct request *request, struct resp
     if (name != NULL && group == NULL) {
         return;
     }
+    char ip[INET6_ADDRSTRLEN];
+    request_client_ip(request, ip);
     const struct reader_options options = {.group = name,
+                                           .is_on_tcp = ip[0] != '\0',
                                            .last_id = request_header(request, "Last-Event-ID"),
                                            .wants_past = request_query(request, "past") != NULL,
                                            .is_runner = request_query(request, "runner") != NULL &&

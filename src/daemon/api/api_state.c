@@ -2,6 +2,7 @@
 #include "api_state.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/config/raw_values.h"
 #include "daemon/failover/runners.h"
 #include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
@@ -192,16 +193,35 @@ static void add_weakness(void *list, const struct actor_weakness *weakness)
 }
 
 // Returns NULL if the group has no voters.
-static json_t *describe_voting(const struct actor *actor)
+static json_t *describe_voting(const struct agent_group *group)
 {
     json_t *causes = json_array();
-    enum actor_redundancy redundancy = actor_redundancy(actor, add_weakness, causes);
-    json_t *voting = redundancy != ACTOR_REDUNDANCY_OFF
-                         ? json_pack("{s:s, s:O}", "redundancy", actor_redundancy_name(redundancy),
-                                     "causes", causes)
-                         : NULL;
-    json_decref(causes);
-    return voting;
+    enum actor_redundancy redundancy = actor_redundancy(group->actor, add_weakness, causes);
+    if (redundancy == ACTOR_REDUNDANCY_OFF) {
+        json_decref(causes);
+        return NULL;
+    }
+    const char *witness =
+        actor_config_witness(group->settings->config, group->agent->settings->link);
+    return json_pack("{s:s, s:o, s:o?}", "redundancy", actor_redundancy_name(redundancy), "causes",
+                     causes, "witness", json_string(witness));
+}
+
+static bool has_hook(const struct group_settings *settings, enum actor_event_type type)
+{
+    bool has = false;
+    for (int i = 0; i < settings->hook_count; i++) {
+        has |= (settings->hooks[i].events >> type & 1) != 0;
+    }
+    return has;
+}
+
+// Any reader of events may follow the turn or the index, so only a group that has a service and no
+// hook for a role is taken not to use that role.
+static json_t *describe_uses(const struct group_settings *settings, bool has_service)
+{
+    return json_pack("{s:b, s:b}", "turn", !has_service || has_hook(settings, ACTOR_EVENT_TAG),
+                     "index", !has_service || has_hook(settings, ACTOR_EVENT_SETTLED));
 }
 
 json_t *api_state_json(const struct api_state *state, const struct agent_group *group)
@@ -234,8 +254,13 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "shards", shard_holder_json(group));
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
-    json_object_set_new(object, "voting", describe_voting(actor));
+    json_object_set_new(object, "voting", describe_voting(group));
     copy_keys(parameters, state->setup, setup_keys);
     monitor_describe(group, object);
+    json_t *service = json_object_get(object, "service");
+    json_object_set_new(
+        service, "addresses",
+        raw_values_addresses_of(group->agent->settings->raw_values, group->settings->name));
+    json_object_set_new(object, "uses", describe_uses(group->settings, json_is_object(service)));
     return object;
 }

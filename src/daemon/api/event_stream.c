@@ -14,7 +14,11 @@
 
 // A dead client is detected only by writing to it, so a keepalive is sent every KEEPALIVE_MS.
 enum { KEEPALIVE_MS = 15000, EVENT_MAX_BYTES = 24 * 1024 };
-enum { PLACES = EVENT_STREAM_READERS_MAX + EVENT_STREAM_RUNNERS_MAX };
+enum {
+    FIRST_TCP_PLACE = EVENT_STREAM_READERS_MAX,
+    FIRST_RUNNER_PLACE = FIRST_TCP_PLACE + EVENT_STREAM_READERS_MAX,
+    PLACES = FIRST_RUNNER_PLACE + EVENT_STREAM_RUNNERS_MAX
+};
 
 struct entry {
     char *json;
@@ -123,7 +127,7 @@ void event_stream_publish(struct event_stream *events, const char *group, const 
 
 void event_stream_publish_in_burst(struct event_stream *events, const char *group, const char *json)
 {
-    publish_to(events, EVENT_STREAM_READERS_MAX, group, json);
+    publish_to(events, FIRST_RUNNER_PLACE, group, json);
 }
 
 void event_stream_publish_transient(struct event_stream *events, const char *group,
@@ -198,8 +202,11 @@ static void replay(const struct event_stream *events, const struct reader *reade
 struct stream *event_stream_subscribe(struct event_stream *events,
                                       const struct reader_options *options, bool *has_missed)
 {
-    int i = options->is_runner ? EVENT_STREAM_READERS_MAX : 0;
-    int end = options->is_runner ? PLACES : EVENT_STREAM_READERS_MAX;
+    int i = options->is_on_tcp ? FIRST_TCP_PLACE : 0, end = i + EVENT_STREAM_READERS_MAX;
+    if (options->is_runner) {
+        i = FIRST_RUNNER_PLACE;
+        end = PLACES;
+    }
     uint64_t next = 0;
     while (i < end && events->readers[i].stream != NULL) {
         i++;

@@ -10,8 +10,9 @@ struct event_stream;
 struct stream;
 struct uv_loop_s;
 
-// Runners have places of their own, so that other readers cannot displace them. There are more
-// places than runners can register, so that a surplus runner learns why it is refused.
+// Readers on TCP (such as open pages), readers on a Unix socket and runners each have places of
+// their own, so that they cannot displace each other. There are more places than runners can
+// register, so that a surplus runner learns why it is refused.
 enum {
     EVENT_STREAM_EVENTS_MAX = 1000,
     EVENT_STREAM_READERS_MAX = 16,
@@ -23,6 +24,7 @@ struct reader_options {
     const char *last_id; // the events after this one are replayed; NULL: none
     bool wants_past;     // replay the whole history if `last_id` is unusable
     bool is_runner;
+    bool is_on_tcp;
 };
 
 // Called when the connection of a client that reads the feed has ended.

@@ -5,6 +5,7 @@
 
 #include "asyncactor/voting.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -230,6 +231,18 @@ const struct raw_value *raw_values_service_of(const struct raw_values *raw_value
         }
     }
     return NULL;
+}
+
+json_t *raw_values_addresses_of(const struct raw_values *raw_values, const char *group)
+{
+    const struct raw_value *section = raw_values_service_of(raw_values, group);
+    json_t *service = section != NULL ? json_loads(section->text, 0, NULL) : NULL;
+    json_t *resources = json_object_get(service, "resources"), *addresses = json_array();
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        json_array_extend(addresses, json_object_get(json_array_get(resources, i), "addresses"));
+    }
+    json_decref(service);
+    return addresses;
 }
 
 const char *raw_values_origin(const struct raw_values *raw_values, const char *name,

@@ -55,6 +55,9 @@ const char *raw_values_text(const struct raw_values *raw_values, const char *nam
 const struct raw_value *raw_values_service_of(const struct raw_values *raw_values,
                                               const char *group);
 
+// Returns a new array with the floating addresses of the group's service.
+struct json_t *raw_values_addresses_of(const struct raw_values *raw_values, const char *group);
+
 // Returns where the value `text` was given, as "FILE:LINE: NAME". `text` is compared by pointer; if
 // it is not one of the raw values, returns `name`.
 const char *raw_values_origin(const struct raw_values *raw_values, const char *name,

@@ -30,10 +30,11 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_VOTING_UNSAFE] = {"voting-unsafe", LEVEL_FAILED, false,
                              "act before the network splits; see Voting in doc/failures.md"},
     [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
-                             "stop it by hand, because it may run on two hosts"},
+                             "stop it by hand, because it may run on two hosts; see `journalctl -u "
+                             "actord-serve` there"},
     [CAUSE_SERVICE_DOWN] =
         {"service-down", LEVEL_FAILED, false,
-         "read the log of `actorctl serve` or the other runner, or start it; after "
+         "read `journalctl -u actord-serve` or the log of your runner, or start that; after "
          "removing a service, run `actorctl reload` on each host"},
     [CAUSE_SHARDS_VACANT] = {"shards-vacant", LEVEL_FAILED, false,
                              "start `actorctl run --shards` on an enabled host, and read its log; "
@@ -60,23 +61,25 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "host; otherwise use another port"},
     [CAUSE_ONE_WAY] = {"one-way", LEVEL_DEGRADED, false,
                        "check that host's firewall and peers, or the broker's ACL"},
-    [CAUSE_PEER_SILENT] =
-        {"peer-silent", LEVEL_DEGRADED, true,
-         "start its agent, and check the firewalls and `peer` options of both hosts"},
+    [CAUSE_PEER_SILENT] = {"peer-silent", LEVEL_DEGRADED, true,
+                           "run `systemctl start actord` there, and check the firewalls and `peer` "
+                           "options of both hosts"},
     [CAUSE_MEMBER_SILENT] = {"member-silent", LEVEL_DEGRADED, false,
-                             "check that host and the network; if it is gone for good, run "
+                             "check the network, and `systemctl status actord` on that host; if it "
+                             "is gone for good, run "
                              "`actorctl reload` (strict groups: `actorctl strict remove`)"},
     [CAUSE_NODE_DISABLED] = {"node-disabled", LEVEL_DEGRADED, false,
                              "run `actorctl enable` after the maintenance"},
-    [CAUSE_CHECK_FAILING] =
-        {"check-failing", LEVEL_DEGRADED, false,
-         "the log names the check; repair what it tests, or try it as the agent's user"},
-    [CAUSE_HOST_UNABLE] =
-        {"host-unable", LEVEL_DEGRADED, false,
-         "start the missing runner, or repair the service; its log has the cause"},
-    [CAUSE_NO_STANDBY] = {"no-standby", LEVEL_DEGRADED, false,
-                          "repair the standby or start one, and compare its group, prefix and "
-                          "transport; after removing a host for good, run `actorctl reload`"},
+    [CAUSE_CHECK_FAILING] = {"check-failing", LEVEL_DEGRADED, false,
+                             "`journalctl -u actord` names the check; repair what it tests, or try "
+                             "it with `sudo -u actord`"},
+    [CAUSE_HOST_UNABLE] = {"host-unable", LEVEL_DEGRADED, false,
+                           "read `journalctl -u actord-serve` or the log of your runner; repair "
+                           "the service, or start the runner"},
+    [CAUSE_NO_STANDBY] =
+        {"no-standby", LEVEL_DEGRADED, false,
+         "run `systemctl start actord` on a standby, and compare group, prefix and transport with "
+         "`actord --check`; after removing a host for good, run `actorctl reload`"},
     [CAUSE_HOSTS_DIFFER] = {"hosts-differ", LEVEL_DEGRADED, false,
                             "make the hosts equal and run `actorctl reload`, or set "
                             "`compare-hosts = false` if they differ on purpose"},
@@ -88,7 +91,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_NO_SPARE_VOTER] = {"no-spare-voter", LEVEL_DEGRADED, false,
                               "bring the missing voters back, or add voters until there are three"},
     [CAUSE_VOTING_REDUCED] = {"voting-reduced", LEVEL_DEGRADED, false,
-                              "repair the voter or the witness, and restart no voter meanwhile"},
+                              "repair the voter or witness that `actorctl status` names, and "
+                              "restart no voter meanwhile"},
     [CAUSE_LINK_LOST] = {"link-lost", LEVEL_DEGRADED, false,
                          "check that link's network, server and login"},
     [CAUSE_LINK_SILENT] = {"link-silent", LEVEL_DEGRADED, false,

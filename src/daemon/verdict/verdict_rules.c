@@ -200,15 +200,20 @@ static void assess_leader(const struct facts *facts, const struct service_facts 
 static const char *remedy_for(const struct host_record *host, enum hindrance hindrance)
 {
     static const char *const remedies[HINDRANCE_ABSENT + 1] = {
-        [HINDRANCE_FAILED_START] =
-            "repair the service on that host, and run `actorctl reload` there",
-        [HINDRANCE_BACKOFF] = "read the log of that host's runner, and repair the service there",
+        [HINDRANCE_FAILED_START] = "repair the service on that host (see `journalctl -u "
+                                   "actord-serve`), and run `actorctl reload` there",
+        [HINDRANCE_BACKOFF] = "on that host, read `journalctl -u actord-serve` or the log of your "
+                              "runner, and repair the service",
         [HINDRANCE_NOT_READY] = "repair that on the standby, which is tested again every 10 s",
         [HINDRANCE_DISABLED] = "run `actorctl check` on that host, which names the cause",
-        [HINDRANCE_RUNNERS] = "start `actorctl serve` or the missing runner on that host",
-        [HINDRANCE_UNRESPONSIVE] = "resume or restart `actorctl serve` or the other runner there",
-        [HINDRANCE_OBSTACLE] = "repair that on the standby; its log has the details",
-        [HINDRANCE_CHECK] = "repair what the check tests; that host's log names the check",
+        [HINDRANCE_RUNNERS] = "start `actorctl serve` (`systemctl start actord-serve`) or the "
+                              "missing runner on that host",
+        [HINDRANCE_UNRESPONSIVE] = "resume or restart `actorctl serve` (`systemctl restart "
+                                   "actord-serve`) or the other runner there",
+        [HINDRANCE_OBSTACLE] =
+            "repair that on the standby; `journalctl -u actord-serve` there has the details",
+        [HINDRANCE_CHECK] =
+            "repair what the check tests; `journalctl -u actord` on that host names it",
         [HINDRANCE_OBSERVER] = "set `never = false` on that host, or add a host that may lead",
     };
     if (hindrance >= HINDRANCE_UNHEARD && host->condition.is_disabled) {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Formats groups, members and events as tables and lines.
-#include "cmd_check.h"
-#include "columns.h"
 #include "ctl/client/subscribe.h"
-#include "escape.h"
+#include "ctl/cmd/cmd_check.h"
+#include "ctl/cmd/columns.h"
+#include "ctl/cmd/escape.h"
+#include "ctl/cmd/handlers.h"
+#include "ctl/cmd/rest.h"
 #include "format/exact_json.h"
-#include "handlers.h"
-#include "rest.h"
+#include "overview.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -114,28 +115,8 @@ static void print_links(const json_t *links)
     }
 }
 
-static void print_redundancy(const json_t *voting)
-{
-    const json_t *cause;
-    size_t i;
-    if (string_of(voting, "redundancy") != NULL) {
-        fputs("  redundancy: ", stdout);
-        escape_print(stdout, string_of(voting, "redundancy"));
-        putchar('\n');
-    }
-    json_array_foreach(json_object_get(voting, "causes"), i, cause)
-    {
-        const char *text = string_of(cause, "text"), *remedy = string_of(cause, "remedy");
-        fputs("    ", stdout);
-        escape_print(stdout, text != NULL ? text : "?");
-        fputs(" -> ", stdout);
-        escape_print(stdout, remedy != NULL ? remedy : "?");
-        putchar('\n');
-    }
-}
-
-// Prints the verdicts and the status table for a terminal. Scripts get the columns of add_status()
-// instead, whose order must not change.
+// Prints each group's overview for a terminal, and a table of those that use the turn or the index.
+// Scripts get the columns of add_status() instead, whose order must not change.
 static void print_state(const json_t *state, const char *only_group)
 {
     struct columns table = {
@@ -147,8 +128,10 @@ static void print_state(const json_t *state, const char *only_group)
     {
         const char *name = string_of(group, "group");
         if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
-            check_print_verdict(name, json_object_get(group, "verdict"));
-            print_redundancy(json_object_get(group, "voting"));
+            overview_print(group);
+            if (!overview_has_role(group, "turn") && !overview_has_role(group, "index")) {
+                continue;
+            }
             columns_add(&table, name);
             columns_add(&table, string_of(group, "steady"));
             columns_add(&table, is_up ? "up" : "down");
@@ -158,8 +141,10 @@ static void print_state(const json_t *state, const char *only_group)
             add_index_columns(&table, group);
         }
     }
-    putchar('\n');
-    columns_print(&table, stdout, true);
+    if (table.count > 0) {
+        putchar('\n');
+        columns_print(&table, stdout, true);
+    }
     columns_free(&table);
     if (json_array_size(json_object_get(state, "links")) > 1) {
         print_links(json_object_get(state, "links"));
@@ -199,6 +184,9 @@ static const char *role_of(const json_t *group, const char *node)
     const char *leader = string_of(group, "leader"), *steady = string_of(group, "steady");
     bool leads = leader != NULL && strcmp(leader, node) == 0;
     bool is_steady = steady != NULL && strcmp(steady, node) == 0;
+    if (isatty(STDOUT_FILENO) && !overview_has_role(group, "turn")) {
+        leads = false;
+    }
     return leads && is_steady ? "turn, steady" : leads ? "turn" : is_steady ? "steady" : NULL;
 }
 

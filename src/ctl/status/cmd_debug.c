@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Fetches and prints the agent's diagnostics.
-#include "cmd_check.h"
-#include "escape.h"
-#include "handlers.h"
-#include "rest.h"
+#include "ctl/cmd/escape.h"
+#include "ctl/cmd/handlers.h"
+#include "ctl/cmd/rest.h"
+#include "overview.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -70,14 +70,18 @@ int cmd_why(const struct agent *agent, const struct args *args)
     } else {
         json_t *group = rest_group_call(agent, args, "GET", "", NULL, &status);
         if (group != NULL) {
+            overview_print(group);
+            putchar('\n');
             print_steady_role(group);
-            check_print_verdict(text_of(group, "group"), json_object_get(group, "verdict"));
+        }
+        print_decisions(response, DECISIONS_STEADY);
+        if (overview_has_role(group, "turn") || overview_has_role(group, "index")) {
+            puts("\nThe link, the members, the turn and the index:");
+            print_decisions(response, DECISIONS_OTHER);
+        } else {
+            puts("\n`actorctl why | less` adds the decisions on the link and the members.");
         }
         json_decref(group);
-        puts("\nThe steady role:");
-        print_decisions(response, DECISIONS_STEADY);
-        puts("\nThe link, the members, the turn and the index:");
-        print_decisions(response, DECISIONS_OTHER);
     }
     json_decref(response);
     return status;

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+#include "overview.h"
+
+#include "ctl/cmd/cmd_check.h"
+#include "ctl/cmd/escape.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+// Prints one line, with control characters escaped.
+__attribute__((format(printf, 1, 2))) static void print_line(const char *format, ...)
+{
+    char *text;
+    va_list args;
+    va_start(args, format);
+    if (vasprintf(&text, format, args) >= 0) {
+        escape_print(stdout, text);
+        free(text);
+    }
+    va_end(args);
+    putchar('\n');
+}
+
+// An agent knows only its own host's resources. The verdict names one that is down on the leader.
+static void print_service(const json_t *service)
+{
+    const json_t *addresses = json_object_get(service, "addresses"), *resource;
+    const char *node = text_of(service, "node");
+    bool is_starting = json_is_true(json_object_get(service, "starting"));
+    size_t i;
+    print_line("  service: %s on %s", is_starting ? "not up" : "runs",
+               node[0] != '\0' ? node : "no host");
+    json_array_foreach(json_object_get(service, "resources"), i, resource)
+    {
+        const char *kind = text_of(resource, "kind"), *state = text_of(resource, "state");
+        size_t count = strcmp(kind, "vip") == 0 ? json_array_size(addresses) : 0;
+        for (size_t j = 0; j < count; j++) {
+            print_line("    vip %s: %s on this host",
+                       json_string_value(json_array_get(addresses, j)), state);
+        }
+        if (count == 0) {
+            print_line("    %s %s: %s on this host", kind, text_of(resource, "name"), state);
+        }
+    }
+}
+
+static void print_standbys(const json_t *group)
+{
+    const json_t *host;
+    size_t i;
+    json_array_foreach(json_object_get(group, "hosts"), i, host)
+    {
+        const char *name = text_of(host, "name");
+        bool is_able = json_is_true(json_object_get(host, "able"));
+        if (strcmp(name, text_of(group, "steady")) != 0) {
+            print_line("  standby %s: %s", name, is_able ? "ready" : text_of(host, "reason"));
+        }
+    }
+}
+
+static void print_voting(const json_t *voting)
+{
+    const json_t *cause;
+    size_t i;
+    if (text_of(voting, "witness")[0] != '\0') {
+        print_line("  witness: %s", text_of(voting, "witness"));
+    }
+    print_line("  redundancy: %s", text_of(voting, "redundancy"));
+    json_array_foreach(json_object_get(voting, "causes"), i, cause)
+    {
+        print_line("    %s -> %s", text_of(cause, "text"), text_of(cause, "remedy"));
+    }
+}
+
+void overview_print(const json_t *group)
+{
+    check_print_verdict(text_of(group, "group"), json_object_get(group, "verdict"));
+    if (json_is_object(json_object_get(group, "service"))) {
+        print_service(json_object_get(group, "service"));
+        print_standbys(group);
+    }
+    if (json_is_object(json_object_get(group, "voting"))) {
+        print_voting(json_object_get(group, "voting"));
+    }
+}
+
+bool overview_has_role(const json_t *group, const char *role)
+{
+    return !json_is_false(json_object_get(json_object_get(group, "uses"), role));
+}
