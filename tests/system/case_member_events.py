@@ -179,6 +179,7 @@ def metrics_count_bytes(world: World) -> None:
 
 @case(seconds=10, timing=TOLERANT, long_lease=True)
 def agents_that_stop_together_all_leave(world: World) -> None:
+    """The topic has a leave for each of the agents that stop at the same time."""
     world.start_broker()
     tap = world.tap("actor/g/event")
     nodes = world.group("abc")
@@ -194,6 +195,7 @@ def agents_that_stop_together_all_leave(world: World) -> None:
 
 @case(seconds=2)
 def minimal_profile_leads_for_a_service(world: World) -> None:
+    """Under the profile minimal, only a group with a service has a steady leader."""
     file = Site(world).dir / "minimal.conf"
     for group, leads in (("", False), ('service { exec = { "sleep", "9" } }', True)):
         file.write_text(f"profile = minimal\ngroup g {{ {group} }}\n")
