@@ -124,4 +124,4 @@ else:
 for test in tests:
     test()
     print("ok python:", test.__name__.replace("_", " "), flush=True)
-assert libasyncactor.version
+assert libasyncactor.version and libasyncactor.__version__ == libasyncactor.version

@@ -27,3 +27,4 @@ __all__ = [
 ]
 
 version: str = _native.text(lib.actor_version())
+__version__: str = version
