@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Expands a manual page template from standard input to standard output. @NAME@ becomes the
-// description of that option; @agent@, @groups@ and @tls@ become the keys of that file section. An
-// unknown name is an error, and so is an option that the template omits.
+// description of that option; @agent@, @groups@ and @tls@ describe the keys of that file section.
+// An unknown name is an error, and so is an option that the template omits.
 #include "daemon/config/options.h"
 
 #include <ctype.h>
@@ -13,55 +13,85 @@ enum { LINE_MAX_BYTES = 1024, SETTINGS_MAX = 128 };
 
 static bool has_list; // a template with a key list need not describe every option
 
-// Prints text with roff escapes.
-static void print_text(const char *text)
+// Prints text with roff escapes. With `as_key`, an option such as --gap appears as its key.
+static void print_text(const char *text, bool as_key)
 {
-    for (const char *c = text; *c != '\0'; c++) {
-        printf("%s%c", *c == '-' || *c == '\\' ? "\\" : "", *c);
+    char name[64];
+    while (*text != '\0') {
+        bool is_option = as_key && sscanf(text, "--%63[a-z-]", name) == 1;
+        const struct option_def *option = is_option ? option_by_name(name) : NULL;
+        if (option != NULL && option_key(option) != NULL) {
+            printf("\\fB");
+            print_text(option_key(option), false);
+            printf("\\fR");
+            text += strlen("--") + strlen(name);
+        } else {
+            printf("%s%c", *text == '-' || *text == '\\' ? "\\" : "", *text);
+            text++;
+        }
+    }
+}
+
+static void print_meaning(const struct option_def *setting, bool as_key)
+{
+    struct option_help help = option_help(setting);
+    const char *default_value = setting->default_value;
+    if (default_value != NULL) { // remove the default, which ends the text
+        help.text[strlen(help.text) - strlen(default_value) - strlen(" ()")] = '\0';
+    } else if (as_key) {
+        default_value = setting->type == SWITCH ? "false" : "not set";
+    }
+    help.text[0] = (char)toupper((unsigned char)help.text[0]);
+    print_text(help.text, as_key);
+    printf(".\n");
+    if (default_value != NULL) {
+        printf("Default: ");
+        print_text(default_value, as_key);
+        printf(".\n");
     }
 }
 
 static void print_setting(const struct option_def *setting)
 {
-    struct option_help help = option_help(setting);
-    if (setting->default_value != NULL) { // remove the default, which ends the text
-        help.text[strlen(help.text) - strlen(setting->default_value) - strlen(" ()")] = '\0';
-    }
     printf(".TP\n.B ");
     if (setting->letter != '\0') {
         printf("\\-%c, ", setting->letter);
     }
     printf("\\-\\-");
-    print_text(setting->name);
+    print_text(setting->name, false);
     printf("%s%s\n", setting->argument != NULL ? "\\fR \\fI" : "",
            setting->argument != NULL ? setting->argument : "");
-    help.text[0] = (char)toupper((unsigned char)help.text[0]);
-    print_text(help.text);
-    printf(".\n");
-    if (setting->default_value != NULL) {
-        printf("Default: ");
-        print_text(setting->default_value);
-        printf(".\n");
-    }
+    print_meaning(setting, false);
 }
 
+static void print_key(const struct option_def *setting)
+{
+    printf(".TP\n\\fB");
+    print_text(option_key(setting), false);
+    if (setting->may_repeat) {
+        printf("\\fR = { \\fI%s\\fR, ... }\n", setting->argument);
+    } else {
+        printf("\\fR = \\fI%s\\fR\n", setting->argument != NULL ? setting->argument : "SWITCH");
+    }
+    print_meaning(setting, true);
+}
+
+// The template describes the settings that are sections.
 static bool print_list(const char *name)
 {
     bool is_group = strcmp(name, "groups") == 0, is_tls = strcmp(name, "tls") == 0;
-    int count = 0;
     if (!is_group && !is_tls && strcmp(name, "agent") != 0) {
         return false;
     }
     for (int i = 0; i < options_count; i++) {
         const struct option_def *setting = &options_table[i];
-        const char *key = option_key(setting);
-        if (key != NULL && is_tls == (setting->within != NULL) &&
-            (is_tls || is_group == setting->is_per_group)) {
-            printf("%s", count++ > 0 ? ",\n" : "");
-            print_text(key);
+        if (option_key(setting) == NULL || setting->section != NULL) {
+            continue;
+        }
+        if (is_tls == (setting->within != NULL) && is_group == setting->is_per_group) {
+            print_key(setting);
         }
     }
-    printf(".\n");
     has_list = true;
     return true;
 }
