@@ -145,47 +145,19 @@ static void add_resource(struct executor *executor, json_t *definition, int rank
                           .fall = (int)json_integer_value(json_object_get(definition, "fall"))};
 }
 
-// Whether later resources are restarted with this one. Addresses change under a running service.
-static bool is_dependency(enum item_type type)
+// Returns a new list of the definitions in the order of starting. `indexes` receives their items.
+static json_t *list_definitions(const struct executor *executor, int *indexes)
 {
-    return type != ITEM_ADDRESSES && type != ITEM_CHECK;
-}
-
-// Whether a resource that is not kept has been started before the item.
-static bool follows_change(const struct sequence *sequence, const struct item *item,
-                           const bool *is_kept)
-{
-    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
-        const struct item *other = &sequence->items[i];
-        if (other->is_wanted && !is_kept[i] && is_dependency(other->type) &&
-            other->rank < item->rank) {
-            return true;
+    json_t *list = json_array();
+    for (int rank = 1; rank <= SEQUENCE_ITEMS_MAX / 2; rank++) {
+        for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+            if (executor->sequence.items[i].is_wanted && executor->sequence.items[i].rank == rank) {
+                indexes[json_array_size(list)] = i;
+                json_array_append(list, executor->resources[i].definition);
+            }
         }
     }
-    return false;
-}
-
-// Returns the item that continues with the definition, or -1. On the leader, a resource continues
-// only if all before it do. `is_intact` says so for the new order.
-static int find_kept(struct executor *executor, json_t *definition, const bool *is_kept,
-                     bool is_intact)
-{
-    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
-        struct item *item = &executor->sequence.items[i];
-        if (!item->is_wanted || is_kept[i]) {
-            continue;
-        }
-        bool may_continue = is_standby(executor) || item->type == ITEM_CHECK;
-        if (item->type == ITEM_ADDRESSES) {
-            may_continue |= is_intact;
-        } else {
-            may_continue |= is_intact && !follows_change(&executor->sequence, item, is_kept);
-        }
-        if (may_continue && adopt(&executor->resources[i], item, definition)) {
-            return i;
-        }
-    }
-    return -1;
+    return list;
 }
 
 // Ranks begin at 1, so that 0 marks an item that has never had a definition. Retired resources
@@ -193,16 +165,17 @@ static int find_kept(struct executor *executor, json_t *definition, const bool *
 static void replace_resources(struct executor *executor, const json_t *list)
 {
     struct item *items = executor->sequence.items;
-    bool is_kept[SEQUENCE_ITEMS_MAX] = {false}, is_intact = true;
-    int kept[SEQUENCE_ITEMS_MAX / 2] = {0};
+    bool is_kept[SEQUENCE_ITEMS_MAX] = {false};
+    int kept[SEQUENCE_ITEMS_MAX] = {0}, indexes[SEQUENCE_ITEMS_MAX] = {0};
     size_t count = MIN(json_array_size(list), SEQUENCE_ITEMS_MAX / 2);
+    json_t *before = list_definitions(executor, indexes);
+    reload_plan_match(before, list, !is_standby(executor), kept);
+    json_decref(before);
     for (size_t at = 0; at < count; at++) {
-        const struct resource_kind *kind = kind_of(json_array_get(list, at));
-        kept[at] = find_kept(executor, json_array_get(list, at), is_kept, is_intact);
         if (kept[at] >= 0) {
-            is_kept[kept[at]] = true;
-        } else if (kind != NULL && is_dependency(kind->type)) {
-            is_intact = false;
+            int i = indexes[kept[at]];
+            is_kept[i] = adopt(&executor->resources[i], &items[i], json_array_get(list, at));
+            kept[at] = is_kept[i] ? i : -1;
         }
     }
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {

@@ -41,38 +41,60 @@ static void add_line(json_t *lines, const char *group, const char *action, const
                                                                     : json_string("and more"));
 }
 
-// Returns the index of the resource in `list` that can continue as `resource`, or one beyond the
-// list. `*position` counts the resources other than addresses that have been asked for.
-static size_t find_counterpart(const json_t *list, json_t *resource, size_t *position)
+// Whether later resources are restarted with this one. Addresses change under a running service.
+static bool is_dependency(const json_t *resource)
 {
-    size_t count = json_array_size(list), addresses = 0;
-    while (addresses < count && !is_kind(json_array_get(list, addresses), "vip")) {
-        addresses++;
+    return !is_kind(resource, "vip") && !is_kind(resource, "check");
+}
+
+// Returns the index of a resource in `before` that can continue as `resource`, or -1.
+static int find_origin(const json_t *before, json_t *resource, const bool *is_kept, bool is_ordered)
+{
+    for (size_t i = 0; i < json_array_size(before); i++) {
+        json_t *old = json_array_get(before, i);
+        if (is_kept[i]) {
+            continue;
+        }
+        if (reload_plan_is_same(old, resource) ||
+            (is_kind(old, "vip") && is_kind(resource, "vip"))) {
+            return (int)i;
+        }
+        if (is_ordered && is_dependency(old) && is_dependency(resource)) {
+            break;
+        }
     }
-    if (is_kind(resource, "vip")) {
-        return addresses;
+    return -1;
+}
+
+void reload_plan_match(const json_t *before, const json_t *after, bool is_ordered, int *origins)
+{
+    bool is_kept[SEQUENCE_ITEMS_MAX] = {false}, is_intact = true;
+    for (size_t i = 0; i < json_array_size(after); i++) {
+        json_t *resource = json_array_get(after, i);
+        bool may_continue = is_intact || is_kind(resource, "check");
+        origins[i] = may_continue ? find_origin(before, resource, is_kept, is_ordered) : -1;
+        if (origins[i] >= 0) {
+            is_kept[origins[i]] = true;
+        } else if (is_ordered && is_dependency(resource)) {
+            is_intact = false;
+        }
     }
-    size_t index = *position < addresses ? *position : *position + 1;
-    ++*position;
-    return reload_plan_is_same(json_array_get(list, index), resource) ? index : count;
 }
 
 void reload_plan_describe(const char *group, const json_t *old, const json_t *next, json_t *lines)
 {
     const json_t *before = json_object_get(old, "resources");
     const json_t *after = json_object_get(next, "resources");
-    bool is_kept[SEQUENCE_ITEMS_MAX] = {false}, is_old[SEQUENCE_ITEMS_MAX] = {false};
-    size_t position = 0;
+    bool is_kept[SEQUENCE_ITEMS_MAX] = {false};
+    int origins[SEQUENCE_ITEMS_MAX] = {0};
+    reload_plan_match(before, after, true, origins);
     for (size_t i = 0; i < json_array_size(after); i++) {
         json_t *resource = json_array_get(after, i);
-        size_t index = find_counterpart(before, resource, &position);
-        bool is_address = is_kind(resource, "vip");
-        if (index < json_array_size(before)) {
-            is_kept[index] = is_old[i] = true;
-        } else if (!is_address) {
-            break;
+        if (origins[i] < 0) {
+            continue;
         }
-        if (is_address && is_old[i] && !json_equal(resource, json_array_get(before, index))) {
+        is_kept[origins[i]] = true;
+        if (!reload_plan_is_same(json_array_get(before, (size_t)origins[i]), resource)) {
             add_line(lines, group, "update", resource);
         }
     }
@@ -82,7 +104,7 @@ void reload_plan_describe(const char *group, const json_t *old, const json_t *ne
         }
     }
     for (size_t i = 0; i < json_array_size(after); i++) {
-        if (!is_old[i]) {
+        if (origins[i] < 0) {
             add_line(lines, group, "start", json_array_get(after, i));
         }
     }
