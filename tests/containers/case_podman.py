@@ -170,12 +170,15 @@ def podman_engine_hangs(world: World) -> None:
 
 @case(seconds=40, timing=STEADY)
 def podman_misses_the_end(world: World) -> None:
-    """Without its monitor process, Podman does not see the container end. The role moves all the same."""
+    """Without its monitor process, Podman does not see the container end. The role moves, and can return."""
     pair, state = start_box(world)
     os.kill(state["ConmonPid"], signal.SIGKILL)
     pair.hand_over()
     await_start(pair, pair.second)
     check(f"{pair.first} stopped" in (world.dir / "mount" / "log").read_text(), "it has not ended gracefully")
+    pair.first, pair.second = pair.second, pair.first
+    pair.hand_over()
+    world.wait("the second start", 20, lambda: pair.errors(pair.second).count("box has started") == 2)
 
 
 @case(seconds=25, timing=STEADY)

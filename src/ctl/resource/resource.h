@@ -16,11 +16,13 @@ enum { RESOURCE_NAME_BYTES = 256, RESOURCE_CAUSE_BYTES = 400, RESOURCE_WORDS_MAX
 struct container {
     char engine[1024];
     char id[65];
-    char cgroup[128];  // the part of its cgroup's path that ends in `id`; empty: never seen
-    _Atomic pid_t pid; // of its first process; 0: unknown
-    int skipped;       // monitors since the engine was last queried
-    bool is_replaced;  // it was removed, and its replacement has not run yet
-    bool has_policy;   // its engine restarts it
+    char cgroup[128];    // the part of its cgroup's path that ends in `id`; empty: never seen
+    _Atomic pid_t pid;   // of its first process; 0: unknown
+    pid_t conmon;        // Podman's monitor of that process; 0: none
+    char exit_file[512]; // to which that monitor writes the exit status; empty: unknown
+    int skipped;         // monitors since the engine was last queried
+    bool is_replaced;    // it was removed, and its replacement has not run yet
+    bool has_policy;     // its engine restarts it
 };
 
 // Lies in shared memory, because actions run in child processes, and because the runner and the

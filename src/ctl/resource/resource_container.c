@@ -22,13 +22,14 @@ enum {
     LONG_TIMEOUT_MS = 15000,
     // The limit of a stop once the container has ended. Podman may wait 5 s for its monitor.
     STOP_TIMEOUT_MS = 8000,
+    UNKNOWN_EXIT_STATUS = 255,
     PROC_BYTES = 4096
 };
 
 // --- What the kernel knows -----------------------------------------------------------------------
 
-// The text is empty if there is no such process.
-static void read_proc(long pid, const char *name, char text[PROC_BYTES])
+// The text is empty if there is no such process. Returns its length.
+static size_t read_proc(long pid, const char *name, char text[PROC_BYTES])
 {
     char path[48];
     snprintf(path, sizeof path, "/proc/%ld/%s", pid, name);
@@ -38,6 +39,7 @@ static void read_proc(long pid, const char *name, char text[PROC_BYTES])
     if (fd >= 0) {
         close(fd);
     }
+    return len > 0 ? (size_t)len : 0;
 }
 
 // The container's ID in the cgroup's name shows that the pid has not been reused, and that the
@@ -91,6 +93,19 @@ static bool is_gone(const struct container *container)
     return !is_found;
 }
 
+// See --exit-dir in conmon(8).
+static void find_exit_file(struct container *container)
+{
+    static const char option[] = "--exit-dir";
+    char words[PROC_BYTES];
+    size_t len = read_proc(container->conmon, "cmdline", words);
+    const char *found = memmem(words, len, option, sizeof option);
+    if (found != NULL && memmem(words, len, container->id, strlen(container->id)) != NULL) {
+        snprintf(container->exit_file, sizeof container->exit_file, "%s/%s", found + sizeof option,
+                 container->id);
+    }
+}
+
 // --- What the engine knows -----------------------------------------------------------------------
 
 static void append_line(void *file, char *line)
@@ -135,19 +150,21 @@ static enum resource_status read_description(struct resource *resource, json_t *
     struct container *container = &resource->container;
     const char *id = NULL, *state = NULL;
     int pid = 0;
-    if (json_unpack(description, "[{s:s, s?i, s:{s:s, s:i}}]", "Id", &id, "RestartCount",
-                    &resource->restarts, "State", "Status", &state, "Pid", &pid) != 0) {
+    if (json_unpack(description, "[{s:s, s?i, s:{s:s, s:i, s?i}}]", "Id", &id, "RestartCount",
+                    &resource->restarts, "State", "Status", &state, "Pid", &pid, "ConmonPid",
+                    &container->conmon) != 0) {
         return resource_explain(resource, RESOURCE_ABSENT,
                                 "`%s container inspect` has failed; create the container, or "
                                 "start the engine",
                                 container->engine);
     }
     if (strcmp(container->id, id) != 0) {
-        container->cgroup[0] = '\0';
+        container->cgroup[0] = container->exit_file[0] = '\0';
         snprintf(container->id, sizeof container->id, "%s", id);
     }
     container->pid = pid;
     find_cgroup(container);
+    find_exit_file(container);
     warn_of_restart_policy(resource, description);
     enum resource_status status = status_of(state);
     return status == RESOURCE_RUNNING
@@ -266,9 +283,27 @@ static enum resource_status probe(struct resource *resource)
     return status;
 }
 
+// Does the last work of a monitor that was killed. Podman 4.3 has no command for that, and would
+// never start the container again.
+static void record_exit(const struct resource *resource)
+{
+    const struct container *container = &resource->container;
+    if (container->pid == 0 || is_alive(container->conmon) || !is_gone(container)) {
+        return;
+    }
+    int fd = open(container->exit_file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (fd >= 0) {
+        dprintf(fd, "%d", UNKNOWN_EXIT_STATUS);
+        close(fd);
+        call_quietly(
+            (const char *[]){container->engine, "container", "cleanup", resource->name, NULL});
+    }
+}
+
 static enum resource_status confirm_stop(struct resource *resource)
 {
     enum resource_status status = inspect(resource);
+    record_exit(resource);
     return status == RESOURCE_STOPPED || status == RESOURCE_ABSENT ? RESOURCE_STOPPED
                                                                    : RESOURCE_FAILED;
 }
