@@ -55,7 +55,8 @@ static void print_report(const json_t *report, const char *result, bool is_dry_r
 }
 
 // Returns what `actorctl serve` has done or would do. Returns NULL if the agent cannot be asked,
-// because it is of an earlier release, or the reload has closed this listener.
+// because it is of an earlier release, or the reload has closed this listener, and if `serve` is
+// silent.
 static json_t *ask_serve(const struct agent *agent, const struct args *args)
 {
     char error_text[ERROR_MAX_BYTES];
@@ -69,8 +70,7 @@ static json_t *ask_serve(const struct agent *agent, const struct args *args)
     json_t *result = body != NULL && status == 200 ? json_loads(body, 0, NULL) : NULL;
     free(body);
     if (result == NULL && clock_boottime_ns() >= end_ns) {
-        return json_pack("{s:[], s:[s]}", "changes", "errors",
-                         "it has not answered in time; see its log");
+        fputs("actorctl: warning: actorctl serve has not answered in time; see its log\n", stderr);
     }
     return result;
 }
