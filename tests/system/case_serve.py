@@ -412,9 +412,21 @@ def serve_keeps_role_after_killed_keeper(world: World) -> None:
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
 
 
+@case(seconds=30, timing=STEADY)
+def serve_keeps_role_after_its_own_death(world: World) -> None:
+    """All of `serve` is killed, as by systemd after the main process. The role stays until a new one has cleaned up."""
+    pair = Pair(world, ocf("disk"))
+    pair.await_log((pair.first, ["start:disk"], 0))
+    pair.remove(pair.first, pair.servers[pair.first])
+    pair.await_cause(pair.second, "service-down", "must run again to confirm the stop", 20)
+    check(not pair.log.read_text(), f"meanwhile: {pair.log.read_text()}")
+    pair.serve(pair.first)
+    pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
+
+
 @case(seconds=10, timing=STEADY)
 def serve_reports_a_refused_reload(world: World) -> None:
-    """`actorctl reload` fails if only `serve` refuses the file, or is silent. A dry run predicts the agent's part."""
+    """`actorctl reload` fails if only `serve` refuses the file, and warns if it is silent. A dry run predicts it."""
     pair = Pair(world, ocf("disk"))
     name, agent, server = pair.first, pair.agents[pair.first], pair.servers[pair.first]
     pair.await_log((name, ["start:disk"], 0))
@@ -442,7 +454,7 @@ def serve_reports_a_refused_reload(world: World) -> None:
     server.send_signal(signal.SIGSTOP)
     done = ctl(agent, "reload", "--timeout", "2")
     server.send_signal(signal.SIGCONT)
-    check(done.returncode == 1 and "has not answered in time" in done.stderr, done)
+    check(done.returncode == 0 and "has not answered in time" in done.stderr, done)
     check(not pair.log.read_text(), f"the service was touched: {pair.log.read_text()}")
 
 

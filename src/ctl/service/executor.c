@@ -312,6 +312,7 @@ static void on_exit_of(struct executor *executor, pid_t pid, int status)
         if (result >= RESOURCE_RUNNING && result <= RESOURCE_ABSENT) {
             finish(executor, i, (enum resource_status)result);
         } else {
+            kill(-pid, SIGKILL); // a start must not complete after the stop
             finish_without_result(executor, i, "the action was killed");
         }
     }

@@ -53,8 +53,10 @@ enum resource_status guardian_start(const struct service *service, struct resour
     close(ends[1]);
     ssize_t len = read(ends[0], &result, sizeof result);
     close(ends[0]);
-    return len > 0 ? (enum resource_status)result
-                   : resource_explain(resource, RESOURCE_FAILED, "the action was killed");
+    if (len <= 0) {
+        raise(SIGKILL); // the executor then ends the rest of the start
+    }
+    return (enum resource_status)result;
 }
 
 // SIGCHLD wakes the guardian, and is harmless if another process has got a killed guardian's pid.

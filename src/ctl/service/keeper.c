@@ -3,6 +3,7 @@
 
 #include "executor.h"
 #include "os/clock.h"
+#include "resource_report.h"
 
 #include <sys/prctl.h>
 
@@ -13,7 +14,7 @@ static int keep(const void *context)
     struct service *service = (struct service *)context;
     struct executor executor;
     pid_t none = 0;
-    bool has_resources = false;
+    bool has_resources = false, was_stopped = false, may_start = false;
     prctl(PR_SET_NAME, "actorctl-keep");
     executor_init(&executor, service, SEQUENCE_LEADING);
     while (executor.sequence.mode == SEQUENCE_LEADING || !sequence_is_idle(&executor.sequence)) {
@@ -23,9 +24,13 @@ static int keep(const void *context)
             service_lock(service, LOCK_RESOURCES)) {
             has_resources = true;
             service->terms++;
+            was_stopped = atomic_exchange(&service->is_stopped, false);
+        }
+        if (has_resources && !may_start) {
+            may_start = resource_report_activity(service, true);
         }
         int64_t next_ns = clock_boottime_ns() + LOCK_POLL_NS;
-        if (has_resources) {
+        if (may_start) {
             executor_update(&executor);
             executor.sequence.keeps_addresses = service->view.keeps_addresses;
             next_ns = executor_run(&executor);
@@ -37,6 +42,11 @@ static int keep(const void *context)
         if (!is_done && executor_wait(&executor, next_ns, &none)) {
             executor.sequence.mode = SEQUENCE_STOPPING;
         }
+    }
+    // Resources that were active before this keeper are left to the standby process.
+    if (was_stopped) {
+        service->is_stopped = true;
+        resource_report_activity(service, false);
     }
     executor_close(&executor);
     return executor.sequence.has_failed ? 1 : 0;

@@ -49,15 +49,21 @@ static json_t *list_in_order(const struct resource *resources, bool is_watched)
     return list;
 }
 
-// Takes ownership of `body`.
-static void send_report(const struct agent *to, json_t *body)
+// Takes ownership of `body`. Returns whether the agent has responded.
+static bool send_report(const struct agent *to, json_t *body)
 {
     char error_text[ERROR_MAX_BYTES];
     struct agent agent = *to;
-    if (agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text)) {
-        runner_registration_resources(&agent, body);
-    }
+    bool is_found = agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text);
+    bool has_responded = is_found && runner_registration_resources(&agent, body);
     json_decref(body);
+    return has_responded;
+}
+
+bool resource_report_activity(const struct service *service, bool is_active)
+{
+    return service->agent == NULL ||
+           send_report(service->agent, json_pack("{s:b}", "active", is_active));
 }
 
 void resource_report_update(struct resource_report *report, struct service *service,

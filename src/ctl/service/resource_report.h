@@ -18,6 +18,10 @@ struct resource_report {
 void resource_report_update(struct resource_report *report, struct service *service,
                             const struct inspection *inspection, const struct agent *agent);
 
+// Tells the agent whether a resource may be active, for which it keeps the role even if `serve` is
+// killed. Call only under LOCK_RESOURCES, which orders these reports. Returns false to be repeated.
+bool resource_report_activity(const struct service *service, bool is_active);
+
 // Withdraws the report.
 void resource_report_end(const struct agent *agent);
 

@@ -67,6 +67,18 @@ bool sequence_is_probed(const struct sequence *sequence)
     return true;
 }
 
+bool sequence_is_stopped(const struct sequence *sequence)
+{
+    const struct item *item;
+    FOR_ITEMS(item, sequence)
+    {
+        if (item->phase != PHASE_IDLE || (is_resource(item) && item->status == RESOURCE_UNKNOWN)) {
+            return false;
+        }
+    }
+    return sequence_is_probed(sequence);
+}
+
 int sequence_find_absent(const struct sequence *sequence)
 {
     const struct item *item;

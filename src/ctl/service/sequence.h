@@ -103,6 +103,9 @@ const struct item *sequence_find_type(const struct sequence *sequence, enum item
 // On a standby: whether every resource has been probed.
 bool sequence_is_probed(const struct sequence *sequence);
 
+// On a standby: whether every resource is known to be inactive.
+bool sequence_is_stopped(const struct sequence *sequence);
+
 // On a standby: returns the index of a resource that this host cannot run, or -1.
 int sequence_find_absent(const struct sequence *sequence);
 

@@ -19,6 +19,8 @@ struct service {
     char label[80]; // begins each log line: "group NAME: ", or ""
     int lock_fd;
     pid_t standby_pid;
+    const struct agent *agent; // valid in the standby process and below; NULL: `actorctl unit`
+    atomic_bool is_stopped;    // no resource is active; written under LOCK_RESOURCES
     struct role_view view;
     atomic_uint terms;      // the number of keepers so far
     atomic_uint unanswered; // repeated reports since the keeper last went through its loop

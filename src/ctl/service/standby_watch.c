@@ -30,6 +30,7 @@ struct watch {
     int64_t report_ns; // when to repeat the report of an obstacle; 0: none was reported
     struct resource_report resources;
     struct inspection inspection;
+    bool has_confirmed; // the agent knows that the resources of the last keeper have stopped
     bool is_exiting;
 };
 
@@ -47,20 +48,18 @@ static pid_t fork_dependent(void)
     return pid;
 }
 
-// Ends the guardians that a killed keeper has left, once all resources are known to have stopped.
-static void dismiss_guardians(const struct executor *executor)
+// Releases what a killed keeper has left: its guardians, and the role.
+static void confirm_stop(struct watch *watch)
 {
-    if (!sequence_is_probed(&executor->sequence)) {
+    struct service *service = watch->executor.service;
+    service->is_stopped = sequence_is_stopped(&watch->executor.sequence);
+    if (!service->is_stopped || watch->has_confirmed) {
         return;
     }
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
-        if (executor->sequence.items[i].phase != PHASE_IDLE) {
-            return;
-        }
+        guardian_dismiss(&service->leading[i]);
     }
-    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
-        guardian_dismiss(&executor->service->leading[i]);
-    }
+    watch->has_confirmed = resource_report_activity(service, false);
 }
 
 // Probes and stops resources, unless a keeper has or wants them. Returns the time of the next call.
@@ -75,10 +74,11 @@ static int64_t watch_resources(struct watch *watch)
     } else if (service_lock(service, LOCK_RESOURCES)) {
         if (watch->terms != service->terms) {
             watch->terms = service->terms;
+            watch->has_confirmed = false;
             sequence_forget(&executor->sequence);
         }
         next_ns = executor_run(executor);
-        dismiss_guardians(executor);
+        confirm_stop(watch);
     }
     if (!executor_is_busy(executor)) {
         service_unlock(service, LOCK_RESOURCES);
@@ -184,6 +184,7 @@ pid_t standby_watch_start(struct service *service, const struct agent *agent,
         struct watch watch = {.agent = agent, .settings = settings};
         prctl(PR_SET_NAME, "actorctl-probe");
         service->standby_pid = getpid();
+        service->agent = agent;
         executor_init(&watch.executor, service, SEQUENCE_STANDBY);
         _exit(run_standby(&watch));
     }

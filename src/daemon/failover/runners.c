@@ -135,7 +135,8 @@ static struct condition condition_of(const struct agent_group *group)
         .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL,
         .has_server = has_server(group),
         .is_leader = group->is_steady,
-        .is_stopping = group->is_stopping && placement->self.runners > 0};
+        .is_stopping =
+            group->is_stopping && (placement->self.runners > 0 || state->service.is_active)};
     struct condition condition = service_state_condition(&state->service, &context);
     condition.is_failing |=
         placement->failures > 1 && context.now_ns < placement->self.backoff_end_ns;
@@ -567,6 +568,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     probe(group, false, 0);
     if (event->type == ACTOR_EVENT_UNSTEADY && state_of(group) != NULL) {
         state_of(group)->move.until_ns = 0;
+        state_of(group)->service.unsteady_ns = clock_boottime_ns();
     }
     notify(group, (struct placer_input){input_type_of(event->type), .node = event->member,
                                         .epoch = event->epoch, .until_ns = event->until_ns});
@@ -681,6 +683,10 @@ static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 static bool is_stopping(const void *self, const struct agent_group *group)
 {
     const struct runners *runners = self;
+    bool is_exiting = (group->disable_reasons & DISABLED_BY_DEPARTURE) != 0;
+    if (service_state_holds_role(runners_service(group), is_exiting, clock_boottime_ns())) {
+        return true;
+    }
     return clock_boottime_ns() < runner_table_busy_until_ns(&runners->table, group->settings->name);
 }
 

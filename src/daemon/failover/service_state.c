@@ -13,6 +13,7 @@
 
 #define REPORT_LIFE_NS (10 * NS_PER_S)
 #define LIST_LIFE_NS (25 * NS_PER_S) // of a report that has only the list of resources
+#define HOLD_MAX_NS (86400 * NS_PER_S)
 #define FAILURE_LIFE_NS (10 * NS_PER_MINUTE)
 
 enum { RESOURCES_MAX = 64, KIND_MAX_BYTES = 16, NAME_MAX_BYTES = 128, DIGEST_DIGITS = 8 };
@@ -115,6 +116,10 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     const json_t *resources = json_is_array(report) ? report : json_object_get(report, "resources");
     const json_t *digests = json_object_get(report, "digests"), *item;
     size_t i;
+    if (resources == NULL && json_is_boolean(json_object_get(report, "active"))) {
+        state->is_active = json_is_true(json_object_get(report, "active"));
+        return true;
+    }
     if (!is_valid(resources, digests)) {
         return false;
     }
@@ -151,6 +156,17 @@ bool service_state_is_reported(const struct service_state *state, int64_t now_ns
     return state->resources != NULL && now_ns < state->expires_ns;
 }
 
+bool service_state_holds_role(const struct service_state *state, bool is_exiting, int64_t now_ns)
+{
+    if (!state->is_active || !state->may_outlive) {
+        return false;
+    }
+    if (is_exiting && !service_state_is_reported(state, now_ns)) {
+        return false;
+    }
+    return now_ns < state->unsteady_ns + HOLD_MAX_NS;
+}
+
 const char *service_state_digest_name(const struct service_state *state, int index)
 {
     return text_of(json_array_get(state->digests, (size_t)index), "name");
@@ -174,6 +190,9 @@ struct condition service_state_condition(const struct service_state *state,
     if (!is_reported && state->resources != NULL && context->has_server) {
         snprintf(has_role ? condition.pending : condition.unready, CONDITION_TEXT_MAX,
                  "`actorctl serve` does not respond");
+    } else if (!is_reported && context->is_stopping && state->is_active) {
+        snprintf(condition.pending, CONDITION_TEXT_MAX,
+                 "`actorctl serve` must run again to confirm the stop");
     } else if (context->is_stopping && condition.pending[0] == '\0') {
         snprintf(condition.pending, CONDITION_TEXT_MAX, "a command or hook is stopping");
     }

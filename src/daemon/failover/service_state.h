@@ -10,9 +10,11 @@
 
 // Zero-initialize before use.
 struct service_state {
-    bool had_runner;   // and its command has not finished
-    int failed;        // runners that have failed, and have not been replaced
-    int64_t failed_ns; // when the last one failed; 0: never, or the service has run since
+    bool had_runner;     // and its command has not finished
+    int failed;          // runners that have failed, and have not been replaced
+    int64_t failed_ns;   // when the last one failed; 0: never, or the service has run since
+    bool is_active;      // `actorctl serve` has begun a start, and has not confirmed the stop
+    int64_t unsteady_ns; // when this node last lost the role; set by the caller
     // From the last report:
     json_t *resources, *digests; // NULL: none
     int64_t expires_ns;
@@ -37,6 +39,10 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
 
 // Whether there is a report that `actorctl serve` has repeated in time.
 bool service_state_is_reported(const struct service_state *state, int64_t now_ns);
+
+// Whether the lease must be retained for a resource that can outlive `actorctl serve`. An agent
+// that is exiting waits only while `serve` reports, because nothing may be left to restart that.
+bool service_state_holds_role(const struct service_state *state, bool is_exiting, int64_t now_ns);
 
 // Returns the name of the resource or file that has the condition's digest of this index.
 const char *service_state_digest_name(const struct service_state *state, int index);
