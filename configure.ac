@@ -87,6 +87,8 @@ AC_ARG_WITH([confuse],
     [], [with_confuse=yes])
 AS_IF([test "x$with_confuse" != xno],
     [ACTOR_LIBRARY([CONFUSE], [libconfuse >= 3.3], [libconfuse-dev],
+        [, or leave the configuration file out with --without-confuse])
+    ACTOR_LIBRARY([EXPAT], [expat >= 2.2], [libexpat1-dev],
         [, or leave the configuration file out with --without-confuse])])
 AM_CONDITIONAL([HAVE_CONFUSE], [test "x$with_confuse" != xno])
 
@@ -144,6 +146,10 @@ AS_IF([test "x$with_mnl" != xno], [
     AC_DEFINE([HAVE_MNL], [1], [actorctl has the vip command.])
 ])
 AM_CONDITIONAL([HAVE_MNL], [test "x$with_mnl" != xno])
+
+# With sd-bus, actorctl serve watches units at less cost.
+PKG_CHECK_MODULES([SYSTEMD], [libsystemd >= 241],
+    [AC_DEFINE([HAVE_SYSTEMD], [1], [actorctl has sd-bus.])], [:])
 
 AC_ARG_WITH([sim],
     [AS_HELP_STRING([--without-sim], [leave out actor-sim and the tests that stand on it])],

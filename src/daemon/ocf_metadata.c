@@ -1,55 +1,30 @@
 // SPDX-License-Identifier: MIT
-// Only a few attributes are needed, so the XML is scanned for tags, and not validated.
 #include "ocf_metadata.h"
 
 #include "format/duration.h"
 #include "program_output.h"
 
+#include <expat.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define BLANKS " \t\r\n"
+enum { NAME_BYTES = 160, TIMEOUT_MAX_S = 86400 };
 
-enum { VALUE_BYTES = 160, TIMEOUT_MAX_S = 86400 };
+struct metadata {
+    json_t *parameters, *timeouts;
+    char parameter[NAME_BYTES]; // the latest one
+};
 
-// Returns the text after the next "<" that begins no comment and no CDATA section, or NULL.
-static const char *next_tag(const char *at)
+// Returns "" if the attribute is not set.
+static const char *attribute(const char **attributes, const char *name)
 {
-    while (at != NULL && (at = strchr(at, '<')) != NULL) {
-        if (strncmp(at, "<!--", strlen("<!--")) == 0) {
-            at = strstr(at, "-->");
-        } else if (strncmp(at, "<![CDATA[", strlen("<![CDATA[")) == 0) {
-            at = strstr(at, "]]>");
-        } else {
-            return at + 1;
+    for (; *attributes != NULL; attributes += 2) {
+        if (strcmp(attributes[0], name) == 0) {
+            return attributes[1];
         }
     }
-    return NULL;
-}
-
-static bool is_word(const char *at, const char *word)
-{
-    size_t len = strlen(word);
-    return strncmp(at, word, len) == 0 && strchr(BLANKS "=/>", at[len]) != NULL;
-}
-
-// Copies the value of the tag's attribute, and returns whether it is set and not empty.
-static bool read_attribute(const char *tag, const char *name, char value[VALUE_BYTES])
-{
-    const char *at = tag + strcspn(tag, BLANKS "<>");
-    for (;;) {
-        const char *key = at + strspn(at, BLANKS), *quote = key + strcspn(key, "\"'<>");
-        const char *end = *quote == '"' || *quote == '\'' ? strchr(quote + 1, *quote) : NULL;
-        if (end == NULL) {
-            return false;
-        }
-        if (is_word(key, name)) {
-            snprintf(value, VALUE_BYTES, "%.*s", (int)(end - quote - 1), quote + 1);
-            return value[0] != '\0';
-        }
-        at = end + 1;
-    }
+    return "";
 }
 
 // A number without a unit means seconds. Returns 0 for anything that is no time.
@@ -67,40 +42,50 @@ static double parse_seconds(const char *text)
     return duration_parse(text, &ns) ? (double)ns / 1e9 : 0;
 }
 
-static void add_timeout(json_t *timeouts, const char *tag)
+static void add_timeout(json_t *timeouts, const char *name, double seconds)
 {
-    char name[VALUE_BYTES], text[VALUE_BYTES];
-    if (!read_attribute(tag, "name", name) || !read_attribute(tag, "timeout", text)) {
-        return;
-    }
-    double seconds = parse_seconds(text);
     if (seconds > json_number_value(json_object_get(timeouts, name))) {
         json_object_set_new(timeouts, name,
                             json_real(seconds < TIMEOUT_MAX_S ? seconds : TIMEOUT_MAX_S));
     }
 }
 
-// Returns NULL unless the document is complete.
-static json_t *scan(const char *text)
+static void on_element(void *context, const char *element, const char **attributes)
 {
-    json_t *parameters = json_object(), *timeouts = json_object();
-    char name[VALUE_BYTES] = "", value[VALUE_BYTES];
-    for (const char *tag = next_tag(text); tag != NULL; tag = next_tag(tag)) {
-        if (is_word(tag, "parameter") && read_attribute(tag, "name", name)) {
-            bool is_required = read_attribute(tag, "required", value) && strcmp(value, "1") == 0;
-            json_object_set_new(parameters, name, json_boolean(is_required));
-        } else if (is_word(tag, "deprecated") ||
-                   (is_word(tag, "content") && read_attribute(tag, "default", value))) {
-            json_object_set_new(parameters, name, json_false());
-        } else if (is_word(tag, "action")) {
-            add_timeout(timeouts, tag);
-        } else if (is_word(tag, "/resource-agent")) {
-            return json_pack("{s:o, s:o}", "parameters", parameters, "timeouts", timeouts);
-        }
+    struct metadata *metadata = context;
+    const char *name = attribute(attributes, "name");
+    bool has_default = strcmp(element, "content") == 0 && *attribute(attributes, "default") != '\0';
+    if (strcmp(element, "parameter") == 0) {
+        snprintf(metadata->parameter, sizeof metadata->parameter, "%s", name);
+        json_object_set_new(metadata->parameters, metadata->parameter,
+                            json_boolean(strcmp(attribute(attributes, "required"), "1") == 0));
+    } else if (has_default || strcmp(element, "deprecated") == 0) {
+        json_object_set_new(metadata->parameters, metadata->parameter, json_false());
+    } else if (strcmp(element, "action") == 0) {
+        add_timeout(metadata->timeouts, name, parse_seconds(attribute(attributes, "timeout")));
     }
-    json_decref(parameters);
-    json_decref(timeouts);
-    return NULL;
+}
+
+// Returns NULL unless the document is well-formed. An agent may print other text before it.
+static json_t *parse(const char *text)
+{
+    XML_Parser parser = XML_ParserCreate(NULL);
+    if (parser == NULL) {
+        return NULL;
+    }
+    struct metadata metadata = {.parameters = json_object(), .timeouts = json_object()};
+    XML_SetUserData(parser, &metadata);
+    XML_SetStartElementHandler(parser, on_element);
+    text += strcspn(text, "<");
+    bool is_valid = XML_Parse(parser, text, (int)strlen(text), XML_TRUE) == XML_STATUS_OK;
+    XML_ParserFree(parser);
+    json_t *result =
+        json_pack("{s:o, s:o}", "parameters", metadata.parameters, "timeouts", metadata.timeouts);
+    if (!is_valid) {
+        json_decref(result);
+        return NULL;
+    }
+    return result;
 }
 
 json_t *ocf_metadata_read(const char *root, const char *path)
@@ -110,7 +95,7 @@ json_t *ocf_metadata_read(const char *root, const char *path)
     }
     setenv("OCF_ROOT", root, 0);
     char *text = program_output((const char *[]){path, "meta-data", NULL});
-    json_t *metadata = scan(text);
+    json_t *metadata = text != NULL ? parse(text) : NULL;
     free(text);
     return metadata;
 }

@@ -3,6 +3,7 @@
 
 #include "ctl/run/subprocess.h"
 #include "os/clock.h"
+#include "unit_bus.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 enum { POLL_MIN_MS = 5, POLL_MAX_MS = 200, KILL_TIMEOUT_MS = 10000, JOBS_BYTES = 32768 };
+enum { SKIPS_MAX = 9 }; // only a complete poll finds a unit that has been tied since the start
 
 // Runs `systemctl VERB [OPTION]...` for `count` units. `command` ends in NULL.
 static bool systemctl(const char *const *command, const struct unit *units, size_t count,
@@ -68,6 +70,7 @@ void unit_set_init(struct unit_set *set, const char *name, bool is_declared)
     set->count = 0;
     set->is_declared = is_declared;
     set->restarts = 0;
+    set->sound_version = 0;
     add_unit(set, name);
 }
 
@@ -200,6 +203,12 @@ static void name_culprit(struct unit_set *set, const struct unit *unit)
 enum resource_status unit_set_monitor(struct unit_set *set)
 {
     enum resource_status worst = RESOURCE_RUNNING;
+    uint64_t version = set->is_declared ? unit_bus_version(set) : 0;
+    if (version != 0 && version == set->sound_version && set->skipped++ < SKIPS_MAX) {
+        return RESOURCE_RUNNING;
+    }
+    set->sound_version = 0;
+    set->skipped = 0;
     if (!poll_units(&(struct poll_state){.set = set})) {
         return RESOURCE_UNKNOWN;
     }
@@ -220,6 +229,7 @@ enum resource_status unit_set_monitor(struct unit_set *set)
         }
         set->restarts += unit->state.is_oneshot ? 0 : unit->state.restarts;
     }
+    set->sound_version = worst == RESOURCE_RUNNING ? version : 0;
     return worst;
 }
 
@@ -230,7 +240,8 @@ enum resource_status unit_set_probe(struct unit_set *set)
         return RESOURCE_ABSENT;
     }
     for (const struct unit *unit = set->list; unit < set->list + set->count; unit++) {
-        if (unit_state_is_stray(&unit->state)) {
+        bool is_stopping = set->is_declared && unit->state.activity == UNIT_DEACTIVATING;
+        if (is_stopping || unit_state_is_stray(&unit->state)) {
             name_culprit(set, unit);
             return RESOURCE_RUNNING;
         }

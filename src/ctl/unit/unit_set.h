@@ -17,8 +17,10 @@ enum { UNIT_SET_MAX = 128, UNIT_NAME_BYTES = 256, UNIT_PATH_BYTES = 1024, UNIT_C
 // `kill_file` only once `has_kill_file` is set.
 struct unit_set {
     atomic_size_t count;
-    bool is_declared;             // see struct unit_duty
-    int restarts;                 // automatic restarts of all units
+    bool is_declared;       // see struct unit_duty
+    int restarts;           // automatic restarts of all units
+    uint64_t sound_version; // see unit_bus.h; the last monitor found all units running; else 0
+    int skipped;            // monitors since that one
     char cause[UNIT_CAUSE_BYTES]; // explains the last status
     struct unit {
         char name[UNIT_NAME_BYTES];
