@@ -12,6 +12,7 @@ from collections.abc import Callable
 
 import builds
 import prediction
+import resources
 import soak
 import timeline
 import voting
@@ -206,6 +207,13 @@ def episodes() -> list[Cell]:
         for row in PREDICTION_ROWS
         for size in row.sizes
     ]
+
+
+def resource_episodes() -> list[Cell]:
+    def cell(engine: str, victim: str) -> Cell:
+        return Cell(PREDICTION_ROWS[0], 2, f"{engine}-{victim}", lambda f, *_: resources.play(f, engine, victim))
+
+    return [cell(engine, victim) for engine in resources.ENGINES for victim in resources.VICTIMS]
 
 
 def short_episodes() -> list[Cell]:

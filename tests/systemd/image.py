@@ -108,6 +108,15 @@ def service_system(keep: pathlib.Path, package: pathlib.Path, downloads: pathlib
     return root
 
 
+def extended_system(keep: pathlib.Path, package: pathlib.Path, name: str, packages: str) -> pathlib.Path:
+    """A copy of the same system, with packages whose daemons the other parts must not get."""
+    root = keep / name
+    if not root.exists():
+        shell('cp -a "$1" "$2"', guest_system(keep, package), root)
+    satisfy(root, packages + ", " + shell('dpkg-deb --field "$1" Depends', package))
+    return root
+
+
 def source_system(keep: pathlib.Path) -> pathlib.Path:
     """The same system, with the packages that ./demo and ./check install downloaded into apt's cache."""
     root = minimal_system(keep)

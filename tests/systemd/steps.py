@@ -11,6 +11,7 @@ import tempfile
 import textwrap
 
 import beacons
+import database
 import image
 import manual
 import members
@@ -431,6 +432,7 @@ PARTS = {
     "tutorial": tutorial.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
+    "database": database.STEPS,
     "beacons": beacons.STEPS,
     "members": members.STEPS,
     "readme": (quick_start, from_source),
@@ -447,6 +449,9 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
     elif part in ("services", "tutorial", "beacons", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
+    elif part == "database":
+        packages = {"new": image.current_package(keep)}
+        system = image.extended_system(keep, packages["new"], part, database.PACKAGES)
     else:
         packages, system = {}, image.source_system(keep)
         image.clone(directory / "shared" / "actord")
@@ -468,7 +473,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part in ("services", "tutorial", "beacons")
+            is_pair = part in ("services", "tutorial", "beacons", "database")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
