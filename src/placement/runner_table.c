@@ -59,7 +59,9 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->grace_ns = runner->grace_ns;
     item->is_once = runner->is_once;
     item->is_prompt = runner->is_prompt;
-    item->has_started = item->is_held = false; // both hold for one connection
+    item->takes_orders = runner->takes_orders;
+    // These hold for one connection.
+    item->has_started = item->is_held = item->is_paused = item->is_restarting = false;
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
     item->is_unresponsive = item->is_stalled = item->is_inert = false;
@@ -99,6 +101,7 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
     runner->confirm_by_ns = 0;
     runner->has_started = report == RUNNER_STARTED;
     if (report == RUNNER_STOPPED) {
+        runner->is_restarting = false;
         runner->is_engaged = group->is_steady; // a new leadership may have restarted the command
     } else if (report != RUNNER_STARTED) {
         *runner = (struct runner_entry){0};

@@ -21,6 +21,8 @@ struct group_view {
     bool is_enabled;       // this node is neither disabled nor unhealthy
     bool may_lead;         // this node is connected, and not configured never to lead
     bool retains_lease;    // a runner or hook depends on the role
+    bool is_pinned;        // the service is stopped or paused, so no other host would take the role
+    bool is_drilling;      // preemption would undo the moves of a drill
     int prefer;
     int optional_failures; // optional health checks that fail; -1: one has no result yet
     int64_t preempt_delay_ns;
@@ -51,14 +53,17 @@ struct runner_entry {
     char id[RUNNER_ID_MAX + 1];     // "": unused entry; unchanged when the runner reconnects
     char name[RUNNER_NAME_MAX + 1]; // UTF-8; "": none
     char group[65];
-    int64_t grace_ns; // time for the command to stop; negative: the gap
-    bool is_once;     // `actorctl run --no-wait`, which never causes a change of leader
-    bool is_prompt;   // it reports its start within one gap instead of two
-    bool is_confined; // nothing of its command acts while its processes are frozen
+    int64_t grace_ns;  // time for the command to stop; negative: the gap
+    bool is_once;      // `actorctl run --no-wait`, which never causes a change of leader
+    bool is_prompt;    // it reports its start within one gap instead of two
+    bool is_confined;  // nothing of its command acts while its processes are frozen
+    bool takes_orders; // it knows the events `pause` and `restart`
     enum runner_order order;
     void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
     int64_t expires_ns;
     bool is_held;          // the last `hold` event that it was sent
+    bool is_paused;        // the last `pause` event that it was sent
+    bool is_restarting;    // it was sent `restart`, and has not reported the stop
     bool is_engaged;       // the runner was told that this node leads; its command may be running
     bool has_started;      // the runner has reported that it started its command
     bool is_unresponsive;  // the runner did not report the start of its command in time

@@ -219,7 +219,7 @@ struct order role_control_next(struct role_control *control, const struct role *
                           .view = role->view,
                           .fence = role->fence,
                           .epoch = role->epoch};
-    bool may_run = role->is_held && !control->is_leaving;
+    bool may_run = role->is_held && !control->is_leaving && !control->is_restarting;
     // Restart the command when the epoch (fencing token) changes, because other systems would
     // reject requests that carry the old one.
     bool is_stale = control->epoch != 0 && role->epoch != 0 && role->epoch != control->epoch;

@@ -53,6 +53,7 @@ bool role_shares_clock(const struct json_t *response, int64_t requested_ns, int6
 struct role_control {
     int64_t grace_ns;         // time from SIGTERM to SIGKILL; negative: use the group's --gap
     bool is_leaving;          // actorctl is exiting, so the command must stop
+    bool is_restarting;       // the command must stop, and starts again once this is cleared
     bool is_running;          // the command or one of its descendants is alive
     bool is_ending;           // the command was ordered to stop
     struct deadline deadline; // the command's deadline, as last sent to the supervisor process

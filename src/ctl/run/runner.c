@@ -115,6 +115,9 @@ static void send_orders(struct runner *runner)
     const struct task *task = &runner->settings->task;
     if (task->view != NULL) {
         show_role(task->view, &runner->role);
+        if (runner->has_response) {
+            task->view->is_paused = runner->registration.is_paused;
+        }
         task->view->keeps_addresses =
             runner->settings->is_address && runner->registration.is_held_back;
         if (!runner->control.is_running) {
@@ -190,6 +193,11 @@ static void limit_waiting(struct runner *runner)
 
 static void update_command(struct runner *runner)
 {
+    if (runner->control.is_restarting && !runner->control.is_running) {
+        runner->control.is_restarting = false;
+        runner->registration.owes_stop = true;
+        runner_registration_update(&runner->registration, &runner->agent, false, false, false);
+    }
     bool was_ready = is_ready(runner);
     if (!runner->control.is_leaving) {
         bool has_role =
@@ -290,6 +298,7 @@ static void on_event(void *context, const json_t *event)
     if (is_event(event, "test") && runner->settings->task.view != NULL) {
         runner->settings->task.view->test_requests++;
     }
+    runner->control.is_restarting |= is_event(event, "restart");
     role_event(&runner->role, event, now_ns);
     runner_registration_event(&runner->registration, event);
     if (runner->role.kind == ROLE_LOCK && is_event(event, "unlock")) {

@@ -24,8 +24,8 @@ void runner_registration_init(struct runner_registration *registration, int64_t 
     }
     snprintf(registration->id, sizeof registration->id, "%d.%" PRIx64, (int)getpid(),
              (uint64_t)clock_boottime_ns());
-    snprintf(registration->query, sizeof registration->query, "runner=%s%s%s%s", registration->id,
-             grace, is_confined ? "&confined=1" : "",
+    snprintf(registration->query, sizeof registration->query, "runner=%s&orders=1%s%s%s",
+             registration->id, grace, is_confined ? "&confined=1" : "",
              is_once      ? "&once=1"
              : is_address ? "&order=address"
                           : "&order=service&prompt=1");
@@ -65,13 +65,15 @@ void runner_registration_event(struct runner_registration *registration, const j
         registration->owes_stop = true;
     } else if (has_text(event, "event", "hold")) {
         registration->is_held_back = json_is_true(json_object_get(event, "hold"));
+    } else if (has_text(event, "event", "pause")) {
+        registration->is_paused = json_is_true(json_object_get(event, "paused"));
     }
 }
 
 void runner_registration_disconnect(struct runner_registration *registration)
 {
     registration->group[0] = '\0';
-    registration->has_started = registration->is_held_back = false;
+    registration->has_started = registration->is_held_back = registration->is_paused = false;
 }
 
 // Returns whether the agent responded.

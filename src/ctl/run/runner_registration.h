@@ -16,10 +16,11 @@ struct json_t;
 // register.
 struct runner_registration {
     char id[32];
-    char query[320];   // query parameters for the event stream
+    char query[352];   // query parameters for the event stream
     char group[65];    // group for which the agent confirmed the registration, or ""
     bool has_started;  // the agent has been told that the command started
     bool is_held_back; // the agent orders a service not to start yet, or an address to stay
+    bool is_paused;    // the operator has paused the service
     bool owes_stop;    // the agent may be waiting for a report that the command has stopped
 };
 

@@ -54,6 +54,7 @@ static const char *add(struct agent_group *group, const struct request *request,
                                   .is_once = request_query(request, "once") != NULL,
                                   .is_prompt = request_query(request, "prompt") != NULL,
                                   .is_confined = request_query(request, "confined") != NULL,
+                                  .takes_orders = request_query(request, "orders") != NULL,
                                   .connection = stream};
     snprintf(runner.id, sizeof runner.id, "%s", id);
     snprintf(runner.name, sizeof runner.name, "%s", name_of(request));
