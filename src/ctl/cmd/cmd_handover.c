@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <time.h>
 
-enum { POLL_NS = 20000000, TIMEOUT_S = 10, TIMEOUT_GAPS = 6 };
+enum { POLL_NS = 20000000, TIMEOUT_S = 10, TIMEOUT_GAPS = 6, QUIET_S = 3, STEP_BYTES = 128 };
 
 // Returns the string stored under `key`, or "" if the value is missing or null.
 static const char *text_of(const json_t *group, const char *key)
@@ -35,11 +35,43 @@ static bool has_moved(const json_t *group, const char *target)
 static int fail_timeout(const json_t *group, const char *target, double timeout_s)
 {
     const char *leader = text_of(group, "steady");
+    if (json_is_true(json_object_get(group, "stopping"))) {
+        return fail(STATUS_REFUSED,
+                    "the steady role has not moved within %g s, because the service is still "
+                    "stopping; the hand-over continues (see actorctl status)",
+                    timeout_s);
+    }
     return fail(STATUS_REFUSED,
                 "the steady role has not moved to %.64s within %g s; %.64s has it (see actorctl "
                 "members and actorctl why)",
                 target[0] != '\0' ? target : "another node", timeout_s,
                 leader[0] != '\0' ? leader : "no node");
+}
+
+// Says what the move is waiting for, once that takes longer than a move usually does.
+static void show_progress(const json_t *group, double waited_s, char shown[static STEP_BYTES])
+{
+    const char *testing = text_of(json_object_get(group, "service"), "testing");
+    char step[STEP_BYTES];
+    snprintf(step, sizeof step, "%s %.64s",
+             testing[0] != '\0' ? "still testing" : "the service is still stopping on",
+             testing[0] != '\0' ? testing : text_of(group, "node"));
+    if (waited_s >= QUIET_S && strcmp(step, shown) != 0) {
+        fail(STATUS_OK, "%s", step);
+        memcpy(shown, step, sizeof step);
+    }
+}
+
+// A resource that cannot be stopped holds the role until the operator acts.
+static bool is_stopping(const json_t *group)
+{
+    const json_t *resources = json_object_get(json_object_get(group, "service"), "resources");
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        if (strcmp(text_of(json_array_get(resources, i), "state"), "stuck") == 0) {
+            return false;
+        }
+    }
+    return json_is_true(json_object_get(group, "stopping"));
 }
 
 int cmd_handover_steady(const struct agent *agent, const struct args *args)
@@ -54,13 +86,14 @@ int cmd_handover_steady(const struct agent *agent, const struct args *args)
     json_t *group = rest_call(agent, "PUT", route, json_string(target), &status);
     double gap_s = number_of(json_object_get(group, "parameters"), "gap");
     double timeout_s = args->timeout_s > 0 ? args->timeout_s : MAX(TIMEOUT_S, TIMEOUT_GAPS * gap_s);
-    double deadline = number_of(group, "mono") + timeout_s;
-    char tested[65] = "";
+    double begun = number_of(group, "mono"), deadline = begun + timeout_s;
+    char tested[65] = "", shown[STEP_BYTES] = "";
     while (group != NULL && !has_moved(group, target) && number_of(group, "mono") < deadline) {
         const char *testing = text_of(json_object_get(group, "service"), "testing");
         const char *unready =
             text_of(json_object_get(json_object_get(group, "standbys"), tested), "unready");
-        if (testing[0] != '\0') { // the default timeout begins after the successor's test
+        if (testing[0] != '\0' || is_stopping(group)) { // the default timeout begins after both
+            show_progress(group, number_of(group, "mono") - begun, shown);
             snprintf(tested, sizeof tested, "%s", testing);
             deadline = args->timeout_s > 0 ? deadline : number_of(group, "mono") + timeout_s;
         } else if (unready[0] != '\0') {
