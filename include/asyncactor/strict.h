@@ -140,6 +140,9 @@ void actor_strict_free(struct actor_strict *strict);
 // may the file be reopened, moved or deleted.
 void actor_strict_on_closed(struct actor_strict *strict, void (*on_closed)(void *context),
                             void *context);
+// A disabled member passes Raft's leadership on, in search of an enabled one. Set `keep` while all
+// members are disabled on purpose, so that calls and locks have a stable leader. NULL is allowed.
+void actor_strict_keep_leadership(struct actor_strict *strict, bool keep);
 
 // --- Calls: applied once, even across leader changes ---------------------------------------------
 

@@ -101,7 +101,7 @@ static uint64_t next_voter(const struct leadership *role, const struct raft *raf
 static void pass_on(struct leadership *role, const struct raft *raft, int64_t now_ns,
                     struct leadership_effects *fx)
 {
-    if (raft_is_transferring(raft) || now_ns < role->next_pass_ns) {
+    if (role->is_kept || raft_is_transferring(raft) || now_ns < role->next_pass_ns) {
         return;
     }
     if (role->idle_ns == 0) {

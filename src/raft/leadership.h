@@ -12,6 +12,7 @@ struct leadership {
     int64_t election_ns;
     bool is_held;         // the application was told that it leads
     bool is_disabled;     // the application has disabled this node, so it must give up any lease
+    bool is_kept;         // all members are disabled, so a transfer would be useless
     bool is_handing_over; // a hand-over to `successor` was requested
     uint64_t successor;   // id of the member to hand over to; 0: the most up-to-date voter
     int64_t asked_ns;     // when the hand-over was requested

@@ -238,6 +238,14 @@ void actor_strict_on_closed(struct actor_strict *s, void (*on_closed_fn)(void *c
     s->closed_context = context;
 }
 
+void actor_strict_keep_leadership(struct actor_strict *s, bool keep)
+{
+    if (s != NULL) {
+        STRICT_LOCK_SCOPE(s);
+        s->role.is_kept = keep;
+    }
+}
+
 static void abort_requests(struct actor_strict *s)
 {
     actor_answer_fn *on_created = s->on_created;

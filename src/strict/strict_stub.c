@@ -351,6 +351,12 @@ void actor_strict_on_closed(struct actor_strict *strict, void (*on_closed)(void 
     (void)context;
 }
 
+void actor_strict_keep_leadership(struct actor_strict *strict, bool keep)
+{
+    (void)strict;
+    (void)keep;
+}
+
 int actor_strict_set_version(struct actor_strict *strict, unsigned version, int64_t timeout_ns,
                              actor_answer_fn *on_answer, void *context)
 {
