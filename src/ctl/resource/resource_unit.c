@@ -3,7 +3,7 @@
 #include "resource.h"
 
 #include "ctl/run/subprocess.h"
-#include "util/time_units.h"
+#include "os/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -111,6 +111,13 @@ static enum resource_status start(struct resource *resource)
 
 static enum resource_status monitor(struct resource *resource)
 {
+    struct unit_set *set = &resource->units;
+    if (set->is_declared && !set->list[0].duty.is_declared) { // the role has begun during a pause
+        unit_set_probe(set);
+        allow_start(resource);
+        set->list[0].duty =
+            (struct unit_duty){.is_declared = true, .since_us = clock_monotonic_ns() / 1000};
+    }
     return report(resource, unit_set_monitor(&resource->units));
 }
 

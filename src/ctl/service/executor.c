@@ -60,6 +60,11 @@ static void update_state(struct executor *executor, int index)
     bool is_up = item->phase == PHASE_ACTIVE && (item->type != ITEM_CHECK || item->has_passed);
     bool has_failed_check = item->type == ITEM_CHECK && item->status == RESOURCE_FAILED;
     executor->resources[index].rank = item->rank;
+    if (must_run && item->is_unmanaged) {
+        bool is_running = item->status == RESOURCE_RUNNING;
+        executor->resources[index].state = is_running ? "running" : "stopped";
+        return;
+    }
     executor->resources[index].state =
         sequence_is_free(item)      ? NULL
         : item->phase == PHASE_IDLE ? (item->status == RESOURCE_ABSENT ? "absent" : "stopped")
@@ -209,7 +214,7 @@ void executor_update(struct executor *executor)
 {
     struct sequence *sequence = &executor->sequence;
     int64_t epoch = is_standby(executor) ? 0 : executor->service->view.epoch;
-    if (sequence->mode == SEQUENCE_STOPPING || is_retiring(sequence)) {
+    if (sequence->mode == SEQUENCE_STOPPING || sequence->is_paused || is_retiring(sequence)) {
         return;
     }
     executor->version = epoch == executor->epoch ? executor->version : 0;
@@ -387,7 +392,7 @@ static void execute(struct executor *executor, struct step step)
     }
     resource_action_fn *function = function_of(executor, step);
     resource->cause[0] = '\0';
-    if (step.action == ACTION_START) {
+    if (step.action == ACTION_START || executor->sequence.items[step.index].is_unmanaged) {
         resource->may_run = true;
     }
     if (function == NULL) {

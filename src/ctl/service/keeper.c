@@ -32,8 +32,10 @@ static int keep(const void *context)
         int64_t next_ns = clock_boottime_ns() + LOCK_POLL_NS;
         if (may_start) {
             executor_update(&executor);
+            sequence_pause(&executor.sequence, service->view.is_paused);
             executor.sequence.keeps_addresses = service->view.keeps_addresses;
             next_ns = executor_run(&executor);
+            service->is_paused = !sequence_is_managed(&executor.sequence);
             const struct item *addresses = sequence_find_type(&executor.sequence, ITEM_ADDRESSES);
             service->view.has_addresses = addresses == NULL || addresses->phase == PHASE_ACTIVE;
         }

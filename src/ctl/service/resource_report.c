@@ -74,7 +74,8 @@ void resource_report_update(struct resource_report *report, struct service *serv
     // A keeper waits for the resources while the standby process is stopping one.
     bool is_leading = has_keeper && service_is_locked_by_other(service, LOCK_RESOURCES);
     const struct resource *resources = is_leading ? service->leading : service->standing_by;
-    uint64_t hash = FNV1A_BASIS + inspection->results;
+    bool is_paused = service->is_paused;
+    uint64_t hash = FNV1A_BASIS + 2 * (uint64_t)(inspection->results + service->terms) + is_paused;
     int count = 0, running = 0;
     bool has_policy = false;
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
@@ -91,11 +92,12 @@ void resource_report_update(struct resource_report *report, struct service *serv
     unsigned unanswered = has_keeper ? atomic_fetch_add(&service->unanswered, is_due) + is_due : 0;
     char unready[SERVICE_FINDING_BYTES];
     memcpy(unready, inspection->unready, sizeof unready);
-    send_report(agent, json_pack("{s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b}", "resources",
-                                 list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
-                                 (json_int_t)inspection->generation, "tests", inspection->tests,
-                                 "unready", unready[0] != '\0' ? service_plain_text(unready) : NULL,
-                                 "digests", inspection->digests, "secret",
+    send_report(agent, json_pack("{s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b}", "paused", is_paused,
+                                 "resources", list_in_order(resources, unanswered < DOUBT_REPORTS),
+                                 "generation", (json_int_t)inspection->generation, "tests",
+                                 inspection->tests, "unready",
+                                 unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests",
+                                 inspection->digests, "secret",
                                  json_object_get(inspection->definition, "secret"), "autostart",
                                  has_policy));
     *report = (struct resource_report){hash, clock_boottime_ns() + REPEAT_NS, running == count,

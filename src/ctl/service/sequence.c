@@ -116,6 +116,39 @@ void sequence_forget(struct sequence *sequence)
     sequence->kill_ns = 0;
 }
 
+// An unmanaged resource counts as active, so that it is stopped when the role ends. Only this
+// program adds the addresses.
+void sequence_pause(struct sequence *sequence, bool is_paused)
+{
+    struct item *item;
+    if (sequence->mode != SEQUENCE_LEADING || is_paused == sequence->is_paused) {
+        return;
+    }
+    sequence->is_paused = is_paused;
+    FOR_ITEMS(item, sequence)
+    {
+        if (is_resource(item) && (item->type != ITEM_ADDRESSES || item->phase != PHASE_IDLE)) {
+            item->is_unmanaged = true;
+            item->is_probed = item->action == ACTION_NONE;
+            item->phase = PHASE_ACTIVE;
+            item->monitor_ns = 0;
+        }
+        item->has_passed &= is_paused;
+    }
+}
+
+bool sequence_is_managed(const struct sequence *sequence)
+{
+    const struct item *item;
+    FOR_ITEMS(item, sequence)
+    {
+        if (item->is_wanted && item->is_unmanaged) {
+            return false;
+        }
+    }
+    return !sequence->is_paused;
+}
+
 // --- Actions -------------------------------------------------------------------------------------
 
 static struct item *last_to_stop(struct sequence *sequence)
@@ -178,7 +211,8 @@ static bool is_monitored(const struct sequence *sequence, const struct item *ite
         return is_resource(item) && item->phase == PHASE_IDLE;
     case SEQUENCE_LEADING:
         return item->is_wanted && item->phase != PHASE_IDLE &&
-               (item->type != ITEM_CHECK || is_serving(sequence));
+               (item->type != ITEM_CHECK ||
+                (is_serving(sequence) && sequence_is_managed(sequence)));
     case SEQUENCE_STOPPING:
         break;
     }
@@ -203,7 +237,7 @@ struct step sequence_next(struct sequence *sequence, int64_t now_ns)
     if (item == NULL) {
         sequence->kill_ns = 0;
         item = sequence->mode == SEQUENCE_LEADING ? first_to_start(sequence) : NULL;
-        if (item != NULL && item->phase == PHASE_IDLE) {
+        if (item != NULL && item->phase == PHASE_IDLE && sequence_is_managed(sequence)) {
             return take(sequence, item, ACTION_START);
         }
     } else if (sequence->mode != SEQUENCE_STANDBY || sequence_is_probed(sequence)) {
@@ -265,7 +299,7 @@ static enum finding after_probe(struct sequence *sequence, struct item *item, bo
 
 static enum finding after_check(const struct sequence *sequence, struct item *item, int64_t now_ns)
 {
-    bool is_excused = !is_serving(sequence) ||
+    bool is_excused = !is_serving(sequence) || !sequence_is_managed(sequence) ||
                       (!item->has_passed && now_ns < sequence->started_ns + sequence->startup_ns);
     item->has_passed |= item->status == RESOURCE_RUNNING;
     item->failures = item->status == RESOURCE_RUNNING || is_excused ? 0 : item->failures + 1;
@@ -321,6 +355,22 @@ static enum finding after_monitor(struct sequence *sequence, struct item *item, 
     return FINDING_NONE;
 }
 
+// After a pause, adopts a resource that runs, and has any other one started. The result of an
+// action that began during the pause is out of date.
+static void resume(struct sequence *sequence, struct item *item, int64_t now_ns)
+{
+    if (!item->is_probed) {
+        item->is_probed = true;
+        item->monitor_ns = 0;
+        return;
+    }
+    item->is_unmanaged = false;
+    item->phase = item->status < RESOURCE_CRASHED ? PHASE_ACTIVE : PHASE_IDLE;
+    item->changed_ns = now_ns;
+    item->restarts = -1;
+    note_start(sequence, now_ns);
+}
+
 enum finding sequence_result(struct sequence *sequence, int index, enum resource_status status,
                              int restarts, int64_t now_ns)
 {
@@ -344,6 +394,12 @@ enum finding sequence_result(struct sequence *sequence, int index, enum resource
     }
     if (sequence->mode == SEQUENCE_STANDBY) {
         return after_probe(sequence, item, is_news);
+    }
+    if (item->is_unmanaged) {
+        if (!sequence->is_paused) {
+            resume(sequence, item, now_ns);
+        }
+        return FINDING_NONE;
     }
     enum finding finding = item->type == ITEM_CHECK
                                ? after_check(sequence, item, now_ns)

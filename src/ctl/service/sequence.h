@@ -41,6 +41,7 @@ struct item {
     enum action action;          // the action in progress
     enum resource_status status; // the result of the last start or monitor
     bool is_probed;              // standby: `status` is current
+    bool is_unmanaged;           // since a pause: the operator may have started or stopped it
     bool has_passed;             // ITEM_CHECK: it has passed since the last start of any resource
     int failures;                // consecutive failed checks, or failed stops
     int64_t monitor_ns, stop_ns; // earliest times of the next monitor and the next stop
@@ -55,6 +56,7 @@ struct sequence {
     int64_t grace_ns;     // after this time, a stop kills the remaining resources
     int64_t startup_ns;   // checks may fail for this long after a start
     bool keeps_addresses; // set by the caller while another runner or a hook still needs them
+    bool is_paused;       // see sequence_pause()
     bool has_failed;      // the mode is SEQUENCE_STOPPING because of a failure
     int64_t kill_ns;      // end of the grace period of the stop in progress; 0: no stop
     int64_t started_ns;   // when the last resource came up
@@ -70,6 +72,13 @@ struct step {
 // Returns the next action, whose result the caller passes to sequence_result(). ACTION_CANCEL
 // aborts the item's action in progress, and has no result. Call until it returns ACTION_NONE.
 struct step sequence_next(struct sequence *sequence, int64_t now_ns);
+
+// On the leader: while paused, nothing is started and no result fails the service. Afterwards, the
+// resources that run are adopted, and the others started. Call before each sequence_next().
+void sequence_pause(struct sequence *sequence, bool is_paused);
+
+// Whether no pause is in force, and all resources have been examined since the last one.
+bool sequence_is_managed(const struct sequence *sequence);
 
 // What a result means to the operator.
 enum finding {

@@ -22,6 +22,7 @@ struct service {
     const struct agent *agent; // valid in the standby process and below; NULL: `actorctl unit`
     atomic_bool is_stopped;    // no resource is active; written under LOCK_RESOURCES
     struct role_view view;
+    atomic_bool is_paused;  // the process that has the resources leaves them alone
     atomic_uint terms;      // the number of keepers so far
     atomic_uint unanswered; // repeated reports since the keeper last went through its loop
     struct {                // the results of an inspection's children (inspection.h)

@@ -77,7 +77,14 @@ static int64_t watch_resources(struct watch *watch)
             watch->has_confirmed = false;
             sequence_forget(&executor->sequence);
         }
-        next_ns = executor_run(executor);
+        // What a lost lease has left is stopped despite a pause.
+        executor->service->is_paused = watch->runner != 0 && service->view.is_paused &&
+                                       sequence_is_stopped(&executor->sequence);
+        if (service->is_paused) {
+            executor_cancel_monitors(executor);
+        } else {
+            next_ns = executor_run(executor);
+        }
         confirm_stop(watch);
     }
     if (!executor_is_busy(executor)) {

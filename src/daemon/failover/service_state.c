@@ -106,6 +106,8 @@ static void note_resource(struct service_state *state, const json_t *resource)
                  text_of(resource, "state"));
     }
     state->is_up &= is_running;
+    state->is_down &=
+        has_text(resource, "state", "stopped") || has_text(resource, "state", "absent");
     state->may_outlive |=
         strcmp(kind, "vip") != 0 && strcmp(kind, "exec") != 0 && strcmp(kind, "check") != 0;
 }
@@ -118,6 +120,7 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     size_t i;
     if (resources == NULL && json_is_boolean(json_object_get(report, "active"))) {
         state->is_active = json_is_true(json_object_get(report, "active"));
+        state->is_up = false; // the last list is that of an earlier run
         return true;
     }
     if (!is_valid(resources, digests)) {
@@ -132,6 +135,8 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     state->generation = json_integer_value(json_object_get(report, "generation"));
     state->is_up = state->resources != NULL;
     state->may_outlive = false;
+    state->is_down = true;
+    state->is_paused = json_is_true(json_object_get(report, "paused"));
     state->reported = (struct condition){.tests = number_of(report, "tests", INT32_MAX),
                                          .digest_count = (int)json_array_size(state->digests)};
     state->reported.has_restart_policy = json_is_true(json_object_get(report, "autostart"));

@@ -20,6 +20,8 @@ struct service_state {
     int64_t expires_ns;
     int64_t generation; // changes when `actorctl serve` restarts or reloads
     bool is_up;         // all resources run
+    bool is_down;       // all have stopped
+    bool is_paused;     // `actorctl serve` leaves them alone
     bool may_outlive;   // a resource would stay active although all processes of `serve` froze
     struct condition reported;
 };
