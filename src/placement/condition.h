@@ -10,6 +10,8 @@
 // The obstacle that a host with `never` announces. Other members know that setting only by this
 // text.
 #define OBSTACLE_NEVER_LEADS "it is configured not to lead"
+// The obstacle of a host whose runners wait only for a health check.
+#define OBSTACLE_UNHEALTHY "a health check fails there"
 
 enum { CONDITION_TEXT_MAX = 200, CONDITION_DIGESTS_MAX = 48 };
 

@@ -20,8 +20,8 @@ _Static_assert(ACTOR_EVENT_SHARDS < HOOK_EVENT_VERDICT,
                "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
-const char *const hook_spec_check_keys[] = {"exec", "http", "interval", "timeout",
-                                            "rise", "fall", "optional", NULL};
+const char *const hook_spec_check_keys[] = {"exec", "http",     "interval",  "timeout", "rise",
+                                            "fall", "optional", "exclusive", NULL};
 
 static char message[DIAGNOSTIC_MAX_BYTES];
 
@@ -270,16 +270,15 @@ static const char *parse_count(const json_t *object, const char *key, int *count
 }
 
 // A file gives the switch as a word, or as the number 0 or 1.
-static const char *parse_optional(const json_t *object, bool *is_optional)
+static const char *parse_switch(const json_t *object, const char *key, bool *is_on)
 {
-    const json_t *raw = json_object_get(object, "optional");
+    const json_t *raw = json_object_get(object, key);
     json_int_t number = json_is_integer(raw) ? json_integer_value(raw) : -1;
-    *is_optional = json_is_true(raw) || number == 1;
+    *is_on = json_is_true(raw) || number == 1;
     return raw == NULL || json_is_boolean(raw) || number == 0 || number == 1 ||
-                   (json_is_string(raw) &&
-                    spelling_parse_switch(json_string_value(raw), is_optional))
+                   (json_is_string(raw) && spelling_parse_switch(json_string_value(raw), is_on))
                ? NULL
-               : "optional must be true or false";
+               : format_error("%s must be true or false", key);
 }
 
 static const char *unknown_key_error(json_t *object, const char *const *allowed)
@@ -349,7 +348,8 @@ static const char *parse_check(json_t *object, void *to)
     error = error != NULL ? error : parse_seconds(object, "interval", &check->interval_ns);
     error = error != NULL ? error : parse_count(object, "rise", &check->rise);
     error = error != NULL ? error : parse_count(object, "fall", &check->fall);
-    error = error != NULL ? error : parse_optional(object, &check->is_optional);
+    error = error != NULL ? error : parse_switch(object, "optional", &check->is_optional);
+    error = error != NULL ? error : parse_switch(object, "exclusive", &check->is_exclusive);
     return error != NULL ? error : parse_action(object, &check->task);
 }
 
@@ -379,8 +379,8 @@ const char *hook_action_key_error(const json_t *object, const char *key)
         error = set_exec(&task, value);
     } else if (strcmp(key, "http") == 0) {
         error = hook_url_error(json_is_string(value) ? json_string_value(value) : "");
-    } else if (strcmp(key, "optional") == 0) {
-        error = parse_optional(object, &(bool){false});
+    } else if (strcmp(key, "optional") == 0 || strcmp(key, "exclusive") == 0) {
+        error = parse_switch(object, key, &(bool){false});
     } else if (strcmp(key, "rise") == 0 || strcmp(key, "fall") == 0) {
         error = parse_count(object, key, &count);
     } else {

@@ -35,6 +35,7 @@ struct health_check {
     int64_t interval_ns; // time between the starts of two checks
     int rise, fall;      // consecutive results needed to become healthy and unhealthy
     bool is_optional;    // a failure ranks the node lower, and does not disable it
+    bool is_exclusive;   // only one host is meant to pass, so a standby's failure is no defect
 };
 
 // Checks an http or https URL. Returns an error message, or NULL. A build without libcurl rejects

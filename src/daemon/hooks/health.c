@@ -53,8 +53,9 @@ static void update_group_health(struct agent_group *group, const struct checker 
         is_healthy &= is_optional || item->state.is_healthy;
         is_known &= !is_optional || item->state.has_result;
         failures += is_optional && !item->state.is_healthy;
-        if (item->state.has_result && !item->state.is_healthy &&
-            (failing == NULL || !is_optional)) {
+        bool is_worse = failing == NULL ||
+                        (!is_optional && (!item->check->is_exclusive || failing->is_optional));
+        if (item->state.has_result && !item->state.is_healthy && is_worse) {
             failing = item->check;
         }
     }

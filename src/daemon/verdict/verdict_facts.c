@@ -288,6 +288,32 @@ static void collect_voting(struct facts *facts, const struct agent_group *group)
     facts->leads_by_votes = facts->is_voting && actor_steady_until(group->actor) != 0;
 }
 
+static bool is_exclusive(const struct group_settings *settings, int check)
+{
+    return check > 0 && check <= settings->check_count && settings->checks[check - 1].is_exclusive;
+}
+
+// While some host leads, the others fail an exclusive check by design.
+static void excuse_exclusive_checks(struct collected_facts *collected)
+{
+    const struct group_settings *settings = collected->group->settings;
+    if (is_exclusive(settings, collected->facts.failing_check)) {
+        collected->facts.failing_check = 0;
+    }
+    for (int i = 0; i < collected->facts.host_count; i++) {
+        struct host_record *host = &collected->hosts[i];
+        if (!is_exclusive(settings, host->condition.check)) {
+            continue;
+        }
+        host->condition.check = 0;
+        if (strcmp(host->condition.obstacle, OBSTACLE_UNHEALTHY) == 0) {
+            host->condition.obstacle[0] = '\0';
+            host->is_unready = false;
+            host->is_unknown = true; // it has runners, but announces none while it is unhealthy
+        }
+    }
+}
+
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
                    const struct recollection *past, const struct link_findings *findings)
 {
@@ -314,6 +340,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     }
     if (facts->leader != NULL) {
         host_of(collected, facts->leader, true);
+        excuse_exclusive_checks(collected);
     }
     for (int i = 0; i < facts->hosts[0].condition.digest_count; i++) {
         facts->compared[i] = service_state_digest_name(runners_service(group), i);
