@@ -10,7 +10,7 @@ from cases import case
 from clock import check, check_duration, now, wait_until
 from lan import Lan
 from member_program import start_member
-from processes import ROOT, Node
+from processes import ACTORD, ROOT, Node
 from world import Timing, World
 
 DEFAULTS = Timing(10.0, 1.5)
@@ -26,8 +26,6 @@ def await_lines(world: World, node: Node, *lines: str) -> None:
 @case(seconds=12)
 def member_example(world: World) -> None:
     """The callbacks report each change once, SIGTERM is a clean stop, and a bad URL is explained."""
-    source = (ROOT / "examples/member/member.c").read_text()
-    check(source.partition("\n")[2] == manual.block("library-member"), "doc/library.md shows another program")
     world.timing = DEFAULTS
     world.start_broker()
     a = start_member(world, "a")
@@ -44,6 +42,23 @@ def member_example(world: World) -> None:
     bad = start_member(world, "bad")
     bad.may_end = True
     check(bad.wait(3) == 1 and bad.said("^libasyncactor: .*nonsense"), f"a bad URL gives {bad.log}")
+
+
+@case(seconds=10)
+def member_of_readme(world: World) -> None:
+    """The README's program builds with the README's command, and reports an agent's join and leave."""
+    world.timing = DEFAULTS
+    world.start_broker()
+    source, command = manual.blocks("readme-station")
+    (world.dir / "station.c").write_text(source.replace("mqtt://broker.example", world.url))
+    library = ACTORD.parent / ".libs"
+    paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
+    script = command.replace("./station", "exec ./station")
+    program = world.spawn("program", ["env", "-C", str(world.dir), *paths, "sh", "-c", script])
+    agent = world.node("a", groups=("stations",))
+    await_lines(world, program, "join: a")
+    agent.terminate()
+    await_lines(world, program, "join: a", "leave: a")
 
 
 @case(seconds=35)

@@ -11,7 +11,7 @@ import subprocess
 from clock import Failure
 from processes import ROOT
 
-RELEASES = {"0.2.0": "9246cc1", "0.3.0": "cc6c0e12"}
+RELEASES = {path.parent.name: path.read_text().split()[-1] for path in ROOT.glob("tests/compat/*/commit.txt")}
 GUEST_PACKAGES = "systemd, systemd-sysv, dbus, polkitd, iproute2, iputils-ping, procps, curl, nginx, sudo"
 BROKER_PACKAGES = "mosquitto, mosquitto-clients"
 

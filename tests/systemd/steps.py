@@ -15,6 +15,7 @@ import database
 import image
 import manual
 import members
+import operating
 import readme
 import services
 import tutorial
@@ -26,9 +27,6 @@ ADDRESS = "192.0.2.9"
 UNITS = "actord actord-role@web actord-vip@web"
 CONFIG = 'transport = "udp://239.255.77.77?iface=eth0"\n'
 CURL = f"curl -sS --max-time 1 --retry 20 --retry-delay 1 --retry-all-errors http://{ADDRESS}/"
-NGINX_LOG = """[Service]
-ExecStartPre=/bin/sh -c 'echo start %H >>/shared/nginx.log'
-ExecStopPost=/bin/sh -c 'echo stop %H >>/shared/nginx.log'"""
 
 # Signs of life on the guests' common clock. The job needs 2 s to stop, and systemd would restart it when killed.
 JOB = """trap 'left=100' TERM
@@ -128,7 +126,7 @@ def rolling_upgrade(site: Site) -> None:
     leader, log = site.leader(), site.shared / "nginx.log"
     log.write_text(f"start {leader.name}\n")
     for guest in site.guests:
-        guest.write("/run/systemd/system/nginx.service.d/log.conf", NGINX_LOG)
+        guest.write("/run/systemd/system/nginx.service.d/log.conf", operating.NGINX_LOG)
     site.everywhere(f"systemctl daemon-reload; rm actord_*.deb; cp /shared/new/{site.packages['new'].name} .")
     for guest in sorted(site.guests, key=lambda guest: guest is not leader):
         guest.run("apt-get install -y --reinstall ./actord_*.deb")
@@ -430,6 +428,7 @@ PACKAGE_STEPS = (
 )
 PARTS = {
     "tutorial": tutorial.STEPS,
+    "operating": operating.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
     "database": database.STEPS,
@@ -442,8 +441,9 @@ PARTS = {
 def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Site:
     directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="systemd-", dir="/var/tmp")))
     (directory / "shared").mkdir()
-    if part == "package":
-        packages = {version: image.released_package(keep, version) for version in image.RELEASES}
+    if part in ("package", "operating"):
+        versions = ("0.2.0", "0.3.0") if part == "package" else (operating.PREVIOUS,)
+        packages = {version: image.released_package(keep, version) for version in versions}
         packages["new"] = image.current_package(keep)
         system = image.guest_system(keep, packages["new"])
     elif part in ("services", "tutorial", "beacons", "members"):
@@ -473,7 +473,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part in ("services", "tutorial", "beacons", "database")
+            is_pair = part in ("services", "tutorial", "beacons", "database", "operating")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
