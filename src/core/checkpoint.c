@@ -317,6 +317,32 @@ static const struct field engine_fields[] = {
     NUMBER(voter.leader_unsafe, 0),
 };
 
+// Stored only for an even number of voters, so that other checkpoints keep their format.
+static const struct field proof_fields[] = {
+    FLAG(witness.is_unreachable),
+    FLAG(witness.has_failed),
+    FLAG(witness.gives_way),
+    NUMBER(witness.attempts, 0),
+    NUMBER(proof.phase, PROOF_RETURNING),
+    TIME(proof.phase_ns),
+    TIME(proof.retry_ns),
+    NUMBER(proof.doublings, PROOF_DOUBLINGS_MAX),
+    FLAG(proof.has_passed),
+    FLAG(proof.is_waived),
+    NUMBER(proof.nonce, NONCE_MAX),
+    NUMBER(proof.connection, 0),
+    NUMBER(proof.taken, 0),
+    TIME(proof.sent_ns),
+    NUMBER(voter.standby, VOTERS_MAX),
+    NUMBER(voter.cut_off, 0),
+};
+
+static size_t count_proof_fields(const struct engine *e)
+{
+    bool is_even = e->config.voter_count > 0 && e->config.voter_count % 2 == 0;
+    return is_even ? sizeof proof_fields / sizeof *proof_fields : 0;
+}
+
 #undef NUMBER
 #undef TIME
 #undef PAST
@@ -691,6 +717,7 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
     put_nodes(&out, &e->nodes);
     put_fields(&out, e, engine_fields, ENGINE_FIELDS);
     put_ranks(&out, e);
+    put_fields(&out, e, proof_fields, count_proof_fields(e));
     if (e->config.is_minimal) {
         put_number(&out, MINIMAL_MARK);
         copy_minimal(&out, &(struct in){0}, &e->nodes);
@@ -730,6 +757,7 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     e->ranks.ids = (node_id *)(tables + nodes_bytes(e->nodes.allocated));
     get_fields(&in, e, engine_fields, ENGINE_FIELDS, e->nodes.used);
     get_ranks(&in, e);
+    get_fields(&in, e, proof_fields, count_proof_fields(e), 0);
     if (in.at != in.end && *in.at == MINIMAL_MARK) {
         e->config.is_minimal = get_number(&in) == MINIMAL_MARK;
         copy_minimal(NULL, &in, &e->nodes);

@@ -120,8 +120,9 @@ static void review_safety(struct review *review, const struct voting_status *sta
     if ((status->unsafe & UNSAFE_WITNESS) != 0) {
         report(review,
                unsafe("witness-shared", "give all voters one broker and one login on it, of a kind "
-                                        "that is tested as witness; then restart the agents"),
-               "the witness serves two voters at once; both may lead in a partition");
+                                        "that is tested as witness"),
+               "the witness serves two voters at once, so its vote does not count; a voter that "
+               "restarts in a partition may still lead on it");
     }
     if (!name_is_none(status->dissenter)) {
         report(review, unsafe("voters-differ", "configure the same voters on all nodes"),
@@ -139,8 +140,7 @@ static const char *consequence_of(const struct review *review, unsigned voting)
                                  : "fewer further faults are survived";
 }
 
-static void review_votes(struct review *review, const struct voting *voting,
-                         const struct voting_status *status)
+static void review_votes(struct review *review, const struct voting_status *status)
 {
     char names[VOTERS_MAX * (NAME_MAX_BYTES + 2)] = "";
     const char *solo = (status->unsafe & UNSAFE_SOLO) != 0 ? "the override needs no votes" : NULL;
@@ -163,18 +163,44 @@ static void review_votes(struct review *review, const struct voting *voting,
                "%s %s silent; %s", names, named > 1 ? "are" : "is",
                solo != NULL ? solo : consequence_of(review, count - silent));
     }
-    if (review->witness != NULL && voting->failure[0] != '\0' &&
-        (status->lacks_witness || silent > 0)) {
-        report(review, reduced("witness-down", "start the broker, or correct its URL or login"),
-               "the witness %s is unreachable: %s; %s", review->witness->text, voting->failure,
-               solo != NULL ? solo : "the leader needs a majority of the voters");
-    } else if (review->witness != NULL && status->lacks_witness && silent == 0) {
+}
+
+// Reports only the first weakness, because it explains the later ones.
+static void review_witness(struct review *review, const struct voting *voting,
+                           const struct voting_status *status)
+{
+    const char *url = review->witness->text;
+    const struct actor_weakness down =
+        reduced("witness-down", "start the broker, or correct the firewall, its URL or the login");
+    int self = voters_find(review->voters, review->link->name);
+    if (self >= 0 && (status->cut_off >> self & 1) != 0) {
+        const char *failure =
+            voting->probe_failure[0] != '\0' ? voting->probe_failure : voting->failure;
+        report(review, down, "the witness %s is unreachable: %s; %s", url,
+               failure[0] != '\0' ? failure : "it does not respond",
+               (status->unsafe & UNSAFE_SOLO) != 0 ? "the override needs no votes"
+                                                   : "the leader needs a majority of the voters");
+    } else if (status->cut_off != 0) {
+        report(
+            review, down,
+            "the witness %s is unreachable from %s, which needs a majority of the voters to lead",
+            url, review->voters->names[ffs((int)status->cut_off) - 1]);
+    } else if (status->silent != 0 || (status->unsafe & UNSAFE_WITNESS) != 0) {
+        return;
+    } else if (status->lacks_witness) {
+        report(
+            review,
+            reduced("witness-unready", "if this lasts more than 8 s, check the broker, and "
+                                       "that the standby is enabled and reaches it"),
+            "no standby has held the witness %s long enough; a failover may be late or impossible",
+            url);
+    } else if (status->is_unproved) {
         report(review,
-               reduced("witness-unready", "if this lasts more than 6 s, check the broker, and "
-                                          "that the standby is enabled and reaches it"),
-               "no standby holds the witness %s, which may be down; a failover may be late or "
-               "impossible",
-               review->witness->text);
+               reduced(
+                   "witness-unproved",
+                   "if this lasts, give all voters one broker of a kind that is tested as witness"),
+               "the witness %s has not passed the take-over test; it may not decide a partition",
+               url);
     }
 }
 
@@ -206,7 +232,10 @@ enum actor_redundancy actor_redundancy(const struct actor *actor, actor_weakness
         callback,        context,       ACTOR_REDUNDANCY_FULL};
     bool was_busy = link_begin_callback(held);
     review_safety(&review, &status);
-    review_votes(&review, voting, &status);
+    review_votes(&review, &status);
+    if (has_witness) {
+        review_witness(&review, voting, &status);
+    }
     review_settings(&review, has_witness ? witness->ops->other_end(witness->transport) : "",
                     count_other_links(&review, held, status.silent == 0));
     link_end_callback(held, was_busy);
@@ -220,6 +249,17 @@ const char *actor_redundancy_name(enum actor_redundancy redundancy)
     return (unsigned)redundancy <= ACTOR_REDUNDANCY_UNSAFE ? names[redundancy] : "?";
 }
 
+bool actor_is_voting(const struct actor *actor, const char *node)
+{
+    if (actor == NULL || actor->voting == NULL || node == NULL) {
+        return false;
+    }
+    LINK_LOCK_SCOPE(actor->link);
+    int index = voters_find(&actor->voting->voters, node);
+    return index >= 0 &&
+           (engine_voting_status(actor->engine, clock_boottime_ns()).silent >> index & 1) == 0;
+}
+
 int actor_override_quorum(struct actor *actor)
 {
     if (actor == NULL) {
@@ -230,5 +270,19 @@ int actor_override_quorum(struct actor *actor)
         return ACTOR_EUNSUPPORTED;
     }
     group_request(actor, REQUEST_SOLO);
+    return ACTOR_OK;
+}
+
+int actor_set_serving(struct actor *actor, bool is_serving)
+{
+    if (actor == NULL) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(actor->link);
+    if (actor->voting == NULL) {
+        return ACTOR_EUNSUPPORTED;
+    }
+    actor->voting->is_serving = is_serving;
+    group_request(actor, REQUEST_SERVING);
     return ACTOR_OK;
 }

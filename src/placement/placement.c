@@ -284,6 +284,21 @@ bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
             now_ns < MAX(placement->self.backoff_end_ns, placement->passing_ns));
 }
 
+bool placement_should_give_way(const struct placement *placement)
+{
+    const struct condition *condition = &placement->self.condition;
+    if (!placement->is_leader) {
+        return false;
+    }
+    if (placement->is_broken || condition->lacks > 0 || condition->obstacle[0] != '\0') {
+        return true;
+    }
+    if (placement->has_counted && (placement->self.troubles & TROUBLE_FAILED_START) != 0) {
+        return true; // the service may run for a moment between its failures
+    }
+    return lacks_runners(placement, MAX(placement->others, MIN(placement->expected, 1)));
+}
+
 enum hindrance placement_withheld_preemption(const struct placement *placement, int64_t now_ns)
 {
     return host_hindrance(&placement->self, placement_most_runners(placement, now_ns), now_ns);

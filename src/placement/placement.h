@@ -32,6 +32,7 @@ struct placement {
     int count, capacity;
     struct host_record self;
     int expected; // the most runners that this node has had, minus commands that have finished
+    int others;   // the most runners of a member at the last announcement, even if it has left
     int finished; // commands that have exited with status 0 in this leadership term
     int failures; // consecutive leadership terms in which a command has failed
     bool is_leader;
@@ -94,6 +95,10 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
 // Whether this node leads but is not running the service properly, while another member could. The
 // caller should then call placement_choose() again soon.
 bool placement_is_unsettled(const struct placement *placement, int64_t now_ns);
+
+// Whether this node leads without running the service that other hosts, which it may no longer
+// reach, could run (rule U5).
+bool placement_should_give_way(const struct placement *placement);
 
 // Returns why this node must not take the role from a leader with a lower priority, or
 // HINDRANCE_NONE.

@@ -204,6 +204,7 @@ static void receive_announcement(struct placer *placer, const struct group_view 
     placer->is_elected = false;
     bool had_runners = leader_has_runners(placer, group);
     update_record(placement_add(&placer->placement, input->node, group->now_ns), heard, group);
+    placer->placement.others = placement_most_runners(&placer->placement, group->now_ns);
     if (had_runners && !leader_has_runners(placer, group) && placer->announced > 0) {
         // The leader can no longer run the service. Tell it again that this node can, because it
         // may have missed or forgotten the last announcement.
@@ -391,6 +392,16 @@ bool placer_awaits_successor(const struct placer *placer, const struct group_vie
 
 // --- Steps ---------------------------------------------------------------------------------------
 
+// Under voting, a member that only the witness connects can take over, without a hand-over.
+static void review_serving(struct placer *placer, const struct group_view *group,
+                           struct placer_effects *fx)
+{
+    bool gives_way = group->start_wait_ns > 0 && placement_should_give_way(&placer->placement);
+    fx->changes_serving = gives_way != placer->gives_way;
+    fx->is_serving = !gives_way;
+    placer->gives_way = gives_way;
+}
+
 static void review(struct placer *placer, struct runner_table *table,
                    const struct group_view *group, uint32_t members, struct placer_effects *fx)
 {
@@ -400,6 +411,7 @@ static void review(struct placer *placer, struct runner_table *table,
     int64_t query_ns = query(placer, group, fx);
     placer->may_ask_any = false;
     seek_successor(placer, group, fx);
+    review_serving(placer, group, fx);
     int64_t preempt_ns = review_preemption(placer, group, fx);
     next_ns = MIN(next_ns, MIN(query_ns, preempt_ns));
     if (placement_is_unsettled(&placer->placement, group->now_ns)) {
@@ -490,7 +502,7 @@ static void follow_event(struct placer *placer, struct runner_table *table,
         announce_now(placer);
     }
     if (has_standbys || runner_table_next(table, group->name, -1) >= 0 || placer->is_suspended ||
-        placer->cause != 0 || group->preempt_delay_ns > 0) {
+        placer->cause != 0 || group->preempt_delay_ns > 0 || group->start_wait_ns > 0) {
         placer->review_ns = 0;
     }
 }

@@ -44,6 +44,7 @@ struct placer {
     int64_t sent_ns;       // when the last announcement was sent
     bool repeats;          // a changed announcement is sent a second time, in case of loss
     bool is_suspended;     // this node refrains from preempting a lower-priority leader
+    bool gives_way;        // as last told to the library
     bool may_ask_any;      // if no member with a runner accepts, any candidate is asked
     enum motive motive;    // of the last hand-over
     int optional_failures; // as of the last review
@@ -94,6 +95,8 @@ struct placer_effects {
     bool queries, responds;  // broadcast the view's `optional_failures` as a query or a response
     bool changes_preemption; // suspend or resume preemption, according to `is_suspended`
     bool is_suspended;
+    bool changes_serving; // tell the library `is_serving`
+    bool is_serving;
     // Request a hand-over to `successor` ("": any candidate), and answer with the next input.
     bool hands_over;
     char successor[65];

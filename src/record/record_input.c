@@ -43,6 +43,8 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_WITNESS_UP] = {.input = "witness-up"},
     [INPUT_WITNESS_DOWN] = {.input = "witness-down"},
     [INPUT_WITNESS_ANSWER] = {.input = "witness-answer", .numbers = {"sent_ns"}},
+    [INPUT_WITNESS_PROBE] = {.input = "witness-probe", .numbers = {"result"}},
+    [INPUT_SERVING] = {.input = "serving", .numbers = {"serves"}},
     [INPUT_SOLO] = {.input = "solo"},
     [INPUT_STOP] = {.input = "stop"},
 };
@@ -119,6 +121,8 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_EPOCH:
     case INPUT_RETAIN:
     case INPUT_HEALTH:
+    case INPUT_WITNESS_PROBE:
+    case INPUT_SERVING:
         recorded.numbers[0] = input->number;
         break;
     case INPUT_SHARDS_MISSED:
@@ -256,6 +260,8 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, 0, EPOCH_MAX, input);
     case INPUT_RETAIN:
     case INPUT_HEALTH:
+    case INPUT_WITNESS_PROBE:
+    case INPUT_SERVING:
         return read_number(recorded, 0, 1, input);
     case INPUT_SHARDS_MISSED:
     case INPUT_OVERRUN:

@@ -448,6 +448,9 @@ static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_cha
     if (key < KEY_EPOCH || key == KEY_COUNT || (!is_view_channel && key != KEY_EPOCH)) {
         return skip_item(r, 1);
     }
+    if (key == KEY_PROOF || key == KEY_CONNECTION) {
+        return read_uint32(r, 0, UINT32_MAX, key == KEY_PROOF ? &lease->proof : &lease->connection);
+    }
     if (key == KEY_TO || key == KEY_WITNESS || key == KEY_UNSAFE) {
         return key == KEY_TO        ? read_nonce(r, &lease->to)
                : key == KEY_WITNESS ? read_bool(r, &lease->witness)

@@ -182,6 +182,8 @@ static void write_lease_value(struct writer *w, enum key key, const struct messa
         write_text(w, key == KEY_DEPUTY ? m->lease.deputy : m->lease.asked);
     } else if (key == KEY_VOTERS || key == KEY_UNSAFE) {
         write_int(w, key == KEY_VOTERS ? m->lease.voters : m->lease.unsafe);
+    } else if (key == KEY_PROOF || key == KEY_CONNECTION) {
+        write_int(w, key == KEY_PROOF ? m->lease.proof : m->lease.connection);
     } else if (key == KEY_TO) {
         write_int(w, (int64_t)m->lease.to);
     } else if (key == KEY_NEXT) {
@@ -275,7 +277,7 @@ static bool needs_override(const struct params *p)
     return p->cycle_ns < NS_PER_S || p->gap_ns < NS_PER_S / 10;
 }
 
-enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 33 : 18 };
+enum { OPTIONAL_KEYS_MAX = CORE_HAS_LEASE ? 35 : 18 };
 
 // Lists the optional keys that the message needs, in wire order. KEY_COUNT ends the list.
 static void list_optional_keys(const struct message *m, enum key optional[OPTIONAL_KEYS_MAX + 1])
@@ -320,6 +322,8 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_TO, is_lease && m->lease.to > 0},
         {KEY_WITNESS, is_lease && m->lease.witness},
         {KEY_UNSAFE, is_lease && m->lease.unsafe > 0},
+        {KEY_PROOF, is_lease && m->lease.proof > 0},
+        {KEY_CONNECTION, is_lease && m->lease.connection > 0},
 #endif
     };
     for (int i = 0; i < OPTIONAL_KEYS_MAX; i++) {

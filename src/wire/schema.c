@@ -55,6 +55,8 @@ const struct name schema_key_names[KEYS_NAMED] = {
     [KEY_TO] = {"to", 2},
     [KEY_WITNESS] = {"witness", 7},
     [KEY_UNSAFE] = {"unsafe", 6},
+    [KEY_PROOF] = {"proof", 5},
+    [KEY_CONNECTION] = {"conn", 4},
 #endif
 };
 

@@ -58,6 +58,8 @@ enum key {
     KEY_TO,
     KEY_WITNESS,
     KEY_UNSAFE,
+    KEY_PROOF,
+    KEY_CONNECTION,
     KEY_COUNT
 };
 

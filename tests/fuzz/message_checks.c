@@ -76,7 +76,8 @@ static bool same_lease(const struct message *a, const struct message *b)
            x->for_ms == y->for_ms && x->forced == y->forced && x->confirm == y->confirm &&
            x->offer == y->offer && name_equal(x->deputy, y->deputy) && x->next_ms == y->next_ms &&
            name_equal(x->asked, y->asked) && x->to == y->to && x->voters == y->voters &&
-           x->unsafe == y->unsafe && x->witness == y->witness;
+           x->unsafe == y->unsafe && x->witness == y->witness && x->proof == y->proof &&
+           x->connection == y->connection;
 }
 
 static bool same_bitmap(struct shard_bitmap a, struct shard_bitmap b)

@@ -250,6 +250,8 @@ static void execute(struct cluster_election *self, uint32_t node, enum election_
     case ELECTION_SUSPEND_PREEMPT:
     case ELECTION_RESUME_PREEMPT:
     case ELECTION_CANCEL_HAND_OVER:
+    case ELECTION_SERVING:
+    case ELECTION_NOT_SERVING:
         return; // a strict group has neither preemption nor cancellation
     }
 }

@@ -11,7 +11,9 @@
 //
 // The kinds: `single` has one fault and checks its documented outcome. `chaos` combines any faults
 // of hosts, network and witness. `duel` repeats those that make a pair compete for the witness.
-// `change` turns voting on, or adds or removes a voter under chaos.
+// `change` turns voting on, or adds or removes a voter under chaos. `broker` makes the witness
+// unsuitable or moves its name; only there is an overlap excused, if both voters have warned.
+// `yield` breaks the service on a leader that only the witness connects to its peer.
 #include "campaign.h"
 #include "sim/job/episode.h"
 #include "sim/job/lease_election.h"
@@ -48,6 +50,7 @@ struct run {
     struct verdict verdict;
     int64_t until_ns[HOSTS], epoch, started_ns, ended_ns;
     bool is_active[HOSTS], has_restarted[HOSTS];
+    bool is_excused;    // the witness is unsuitable, and both voters have reported that
     int64_t doubled_ns; // since when two jobs run, or 0
 };
 
@@ -55,6 +58,9 @@ struct run {
 
 static void require(struct run *r, bool holds, enum breach violation)
 {
+    if (r->is_excused && (violation == OVERLAP || violation == EPOCH)) {
+        return;
+    }
     if (!holds && r->verdict.at[violation] == 0) {
         r->verdict.at[violation] = (double)world_now_ns(r->world) / 1e9;
     }
@@ -113,8 +119,8 @@ static void watch_job(void *context, const struct job_event *event)
 static bool is_fully_redundant(const struct run *r, int host)
 {
     const struct voting_status status = world_voting_status(r->world, host);
-    return status.silent == 0 && !status.lacks_witness && status.unsafe == 0 &&
-           name_is_none(status.dissenter);
+    return status.silent == 0 && !status.lacks_witness && !status.is_unproved &&
+           status.cut_off == 0 && status.unsafe == 0 && name_is_none(status.dissenter);
 }
 
 // --- Faults --------------------------------------------------------------------------------------
@@ -455,16 +461,123 @@ static void play_single(struct run *r)
     require(r, is_fully_redundant(r, below(r, r->hosts)), STATUS);
 }
 
+static void require_redundancy(struct run *r, bool is_full)
+{
+    for (int i = 0; i < r->hosts; i++) {
+        require(r, is_fully_redundant(r, i) == is_full, STATUS);
+    }
+}
+
+static void replace_witness(struct run *r, enum witness_kind kind)
+{
+    static const char *const texts[] = {"the witness evicts", "the witness ignores a take-over",
+                                        "the witness refuses a take-over",
+                                        "the witness mutes the loser"};
+    say(r, texts[kind], NO_HOST);
+    world_replace_witness(r->world, kind);
+}
+
+static void move_witness(struct run *r, int host, int broker)
+{
+    say(r, broker == 0 ? "the name leads to the first broker" : "the name leads to another", host);
+    world_move_witness(r->world, host, broker);
+}
+
+// Returns whether the witness now serves both voters at once.
+static bool change_witness(struct run *r, enum witness_kind kind)
+{
+    int host = below(r, 2), lot = below(r, 3);
+    if (kind != WITNESS_EVICTS) {
+        run_witness(r, false); // rule U7 assumes that a replacement takes a gap
+        pass(r, r->params.gap_ns + (up_to(r, 8) >> below(r, 8)));
+        replace_witness(r, kind);
+        return kind == WITNESS_IGNORES;
+    }
+    move_witness(r, host, 1);
+    if (lot > 0) {
+        pass(r, up_to(r, 30) >> below(r, 4));
+        move_witness(r, 1 - host, lot);
+    }
+    return lot != 1;
+}
+
+// The voters can communicate for 60 s after the change, although other faults disturb the first
+// test.
+static void play_broker(struct run *r)
+{
+    enum witness_kind kind =
+        below(r, 3) == 0 ? WITNESS_EVICTS : (enum witness_kind)below(r, WITNESS_KINDS);
+    pass(r, up_to(r, 25));
+    bool is_shared = change_witness(r, kind), is_suitable = kind == WITNESS_EVICTS && !is_shared;
+    int64_t changed_ns = fleet_now_ns(r->fleet);
+    pass(r, up_to(r, 8) >> below(r, 4));
+    int lot = below(r, 4);
+    if (lot == 0) {
+        replace_witness(r, kind);
+    } else if (lot == 1) {
+        inject(r, FAULT_HAND_OVER, below(r, 2), 0);
+    }
+    fleet_run(r->fleet, changed_ns + SECONDS(10));
+    while (fleet_now_ns(r->fleet) < changed_ns + SECONDS(60)) {
+        pass(r, SECONDS(2));
+        if (is_shared || kind == WITNESS_REFUSES) {
+            require_redundancy(r, false);
+        }
+    }
+    if (kind != WITNESS_MUTES) { // a loser that notices by its timeout may be just in time
+        require_redundancy(r, is_suitable);
+    }
+    for (int i = 0; i < r->hosts; i++) {
+        require(r, (world_voting_status(r->world, i).unsafe != 0) == is_shared, STATUS);
+    }
+    block(r, 0, true, true);
+    pass(r, up_to(r, 20));
+    // An agent that restarts forgets that the witness has failed.
+    r->is_excused = is_shared && r->verdict.at[STATUS] == 0;
+    disturb(r, below(r, 3));
+    if (is_shared) {
+        move_witness(r, 0, 0);
+        move_witness(r, 1, 0);
+    }
+    replace_witness(r, WITNESS_EVICTS);
+    recover(r);
+    pass(r, SECONDS(45));
+    require_redundancy(r, true);
+}
+
+static void play_yield(struct run *r)
+{
+    static const enum fault faults[] = {FAULT_STOP_RUNNER, FAULT_KILL_RUNNER, FAULT_BROKEN};
+    pass(r, SECONDS(14) + up_to(r, 3));
+    int leader = MAX(fleet_job_host(r->fleet), 0), lot = below(r, 4);
+    block(r, leader, true, true);
+    pass(r, up_to(r, 12));
+    if (lot < 3) {
+        inject(r, faults[lot], leader, SECONDS(100));
+        if (faults[lot] == FAULT_BROKEN) {
+            inject(r, FAULT_CRASH, leader, 0);
+        }
+        pass(r, SECONDS(lot < 2 ? 18 : 40) + r->grace_ns);
+        require(r, fleet_job_host(r->fleet) == 1 - leader, LATE);
+        return;
+    }
+    // The peer dies, perhaps when it has just taken the witness.
+    inject(r, FAULT_STOP_RUNNER, leader, SECONDS(20));
+    pass(r, up_to(r, 20));
+    inject(r, FAULT_POWER, 1 - leader, SECONDS(100));
+    pass(r, SECONDS(22) + r->grace_ns);
+    require(r, fleet_job_host(r->fleet) == leader, LATE);
+}
+
 static const struct kind {
     const char *name;
     void (*play)(struct run *r);
     int sizes[4];
     bool is_harsh; // slow or late timers, connections and clocks, and preemption
 } kinds[] = {
-    {"single", play_single, {2, 2, 3, 4}, false},
-    {"chaos", play_chaos, {2, 3, 4, 5}, true},
-    {"duel", play_duel, {2, 2, 2, 2}, true},
-    {"change", play_change, {2, 3, 4, 5}, true},
+    {"single", play_single, {2, 2, 3, 4}, false}, {"chaos", play_chaos, {2, 3, 4, 5}, true},
+    {"duel", play_duel, {2, 2, 2, 2}, true},      {"change", play_change, {2, 3, 4, 5}, true},
+    {"broker", play_broker, {2, 2, 2, 2}, false}, {"yield", play_yield, {2, 2, 2, 2}, false},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };

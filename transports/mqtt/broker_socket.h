@@ -5,7 +5,7 @@
 #ifndef TRANSPORTS_MQTT_BROKER_SOCKET_H
 #define TRANSPORTS_MQTT_BROKER_SOCKET_H
 
-#include "connect.h"
+#include "transports/mqtt/net/connect.h"
 
 #include <stdint.h>
 

@@ -28,7 +28,8 @@ struct mqtt_connect_params {
     bool retains; // the will is retained
     int qos;      // QoS of the will
     int keepalive_s;
-    int timeout_s; // connect timeout
+    int timeout_s;    // connect timeout
+    char address[64]; // numeric; "": look the host up
 };
 
 // The limits in a broker's CONNACK. MQTT 3.1.1 reports none.

@@ -5,7 +5,7 @@
 #ifndef TRANSPORTS_MQTT_TUNNEL_H
 #define TRANSPORTS_MQTT_TUNNEL_H
 
-#include "connect.h"
+#include "transports/mqtt/net/connect.h"
 
 struct mqtt_tunnel;
 

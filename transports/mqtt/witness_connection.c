@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "witness_connection.h"
 
+#include "paho.h"
+#include "transports/mqtt/net/witness_probe.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <uv.h>
 
 enum {
@@ -18,10 +22,11 @@ struct witness {
     struct mqtt_worker *worker;
     uv_async_t wakeup;
     uv_timer_t timer;
+    struct witness_probe probe;
     int handles, keepalive_s;
     unsigned generation; // of the current connection or attempt; 0: none
     bool is_closing;
-    char topic[160], address[64];
+    char topic[160];
 };
 
 static struct witness *witness_of(struct actor_transport *transport)
@@ -41,7 +46,7 @@ static void handle(struct witness *witness, const struct mqtt_item *item)
     const struct actor_transport_config *config = &witness->config;
     char reason[2 * MQTT_REASON_MAX];
     if (item->type == MQTT_CONNECT && item->code == 0) {
-        snprintf(witness->address, sizeof witness->address, "%s", item->text);
+        snprintf(witness->probe.address, sizeof witness->probe.address, "%s", item->text);
         config->host_ops->up(config->host);
     } else if (item->type == MQTT_CONNECT && item->code > 0) {
         mqtt_describe_refusal(item->code, config->user, reason, sizeof reason);
@@ -69,6 +74,7 @@ static void finish(uv_timer_t *timer)
     mqtt_worker_free(witness->worker);
     uv_close((uv_handle_t *)&witness->wakeup, on_closed);
     uv_close((uv_handle_t *)&witness->timer, on_closed);
+    uv_close((uv_handle_t *)&witness->probe.timer, on_closed);
 }
 
 static void on_worker_events(uv_async_t *async)
@@ -104,7 +110,7 @@ int mqtt_witness_open(struct actor_transport **opened, const struct actor_transp
     }
     witness->config = *config;
     witness->keepalive_s = keepalive_s;
-    witness->wakeup.data = witness->timer.data = witness;
+    witness->wakeup.data = witness->timer.data = witness->probe.timer.data = witness;
     snprintf(witness->topic, sizeof witness->topic, "%s" MQTT_NOOP_TOPIC, config->prefix);
     broker.client_id = config->client_id;
     broker.will = witness->topic;
@@ -115,7 +121,11 @@ int mqtt_witness_open(struct actor_transport **opened, const struct actor_transp
         return -ENOMEM;
     }
     uv_timer_init(config->loop, &witness->timer);
-    witness->handles = 2;
+    uv_timer_init(config->loop, &witness->probe.timer);
+    witness->handles = 3;
+    if (config->host_ops->probed != NULL && !mqtt_paho_follows_proxy(&broker)) {
+        witness_probe_start(&witness->probe, &witness->config, broker.port);
+    }
     *opened = (struct actor_transport *)witness;
     return 0;
 }
@@ -129,11 +139,14 @@ static void report_no_memory(uv_timer_t *timer)
 int mqtt_witness_connect(struct actor_transport *transport, const char *group)
 {
     struct witness *witness = witness_of(transport);
-    const struct mqtt_connect_params params = {.version = MQTT_3_1_1,
-                                               .will = MQTT_WILL_NONE,
-                                               .keepalive_s = witness->keepalive_s,
-                                               .timeout_s = CONNECT_TIMEOUT_S};
+    struct mqtt_connect_params params = {.version = MQTT_3_1_1,
+                                         .will = MQTT_WILL_NONE,
+                                         .keepalive_s = witness->keepalive_s,
+                                         .timeout_s = CONNECT_TIMEOUT_S};
     (void)group;
+    if (witness->probe.config != NULL) {
+        memcpy(params.address, witness->probe.address, sizeof params.address);
+    }
     witness->generation = mqtt_worker_connect(witness->worker, &params);
     if (witness->generation == 0) {
         uv_timer_start(&witness->timer, report_no_memory, 0, 0);
@@ -159,7 +172,7 @@ void mqtt_witness_request(struct actor_transport *transport)
 
 const char *mqtt_witness_address(const struct actor_transport *transport)
 {
-    return ((const struct witness *)transport)->address;
+    return ((const struct witness *)transport)->probe.address;
 }
 
 void mqtt_witness_close(struct actor_transport *transport, bool orderly)
@@ -167,6 +180,7 @@ void mqtt_witness_close(struct actor_transport *transport, bool orderly)
     struct witness *witness = witness_of(transport);
     (void)orderly;
     witness->is_closing = true;
+    witness_probe_stop(&witness->probe);
     uv_update_time(witness->config.loop);
     uv_timer_start(&witness->timer, finish, SHUTDOWN_MS, 0);
     mqtt_worker_stop(witness->worker, 0);

@@ -167,7 +167,7 @@ static const char *const note_texts[] = {
     [NOTE_OTHER_VOTERS] = ("U1: a member that can lead has other voters or none, so two nodes may "
                            "lead at once; configure the same voters on all nodes"),
     [NOTE_WITNESS_SHARED] =
-        ("U7: the witness serves two voters at once, so both may lead in a partition; use one "
+        ("U7: the witness serves two voters at once, so its vote no longer counts; use one "
          "broker that closes the older of two connections with one client identifier"),
     [NOTE_SOLO] = "U8: the operator has overridden the quorum; this node may lead on its own vote",
 };

@@ -457,6 +457,34 @@ struct witness {
     int64_t evicted_ns;    // when this node last lost a connection while it competed (rule U5)
     int64_t suspected_ns;  // since when another voter is known to hold the witness, or NEVER
     bool is_shared;        // the witness has served two connections at once (rule U7)
+    bool is_unreachable;   // the last probe has failed
+    bool has_failed;       // the last attempt has failed, or its connection got no answer
+    bool gives_way;        // this node cannot serve (rule U5)
+    uint32_t attempts;     // so far, which numbers the connections
+};
+
+enum { PROOF_DOUBLINGS_MAX = 4 };
+
+enum proof_phase {
+    PROOF_IDLE,
+    PROOF_TAKING,    // the leader connects, and the deputy must lose its connection
+    PROOF_HOLDING,   // the leader's connection must have outlasted the deputy's
+    PROOF_RETURNING, // the deputy connects, and the leader must lose its connection
+};
+
+// The take-over test (rule U7).
+struct proof {
+    enum proof_phase phase;
+    int64_t phase_ns;   // when the phase began
+    int64_t retry_ns;   // no test begins earlier
+    uint32_t taken;     // the connection that the deputy had when the test began
+    uint32_t doublings; // of the time between tests that do not pass
+    bool has_passed;    // on a follower: according to the leader
+    bool is_waived;     // the other side runs release 0.4.0
+    // The deputy's newest vote: its process, its connection, and the send time of its heartbeat.
+    uint64_t nonce;
+    uint32_t connection;
+    int64_t sent_ns;
 };
 
 // A claim or heartbeat of another process that awaits this node's vote.
@@ -473,6 +501,8 @@ struct voter {
     int64_t answered_ns;          // when the witness last responded (rule U6)
     int64_t voted_ns[VOTERS_MAX]; // when each voter was last seen to vote
     int64_t standby_ns;           // when a vote last had `witness`
+    uint32_t standby;             // the voter that sent it
+    uint32_t cut_off;             // a bit for each voter whose last message had PROOF_UNREACHABLE
     uint32_t leader_unsafe;       // the UNSAFE_* flags of the last heartbeat
 };
 
@@ -517,6 +547,7 @@ struct engine {
     PART(promise) struct promise promise;
     PART(ballots) struct ballots ballots;
     PART(witness) struct witness witness;
+    PART(proof) struct proof proof;
     PART(voter) struct voter voter;
     PART(candidates) bool has_met_older; // some member has had no lease (rule O1)
 #endif

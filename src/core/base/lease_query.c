@@ -92,6 +92,23 @@ uint32_t unsafe_flags(const struct engine *e)
     return (e->ballots.is_solo ? UNSAFE_SOLO : 0U) | (e->witness.is_shared ? UNSAFE_WITNESS : 0U);
 }
 
+bool is_witness_proved(const struct engine *e)
+{
+    return e->proof.has_passed || e->proof.is_waived;
+}
+
+uint32_t proof_flags(const struct engine *e)
+{
+    uint32_t flags = PROOF_SUPPORTED;
+    if (is_witness_proved(e)) {
+        flags |= PROOF_PASSED;
+    }
+    if (e->witness.is_unreachable || e->witness.has_failed) {
+        flags |= PROOF_UNREACHABLE;
+    }
+    return uses_witness(e) ? flags : 0;
+}
+
 bool lease_is_linked(const struct engine *e)
 {
     return is_linked(e) || (is_voting(e) && e->join.phase != PHASE_SILENT);

@@ -47,6 +47,10 @@ uint32_t voters_hash(const struct engine *e);
 // Returns the UNSAFE_* flags that this node itself has set.
 uint32_t unsafe_flags(const struct engine *e);
 
+// Whether no take-over test is outstanding, and the PROOF_* flags of this node (rule U7).
+bool is_witness_proved(const struct engine *e);
+uint32_t proof_flags(const struct engine *e);
+
 // Whether the lease rules run. Under voting, having no link is only packet loss (rule U1).
 bool lease_is_linked(const struct engine *e);
 

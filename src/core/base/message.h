@@ -84,6 +84,14 @@ struct lease_fields {
     // In a heartbeat: the leader needs the witness. In a vote: the sender's connection to the
     // witness could support a claim (rule U5).
     bool witness;
+    uint32_t proof;      // in a heartbeat or vote: the PROOF_* flags (rule U7)
+    uint32_t connection; // in a vote: the number of the sender's connection to the witness, or 0
+};
+
+enum {
+    PROOF_SUPPORTED = 1,   // the sender takes part in take-over tests, unlike release 0.4.0
+    PROOF_PASSED = 2,      // no test is outstanding
+    PROOF_UNREACHABLE = 4, // the sender cannot use the witness
 };
 
 // Why voting does not exclude a second leader: the override (rule U8), or a witness that has failed

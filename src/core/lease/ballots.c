@@ -85,6 +85,9 @@ static bool has_witness_vote(const struct engine *e, int64_t since_ns)
 {
     const struct witness *witness = &e->witness;
     int64_t exclusive_ns = witness->accepted_ns + e->params.gap_ns / 4;
+    if (witness->is_shared) {
+        return false; // rule U7
+    }
     if (witness->state != WITNESS_OPEN || witness->answered_ns < since_ns) {
         return false;
     }

@@ -169,7 +169,9 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     m->lease.backed = is_backed(e);
     if (is_voting(e)) {
         ballots_open(e, m);
-        m->lease.witness = uses_witness(e) && e->ballots.needs_witness;
+        bool is_testing = e->proof.phase == PROOF_TAKING || e->proof.phase == PROOF_HOLDING;
+        m->lease.witness = uses_witness(e) && (e->ballots.needs_witness || is_testing);
+        m->lease.proof = proof_flags(e);
         m->lease.unsafe = unsafe_flags(e);
     }
     deputy_named(e, deputy, m->lease.confirm);

@@ -151,6 +151,9 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         candidates_note_rules(e, node_cache_intern(e, m->node), m->rules, fx);
         voter_note_settings(e, node_cache_intern(e, m->node), m, fx);
     }
+    if (m->type == MESSAGE_INIT || (m->type == MESSAGE_VERS && m->left)) {
+        voter_forget(e, m->node);
+    }
     if (m->type == MESSAGE_VIEW) {
         failure_detector_view_received(e, m);
     }

@@ -9,6 +9,7 @@
 #include "core/base/vers.h"
 #include "lease.h"
 #include "promise.h"
+#include "proof.h"
 #include "witness.h"
 
 void voter_begin_step(struct engine *e)
@@ -42,21 +43,44 @@ void voter_note_settings(struct engine *e, node_id sender, const struct message 
     node->has_other_voters = differs;
 }
 
-static void note_vote(struct engine *e, struct name name, bool has_witness)
+static void note_vote(struct engine *e, struct name name, bool has_witness, uint32_t proof)
+{
+    struct voter *voter = &e->voter;
+    int index = voter_index(e, name);
+    if (index < 0) {
+        return;
+    }
+    voter->voted_ns[index] = e->now_ns;
+    if (!uses_witness(e)) {
+        return;
+    }
+    voter->cut_off &= ~(1U << index);
+    voter->cut_off |= (proof & PROOF_UNREACHABLE) != 0 ? 1U << index : 0;
+    if (has_witness) {
+        voter->standby = (uint32_t)index;
+        voter->standby_ns = e->now_ns;
+    } else if (voter->standby == (uint32_t)index) {
+        voter->standby_ns = LONG_AGO_NS;
+    }
+}
+
+void voter_forget(struct engine *e, struct name name)
 {
     int index = voter_index(e, name);
     if (index >= 0) {
-        e->voter.voted_ns[index] = e->now_ns;
-        e->voter.standby_ns = has_witness ? e->now_ns : e->voter.standby_ns;
+        e->voter.voted_ns[index] = LONG_AGO_NS;
     }
 }
 
 static void handle_vote(struct engine *e, const struct message *vote)
 {
     int64_t sent_ns = ballots_add_vote(e, vote);
-    note_vote(e, vote->node, vote->lease.witness);
+    note_vote(e, vote->node, vote->lease.witness, vote->lease.proof);
     if (vote->lease.witness) {
         witness_held_by_other(e, sent_ns);
+    }
+    if (uses_witness(e)) {
+        proof_vote_received(e, vote, sent_ns);
     }
 }
 
@@ -83,10 +107,13 @@ void voter_received(struct engine *e, const struct message *m, bool is_current, 
                                          .is_claim = m->type == MESSAGE_CLAIM};
     }
     if (m->type == MESSAGE_BEAT && is_current) {
-        note_vote(e, m->node, false);
+        note_vote(e, m->node, false, m->lease.proof);
         e->voter.leader_unsafe = m->lease.unsafe;
         ballots_set_solo(e, false);
         witness_heartbeat_received(e, m, fx);
+        if (uses_witness(e)) {
+            proof_heartbeat_received(e, m);
+        }
     }
 }
 
@@ -100,7 +127,14 @@ void voter_input(struct engine *e, const struct input *input, struct effects *fx
         ballots_set_solo(e, true);
         return;
     }
-    e->voter.answered_ns = input->type != INPUT_WITNESS_DOWN ? e->now_ns : e->voter.answered_ns;
+    if (!uses_witness(e)) {
+        return;
+    }
+    if (input->type == INPUT_WITNESS_UP || input->type == INPUT_WITNESS_ANSWER) {
+        e->voter.answered_ns = e->now_ns;
+    } else if (input->type == INPUT_WITNESS_PROBE && input->number == WITNESS_MOVED) {
+        proof_reset(e);
+    }
     witness_input(e, input, fx);
 }
 
@@ -138,7 +172,9 @@ static void vote(struct engine *e, struct effects *fx)
     m->lease.to = request.nonce;
     m->lease.heard = request.seq;
     m->lease.witness = witness_is_ready(e) && is_lease_candidate(e, SELF);
-    note_vote(e, e->config.name, m->lease.witness);
+    m->lease.proof = proof_flags(e);
+    m->lease.connection = e->witness.state == WITNESS_OPEN ? e->witness.attempts : 0;
+    note_vote(e, e->config.name, m->lease.witness, 0);
 }
 
 void voter_due(struct engine *e, bool is_timer, struct effects *fx)
@@ -150,8 +186,11 @@ void voter_due(struct engine *e, bool is_timer, struct effects *fx)
         vote(e, fx);
     }
     if (holds_lease(e)) {
-        note_vote(e, e->config.name, false);
+        note_vote(e, e->config.name, false, 0);
         e->voter.leader_unsafe = 0;
+    }
+    if (uses_witness(e)) {
+        proof_due(e, fx);
     }
     witness_due(e, is_timer, fx);
 }
@@ -170,10 +209,16 @@ struct voting_status voter_status(const struct engine *e, int64_t now_ns)
     node_id other = candidate_with_other_voters(e);
     struct voting_status status = {
         .lacks_witness = uses_witness(e) && (!voter->has_started || voter->standby_ns < since_ns),
+        .is_unproved = uses_witness(e) && !is_witness_proved(e),
         .unsafe = unsafe_flags(e) | voter->leader_unsafe,
         .dissenter = other != NODE_ABSENT ? nodes_name(&e->nodes, other) : NAME_NONE};
     for (uint32_t i = 0; i < e->config.voter_count; i++) {
         status.silent |= !voter->has_started || voter->voted_ns[i] < since_ns ? 1U << i : 0;
+    }
+    status.cut_off = voter->cut_off & ~status.silent;
+    int self = voter_index(e, e->config.name);
+    if (self >= 0 && (proof_flags(e) & PROOF_UNREACHABLE) != 0) {
+        status.cut_off |= 1U << self;
     }
     return status;
 }

@@ -16,7 +16,10 @@ void voter_note_settings(struct engine *e, node_id sender, const struct message 
 // Handles another process's lease message, after rule L4. `is_current`: its `seq` is new.
 void voter_received(struct engine *e, const struct message *m, bool is_current, struct effects *fx);
 
-// Handles the inputs of the witness, and INPUT_SOLO.
+// Counts a node that has left or started as silent, until it votes.
+void voter_forget(struct engine *e, struct name name);
+
+// Handles the inputs of the witness, INPUT_SERVING and INPUT_SOLO.
 void voter_input(struct engine *e, const struct input *input, struct effects *fx);
 
 // Sends the vote that is due, and drives the witness. Call after each input, and after lease_due().

@@ -8,6 +8,8 @@
 #include "core/base/predicates.h"
 #include "lease_waits.h"
 
+#define REQUEST_NS (VOTING_HOLD_NS / 2) // a broker that hangs shows after this time and a lease
+
 static void reset(struct engine *e, enum witness_state state)
 {
     struct witness *witness = &e->witness;
@@ -34,22 +36,44 @@ static int64_t competes_ns(const struct engine *e)
     return is_waiting ? lease_waits_end_ns(e, false) - e->params.gap_ns : NEVER;
 }
 
-// Only the leader is in a hurry. A competitor that was evicted stays away long enough for the other
-// side's connection to support a claim.
+// Only the leader is in a hurry. An evicted competitor, or leader that cannot serve, stays away
+// long enough for the other side's connection to support a claim.
 static int64_t open_ns(const struct engine *e)
 {
     const struct witness *witness = &e->witness;
-    if (holds_lease(e)) {
-        return e->ballots.needs_witness ? witness->opened_ns + e->params.gap_ns / 8 : NEVER;
+    int64_t return_ns = witness->evicted_ns + 2 * VOTING_HOLD_NS;
+    if (!holds_lease(e)) {
+        return later(competes_ns(e), later(witness->opened_ns + e->params.gap_ns / 2, return_ns));
     }
-    return later(competes_ns(e), later(witness->opened_ns + e->params.gap_ns / 2,
-                                       witness->evicted_ns + 2 * VOTING_HOLD_NS));
+    if (!e->ballots.needs_witness) {
+        return NEVER;
+    }
+    int64_t repeat_ns = witness->opened_ns + e->params.gap_ns / 8;
+    return witness->gives_way ? later(repeat_ns, return_ns) : repeat_ns;
 }
 
-static void open_connection(struct engine *e, struct effects *fx)
+static bool must_stay_away(const struct engine *e)
 {
+    if (holds_lease(e)) {
+        return e->witness.gives_way && e->ballots.needs_witness;
+    }
+    return competes_ns(e) <= e->now_ns;
+}
+
+static void disconnect(struct engine *e, struct effects *fx)
+{
+    if (e->witness.state != WITNESS_CLOSED) {
+        reset(e, WITNESS_CLOSED);
+        emit_witness(fx, WITNESS_DISCONNECT);
+    }
+}
+
+void witness_connect(struct engine *e, struct effects *fx)
+{
+    disconnect(e, fx);
     reset(e, WITNESS_OPENING);
     e->witness.opened_ns = e->now_ns;
+    e->witness.attempts++;
     emit_witness(fx, WITNESS_CONNECT);
 }
 
@@ -59,7 +83,7 @@ void witness_heartbeat_received(struct engine *e, const struct message *heartbea
     if (uses_witness(e) && e->witness.state == WITNESS_CLOSED && e->lease.state == LEASE_IDLE &&
         !heartbeat->lease.witness && name_equal(heartbeat->lease.deputy, e->config.name) &&
         e->now_ns - e->witness.opened_ns >= e->params.gap_ns / 2) {
-        open_connection(e, fx);
+        witness_connect(e, fx);
     }
 }
 
@@ -83,15 +107,29 @@ void witness_input(struct engine *e, const struct input *input, struct effects *
     if (input->type == INPUT_WITNESS_UP && witness->state == WITNESS_OPENING) {
         reset(e, WITNESS_OPEN);
         witness->accepted_ns = e->now_ns;
+        witness->has_failed = false;
     } else if (input->type == INPUT_WITNESS_DOWN) {
-        if (is_open && competes_ns(e) <= e->now_ns) {
+        if (is_open && must_stay_away(e)) {
             witness->evicted_ns = e->now_ns;
         }
+        witness->has_failed = !is_open;
         reset(e, WITNESS_CLOSED);
     } else if (input->type == INPUT_WITNESS_ANSWER && is_open &&
                input->sent_ns >= witness->accepted_ns) {
         handle_answer(e, earlier(input->sent_ns, e->now_ns), fx);
+    } else if (input->type == INPUT_WITNESS_PROBE) {
+        witness->is_unreachable = input->number == WITNESS_UNREACHABLE;
+        if (input->number == WITNESS_MOVED && is_open) {
+            disconnect(e, fx);
+        }
+    } else if (input->type == INPUT_SERVING) {
+        witness->gives_way = input->number == 0;
     }
+}
+
+void witness_set_shared(struct engine *e, bool is_shared)
+{
+    e->witness.is_shared = is_shared;
 }
 
 void witness_held_by_other(struct engine *e, int64_t sent_ns)
@@ -122,7 +160,8 @@ static int64_t request_ns(const struct engine *e)
 {
     int64_t last_ns = e->witness.requested_ns;
     bool decides = e->ballots.needs_witness && ballots_half_ns(e) > last_ns;
-    return decides ? e->now_ns : last_ns + VOTING_HOLD_NS;
+    bool is_tested = e->proof.phase == PROOF_HOLDING && e->proof.phase_ns > last_ns;
+    return decides || is_tested ? e->now_ns : last_ns + REQUEST_NS;
 }
 
 void witness_due(struct engine *e, bool is_timer, struct effects *fx)
@@ -131,11 +170,14 @@ void witness_due(struct engine *e, bool is_timer, struct effects *fx)
     if (!uses_witness(e)) {
         return;
     }
+    if (is_witness_proved(e) && e->voter.standby_ns == e->now_ns) {
+        witness->has_failed = false; // this node has no reason for another attempt
+    }
     if (witness->state == WITNESS_CLOSED && is_timer && e->now_ns >= open_ns(e)) {
-        open_connection(e, fx);
+        witness_connect(e, fx);
     } else if (witness->state == WITNESS_OPEN && is_timer && e->now_ns >= close_ns(e)) {
-        reset(e, WITNESS_CLOSED);
-        emit_witness(fx, WITNESS_DISCONNECT);
+        witness->has_failed = true;
+        disconnect(e, fx);
     } else if (witness->state == WITNESS_OPEN && e->now_ns >= request_ns(e)) {
         witness->requested_ns = e->now_ns;
         witness->unanswered_ns = earlier(witness->unanswered_ns, e->now_ns);

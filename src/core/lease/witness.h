@@ -7,7 +7,13 @@
 
 void witness_init(struct engine *e);
 
-// Handles INPUT_WITNESS_UP, INPUT_WITNESS_DOWN and INPUT_WITNESS_ANSWER.
+// Opens a connection, in place of any that this node has.
+void witness_connect(struct engine *e, struct effects *fx);
+
+// Records the result of a take-over test (rule U7).
+void witness_set_shared(struct engine *e, bool is_shared);
+
+// Handles INPUT_WITNESS_* and INPUT_SERVING.
 void witness_input(struct engine *e, const struct input *input, struct effects *fx);
 
 // Handles another node's heartbeat, which may make this node connect as deputy.

@@ -365,8 +365,8 @@ static const char *check_constraints(const struct actor_config *config)
 {
     const char *problem = params_validate(&config->params);
     problem = problem != NULL ? problem : check_lease(config);
-    if (problem == NULL && config->voters.count > 0 && 2 * config->params.gap_ns > VOTING_HOLD_NS) {
-        problem = "with voters, gap must be at most 2.5 s";
+    if (problem == NULL && config->voters.count > 0) {
+        problem = voting_config_check_params(&config->params);
     }
     return problem != NULL ? problem : check_settle(config);
 }

@@ -47,6 +47,20 @@ unsigned actor_config_voters(const struct actor_config *config)
     return config != NULL ? config->voters.count : 0;
 }
 
+const char *actor_config_non_voter(const struct actor_config *config,
+                                   const struct actor_link_config *link)
+{
+    if (actor_config_voters(config) == 0 || link == NULL) {
+        return NULL;
+    }
+    return voters_find(&config->voters, link->name) < 0 ? link->name : NULL;
+}
+
+const char *voting_config_check_params(const struct params *params)
+{
+    return 2 * params->gap_ns > VOTING_HOLD_NS ? "with voters, gap must be at most 2.5 s" : NULL;
+}
+
 static bool can_witness(const struct url *url)
 {
     const struct actor_transport_info *info = actor_transport_describe(url->scheme);

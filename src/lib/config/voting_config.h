@@ -24,4 +24,7 @@ bool voting_config_is_same_broker(const struct url *a, const struct url *b);
 // Whether the host name or address is that of the loopback interface.
 bool voting_config_is_loopback(const char *host);
 
+// Returns why voters cannot use these parameters, or NULL.
+const char *voting_config_check_params(const struct params *params);
+
 #endif

@@ -152,6 +152,10 @@ static void run_request(struct actor *actor, enum request_type request)
         }
         input.number = actor->retains_lease;
         break;
+    case REQUEST_SERVING:
+        input.type = INPUT_SERVING;
+        input.number = actor->voting->is_serving;
+        break;
     case REQUEST_SOLO:
         input.type = INPUT_SOLO;
         break;

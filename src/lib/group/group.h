@@ -40,6 +40,7 @@ enum request_type {
     REQUEST_HEALTHY,
     REQUEST_UNHEALTHY,
     REQUEST_SOLO,
+    REQUEST_SERVING,
     REQUEST_LEAVE, // leaves the group; requests queued after it are discarded
     REQUEST_COUNT
 };

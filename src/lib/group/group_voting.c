@@ -46,6 +46,28 @@ static void on_answer(void *host, int64_t sent_ns)
     step(host, (struct input){.type = INPUT_WITNESS_ANSWER, .sent_ns = sent_ns});
 }
 
+static void on_probed(void *host, const char *failure, bool has_moved)
+{
+    struct voting *voting = host;
+    const char *group = voting->group->group, *url = voting->settings.url.text;
+    bool had_failed = voting->probe_failure[0] != '\0';
+    struct input input = {INPUT_WITNESS_PROBE, .number = WITNESS_UNREACHABLE};
+    if (had_failed == (failure != NULL) && !has_moved) {
+        return;
+    }
+    if (failure != NULL) {
+        link_log(voting->link, ACTOR_LOG_WARNING, "%s: cannot reach the witness %s: %s", group, url,
+                 failure);
+    } else {
+        link_log(voting->link, ACTOR_LOG_NOTICE, "%s: the witness %s is now reachable at %s", group,
+                 url, voting->witness.ops->other_end(voting->witness.transport));
+        input.number = has_moved ? WITNESS_MOVED : WITNESS_REACHABLE;
+    }
+    snprintf(voting->probe_failure, sizeof voting->probe_failure, "%s",
+             failure != NULL ? failure : "");
+    step(voting, input);
+}
+
 static void free_voting(struct voting *voting)
 {
     explicit_bzero(&voting->settings, sizeof voting->settings);
@@ -60,7 +82,9 @@ static void on_closed(void *host)
 }
 
 static const struct actor_transport_host_ops host_ops = {
-    .up = on_up, .down = on_down, .proof = on_answer, .closed = on_closed};
+    .up = on_up, .down = on_down, .proof = on_answer, .closed = on_closed, .probed = on_probed};
+// A node that is no voter never connects.
+static const struct actor_transport_host_ops non_voter_ops = {.closed = on_closed};
 
 // The client identifier has 23 letters and digits, which every broker must accept.
 static int open_witness(struct voting *voting, struct actor_config *config)
@@ -73,8 +97,9 @@ static int open_witness(struct voting *voting, struct actor_config *config)
     voting->settings.client_id[0] = '\0';
     voting->witness.settings = &voting->settings;
     voting->witness.ops = actor_transport_describe(voting->settings.url.scheme)->witness;
+    bool is_voter = voters_find(&voting->voters, link->config.name) >= 0;
     const struct actor_transport_config common = {.loop = &link->loop,
-                                                  .host_ops = &host_ops,
+                                                  .host_ops = is_voter ? &host_ops : &non_voter_ops,
                                                   .host = voting,
                                                   .client_id = voting->client_id,
                                                   .name = link->config.name,

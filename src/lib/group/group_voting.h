@@ -14,6 +14,8 @@ struct voting {
     struct transport_settings settings; // of the witness
     char client_id[24];
     char failure[ERROR_MESSAGE_MAX]; // why the last attempt failed; "" after a success
+    char probe_failure[128];         // the same for the last probe
+    bool is_serving;                 // the argument of REQUEST_SERVING
 };
 
 // Sets `*result` to the group's voting state, or to NULL if voting is off. Does not connect.

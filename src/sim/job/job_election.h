@@ -32,6 +32,8 @@ enum election_request {
     ELECTION_SUSPEND_PREEMPT,
     ELECTION_RESUME_PREEMPT,
     ELECTION_CANCEL_HAND_OVER,
+    ELECTION_SERVING,
+    ELECTION_NOT_SERVING,
 };
 
 // The first member of each election model's state.

@@ -218,6 +218,10 @@ static void request(struct job_election *base, int host, enum election_request w
     case ELECTION_UNHEALTHY:
         world_input(world, host, (struct input){INPUT_HEALTH, .number = what == ELECTION_HEALTHY});
         return;
+    case ELECTION_SERVING:
+    case ELECTION_NOT_SERVING:
+        world_input(world, host, (struct input){INPUT_SERVING, .number = what == ELECTION_SERVING});
+        return;
     case ELECTION_RELEASE:
         world_retain(world, host, false);
         world_retain(world, host, true);

@@ -91,6 +91,9 @@ void sim_agent_step(struct host *host, struct placer_input input)
     if (fx.changes_preemption) {
         host_request(host, fx.is_suspended ? ELECTION_SUSPEND_PREEMPT : ELECTION_RESUME_PREEMPT);
     }
+    if (fx.changes_serving) {
+        host_request(host, fx.is_serving ? ELECTION_SERVING : ELECTION_NOT_SERVING);
+    }
     if (fx.cancels) {
         host_trace(host, "cancels the hand-over", "");
         host_request(host, ELECTION_CANCEL_HAND_OVER);

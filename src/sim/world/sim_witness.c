@@ -3,9 +3,10 @@
 
 #define RETRANSMIT_NS (200 * NS_PER_MS)
 #define CONNECT_TIMEOUT_NS (3 * NS_PER_S) // as in transports/mqtt/witness_connection.c
+#define PROBE_NS (3 * NS_PER_S)           // as in transports/mqtt/net/witness_probe.c
 
 // The kinds of event, stored in heap_entry.link. The first two arrive at the witness.
-enum kind { CONNECT, REQUEST, ACCEPTED, ANSWER, CLOSED, TIMEOUT };
+enum kind { CONNECT, REQUEST, ACCEPTED, ANSWER, CLOSED, TIMEOUT, PROBE };
 
 static void queue_at(struct world *w, struct heap_entry entry, enum kind kind, int64_t at_ns)
 {
@@ -26,36 +27,71 @@ static void transmit(struct world *w, struct heap_entry entry, enum kind kind, i
 
 // --- The witness ---------------------------------------------------------------------------------
 
-static void close_connections(struct world *w, int64_t within_ns)
+static void close_connection(struct world *w, int node, int64_t within_ns, bool is_muted)
 {
-    for (int i = 0; i < w->count; i++) {
-        struct member_witness *other = &w->nodes[i].witness;
-        if (other->served != 0 && other->served_until_ns > w->now_ns + within_ns) {
-            other->served_until_ns = w->now_ns + prng_between(&w->prng, 0, within_ns);
-            transmit(w, (struct heap_entry){.node = (uint32_t)i, .connection = other->served},
-                     CLOSED, other->served_until_ns);
-        }
+    struct member_witness *other = &w->nodes[node].witness;
+    if (other->served == 0 || other->served_until_ns <= w->now_ns + within_ns) {
+        return;
     }
+    other->served_until_ns = w->now_ns + prng_between(&w->prng, 0, within_ns);
+    other->is_muted = is_muted;
+    if (!is_muted) {
+        transmit(w, (struct heap_entry){.node = (uint32_t)node, .connection = other->served},
+                 CLOSED, other->served_until_ns);
+    }
+}
+
+static void accept_connection(struct world *w, struct heap_entry entry)
+{
+    struct member_witness *own = &w->nodes[entry.node].witness;
+    for (int i = 0; i < w->count && w->witness_kind != WITNESS_IGNORES; i++) {
+        const struct member_witness *other = &w->nodes[i].witness;
+        if (other->server != own->dialled) {
+            continue;
+        }
+        if (w->witness_kind == WITNESS_REFUSES && other->served_until_ns == NEVER &&
+            other->served == other->connection) {
+            return;
+        }
+        close_connection(w, i, w->config.witness.eviction_ns, w->witness_kind == WITNESS_MUTES);
+    }
+    own->served = entry.connection;
+    own->served_until_ns = NEVER;
+    own->server = own->dialled;
+    own->is_muted = false;
 }
 
 static void serve(struct world *w, struct heap_entry entry)
 {
-    struct member_witness *own = &w->nodes[entry.node].witness;
+    const struct member_witness *own = &w->nodes[entry.node].witness;
     if (entry.link == CONNECT && !w->is_witness_stopped) {
-        close_connections(w, w->config.witness.eviction_ns);
-        own->served = entry.connection;
-        own->served_until_ns = NEVER;
+        accept_connection(w, entry);
     }
-    bool is_served = own->served == entry.connection && w->now_ns < own->served_until_ns;
-    transmit(w, entry, !is_served ? CLOSED : entry.link == CONNECT ? ACCEPTED : ANSWER, w->now_ns);
+    if (own->served == entry.connection && w->now_ns < own->served_until_ns) {
+        transmit(w, entry, entry.link == CONNECT ? ACCEPTED : ANSWER, w->now_ns);
+    } else if (own->served != entry.connection || !own->is_muted) {
+        transmit(w, entry, CLOSED, w->now_ns);
+    }
 }
 
 void world_run_witness(struct world *w, bool runs)
 {
     w->is_witness_stopped = !runs;
-    if (!runs) {
-        close_connections(w, 0);
+    for (int i = 0; i < w->count && !runs; i++) {
+        close_connection(w, i, 0, false);
     }
+}
+
+void world_replace_witness(struct world *w, enum witness_kind kind)
+{
+    world_run_witness(w, false);
+    w->witness_kind = kind;
+    world_run_witness(w, true);
+}
+
+void world_move_witness(struct world *w, int node, int broker)
+{
+    w->nodes[node].witness.named = broker;
 }
 
 void world_cut_witness(struct world *w, int node, bool cut)
@@ -77,7 +113,14 @@ struct voting_status world_voting_status(const struct world *w, int node)
 
 void sim_witness_start_node(struct world *w, int node, struct engine_config *config)
 {
-    w->nodes[node].witness.connection = 0;
+    struct member_witness *own = &w->nodes[node].witness;
+    own->connection = 0;
+    own->chosen = own->named;
+    own->is_unreachable = false;
+    if (w->nodes[node].voters > 0 && !own->is_probing) {
+        own->is_probing = true;
+        queue_at(w, (struct heap_entry){.node = (uint32_t)node}, PROBE, w->now_ns + PROBE_NS);
+    }
     for (int i = 0; i < w->nodes[node].voters; i++) {
         config->voters[config->voter_count++] = name_hash(name_of(w->nodes[i].name));
     }
@@ -91,6 +134,7 @@ void sim_witness_act(struct world *w, int node, enum witness_action action)
     case WITNESS_CONNECT:
         entry.connection = own->connection = ++w->witness_connections;
         own->is_accepted = false;
+        own->dialled = own->chosen;
         transmit(w, entry, CONNECT, w->now_ns);
         queue_at(w, entry, TIMEOUT, w->now_ns + CONNECT_TIMEOUT_NS);
         break;
@@ -120,6 +164,7 @@ static bool deliver(struct member_witness *own, struct heap_entry entry, struct 
     } else if (entry.link == ACCEPTED) {
         *input = (struct input){.type = INPUT_WITNESS_UP};
         own->is_accepted = true;
+        own->chosen = own->dialled;
     } else if (entry.link == CLOSED || !own->is_accepted) {
         *input = (struct input){.type = INPUT_WITNESS_DOWN};
         own->connection = 0;
@@ -129,12 +174,30 @@ static bool deliver(struct member_witness *own, struct heap_entry entry, struct 
     return true;
 }
 
+static bool probe(const struct world *w, struct member *member, struct input *input)
+{
+    struct member_witness *own = &member->witness;
+    bool was_unreachable = own->is_unreachable;
+    own->is_unreachable = w->is_witness_stopped || is_blocked(member, CONNECT);
+    *input = (struct input){INPUT_WITNESS_PROBE, .number = own->is_unreachable ? WITNESS_UNREACHABLE
+                                                                               : WITNESS_REACHABLE};
+    if (!own->is_unreachable && own->chosen != own->named) {
+        own->chosen = own->named;
+        input->number = WITNESS_MOVED;
+        return true;
+    }
+    return own->is_unreachable != was_unreachable;
+}
+
 bool sim_witness_handle(struct world *w, struct heap_entry entry, struct input *input)
 {
     struct member *member = &w->nodes[entry.node];
     bool is_current = member->engine != NULL && member->witness.connection == entry.connection;
     bool has_input = false;
-    if (is_blocked(member, (enum kind)entry.link)) {
+    if (entry.link == PROBE) {
+        queue_at(w, entry, PROBE, w->now_ns + PROBE_NS);
+        has_input = member->engine != NULL && !member->frozen && probe(w, member, input);
+    } else if (is_blocked(member, (enum kind)entry.link)) {
         if (is_current) {
             queue_at(w, entry, (enum kind)entry.link, w->now_ns + RETRANSMIT_NS);
         }

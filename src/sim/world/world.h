@@ -32,6 +32,15 @@ struct drain_model {
     double silent; // probability that the application never reports that its work has stopped
 };
 
+// What a broker does when a second connection arrives with the same client identifier.
+enum witness_kind {
+    WITNESS_EVICTS,  // it closes the older one, as MQTT requires
+    WITNESS_IGNORES, // it serves both
+    WITNESS_REFUSES, // it closes the newer one
+    WITNESS_MUTES,   // it stops answering the older one, but leaves it open
+    WITNESS_KINDS
+};
+
 // Models the broker that serves as witness (rule U4).
 struct witness_model {
     struct latency latency; // of each direction
@@ -165,6 +174,10 @@ void world_set_minimal(struct world *world, int node, bool is_minimal);
 void world_set_voters(struct world *world, int node, int count);
 // Stops or starts the witness. A stop closes all of its connections.
 void world_run_witness(struct world *world, bool runs);
+// Restarts the witness as another kind of broker.
+void world_replace_witness(struct world *world, enum witness_kind kind);
+// Makes the witness's name lead this node to one of several independent brokers; the first is 0.
+void world_move_witness(struct world *world, int node, int broker);
 // Blocks or unblocks the path between the node and the witness. The node is not notified.
 void world_cut_witness(struct world *world, int node, bool cut);
 void world_enable(struct world *world, int node, bool enabled);

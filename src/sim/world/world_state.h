@@ -29,6 +29,10 @@ struct member_witness {
     uint32_t served; // as the witness sees it
     int64_t served_until_ns;
     bool is_cut;
+    bool is_muted; // the witness has dropped `served` without closing it
+    int named, chosen, dialled,
+        server; // the broker of: the name, the next and last attempt, `served`
+    bool is_probing, is_unreachable;
 };
 
 struct member {
@@ -72,6 +76,7 @@ struct world {
     uint64_t deliveries;
     int64_t broker_free_ns; // when the broker's queue will be empty
     bool is_witness_stopped;
+    enum witness_kind witness_kind;
     uint32_t witness_connections;
     // Outputs of the last step; kept here because they are too large for the stack.
     struct effects effects;

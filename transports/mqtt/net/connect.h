@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // The resolved addresses of a broker. Any address may be unreachable, so the first that accepts a
 // connection is used, starting with the address that worked last.
-#ifndef TRANSPORTS_MQTT_CONNECT_H
-#define TRANSPORTS_MQTT_CONNECT_H
+#ifndef TRANSPORTS_MQTT_NET_CONNECT_H
+#define TRANSPORTS_MQTT_NET_CONNECT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
+
+struct addrinfo;
 
 enum { MQTT_ADDRESSES_MAX = 16, MQTT_PROBE_MS = 1000 };
 
@@ -23,6 +25,8 @@ struct mqtt_addresses {
     bool works; // the last connect to the chosen address succeeded
 };
 
+// Replaces the list by the result of a lookup, which it frees.
+void mqtt_connect_adopt(struct mqtt_addresses *addresses, struct addrinfo *found);
 // Resolves a host name; may block for a long time. Returns false with an error message in
 // `error_text`.
 bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port,
@@ -40,7 +44,8 @@ bool mqtt_connect_is_proxy_exempt(const char *host, int port);
 
 // Probes an address by connecting and closing at once. Returns 0 or an errno.
 int mqtt_connect_probe(const struct mqtt_address *address);
-// Returns a connected, non-blocking socket, or -1 with errno set.
+// Returns a connected, non-blocking socket, or -1 with errno set. With a timeout of 0, the connect
+// may still be in progress.
 int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms);
 
 // The same, but the socket aborts on close from the start, so that mqtt_socket_configure() on

@@ -25,6 +25,14 @@ static void add_family(struct mqtt_addresses *addresses, const struct addrinfo *
     }
 }
 
+void mqtt_connect_adopt(struct mqtt_addresses *addresses, struct addrinfo *found)
+{
+    addresses->count = 0;
+    add_family(addresses, found, true);
+    add_family(addresses, found, false);
+    freeaddrinfo(found);
+}
+
 bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, int port,
                           char *error_text, size_t error_size)
 {
@@ -42,10 +50,7 @@ bool mqtt_connect_resolve(struct mqtt_addresses *addresses, const char *host, in
     if (error != 0) {
         return false;
     }
-    addresses->count = 0;
-    add_family(addresses, found, true);
-    add_family(addresses, found, false);
-    freeaddrinfo(found);
+    mqtt_connect_adopt(addresses, found);
     return true;
 }
 
@@ -137,7 +142,7 @@ static int connect_socket(const struct mqtt_address *address, int timeout_ms, bo
     if (connect(fd, (const struct sockaddr *)&address->socket, address->len) != 0 &&
         errno != EINPROGRESS) {
         error = errno;
-    } else if (poll(&pending, 1, timeout_ms) == 0) {
+    } else if (timeout_ms > 0 && poll(&pending, 1, timeout_ms) == 0) {
         error = ETIMEDOUT;
     } else {
         getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Watches the witness's address and reachability (PROTOCOL.md U7). A probe is a TCP connection
+// without a login, because a broker that derives the client identifier from the login would evict
+// the vote.
+#ifndef TRANSPORTS_MQTT_NET_WITNESS_PROBE_H
+#define TRANSPORTS_MQTT_NET_WITNESS_PROBE_H
+
+#include "asyncactor/transport.h"
+#include "connect.h"
+
+#include <uv.h>
+
+struct witness_probe {
+    uv_timer_t timer; // first, for its callback; the owner initializes and closes it
+    const struct actor_transport_config *config;
+    struct resolver *lookup;
+    struct mqtt_addresses addresses; // of the last lookup that succeeded
+    int port, fd;
+    uint64_t started_ms;
+    bool has_failed;
+    char target[64];  // the address of the last probe
+    char address[64]; // the address for the vote's connection; "": none has worked yet
+};
+
+// Reports each result to the host's probed(). `config` must outlive the probe.
+void witness_probe_start(struct witness_probe *probe, const struct actor_transport_config *config,
+                         int port);
+
+// Accepts a zeroed probe that was never started.
+void witness_probe_stop(struct witness_probe *probe);
+
+#endif
