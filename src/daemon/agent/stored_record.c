@@ -71,7 +71,16 @@ json_t *stored_record_open(struct stored_record *record, const struct agent_grou
     }
     record->file = atomic_file_new(path);
     *has_memory &= record->file != NULL;
-    return load(path, format);
+    // When a group is rejoined, its last write may not have reached the file.
+    char *pending = record->file != NULL ? atomic_file_pending(record->file) : NULL;
+    if (pending == NULL) {
+        return load(path, format);
+    }
+    json_t *content = json_loads(pending, 0, NULL);
+    json_t *value = json_incref(json_object_get(content, "record"));
+    json_decref(content);
+    free(pending);
+    return value;
 }
 
 void stored_record_write(struct stored_record *record, json_t *value)

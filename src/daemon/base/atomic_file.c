@@ -25,6 +25,7 @@ enum { SHARED_MAX_BYTES = 32 << 20 };
 struct atomic_file {
     struct atomic_file *next; // in `files`
     char *text;               // the pending text, or NULL
+    char *current;            // the text that the thread is writing, or NULL
     bool is_writing;          // the writer thread is running
     int64_t writing_since_ns;
     atomic_file_merge_fn *merge; // NULL: the text is the whole file
@@ -221,7 +222,8 @@ static void *write_pending(void *context)
     char *text;
     do {
         pthread_mutex_lock(&lock);
-        text = file->text;
+        free(file->current);
+        text = file->current = file->text;
         file->text = NULL;
         file->is_writing = text != NULL;
         bool is_last = text == NULL && file->is_abandoned;
@@ -234,7 +236,6 @@ static void *write_pending(void *context)
         } else if (is_last) {
             destroy(file);
         }
-        free(text);
     } while (text != NULL);
     return NULL;
 }
@@ -298,6 +299,15 @@ void atomic_file_write(struct atomic_file *file, char *text)
     if (!was_writing && !thread_start_detached(write_pending, file)) {
         write_pending(file); // no thread is available: write synchronously
     }
+}
+
+char *atomic_file_pending(const struct atomic_file *file)
+{
+    pthread_mutex_lock(&lock);
+    const char *text = file->text != NULL ? file->text : file->current;
+    char *copy = text != NULL ? strdup(text) : NULL;
+    pthread_mutex_unlock(&lock);
+    return copy;
 }
 
 enum atomic_file_state atomic_file_state(const struct atomic_file *file)

@@ -25,6 +25,9 @@ struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_f
 // Takes ownership of `text`, which comes from malloc(). A pending older text is discarded.
 void atomic_file_write(struct atomic_file *file, char *text);
 
+// Returns a copy of the last text if it is still to be written or being written, or else NULL.
+char *atomic_file_pending(const struct atomic_file *file);
+
 // The outcome of the last atomic_file_write().
 enum atomic_file_state { ATOMIC_FILE_WRITTEN, ATOMIC_FILE_WRITING, ATOMIC_FILE_FAILED };
 enum atomic_file_state atomic_file_state(const struct atomic_file *file);
