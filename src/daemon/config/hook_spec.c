@@ -16,7 +16,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_SHARDS < HOOK_EVENT_VERDICT,
+_Static_assert(ACTOR_EVENT_SHARDS < HOOK_EVENT_INCIDENT,
                "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
@@ -49,8 +49,8 @@ static int next_event(int type)
 {
     int next =
         type + 1 == ACTOR_EVENT_STOPPING || type + 1 == ACTOR_EVENT_SHARDS ? type + 2 : type + 1;
-    return next < (int)HOOK_EVENT_VERDICT && event_name(next) == NULL ? (int)HOOK_EVENT_VERDICT
-                                                                      : next;
+    return next < (int)HOOK_EVENT_INCIDENT && event_name(next) == NULL ? (int)HOOK_EVENT_INCIDENT
+                                                                       : next;
 }
 
 static const char *unknown_event_error(const char *word)
@@ -77,7 +77,10 @@ static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
     for (int type = 0; event_name(type) != NULL; type = next_event(type)) {
-        bool matches = strcasecmp(word, event_name(type)) == 0 || strcmp(word, "*") == 0;
+        // Hooks that were written for release 0.4.0 expect neither of these.
+        bool needs_name = type == (int)HOOK_EVENT_INCIDENT || type == (int)HOOK_EVENT_HEALTH;
+        bool matches =
+            strcmp(word, "*") == 0 ? !needs_name : strcasecmp(word, event_name(type)) == 0;
         events |= matches ? UINT64_C(1) << type : 0;
     }
     return events;

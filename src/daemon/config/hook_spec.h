@@ -17,12 +17,15 @@ struct hook_action {
     int64_t timeout_ns;
 };
 
-// Hooks get the agent's own `verdict` event under a type that the library does not use.
+// Hooks get the agent's own events under types that the library does not use.
+#define HOOK_EVENT_INCIDENT ((enum actor_event_type)61)
+#define HOOK_EVENT_HEALTH ((enum actor_event_type)62)
 #define HOOK_EVENT_VERDICT ((enum actor_event_type)63)
 
 static inline const char *hook_event_name(enum actor_event_type type)
 {
-    return type == HOOK_EVENT_VERDICT ? "verdict" : actor_event_name(type);
+    static const char *const own[] = {"incident", "health", "verdict"};
+    return type >= HOOK_EVENT_INCIDENT ? own[type - HOOK_EVENT_INCIDENT] : actor_event_name(type);
 }
 
 struct hook {

@@ -3,6 +3,7 @@
 // that group. Optional checks are only counted, for the placer.
 #include "health.h"
 #include "hook_event.h"
+#include "hooks.h"
 
 #include "child.h"
 #include "daemon/agent/agent.h"
@@ -10,6 +11,7 @@
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
 #include "daemon/http/client.h"
+#include "format/exact_json.h"
 #include "util/time_units.h"
 
 #include <jansson.h>
@@ -84,14 +86,22 @@ static void record_result(struct checker *checker, bool has_passed, const char *
                    is_healthy                    ? "this node may lead"
                    : checker->check->is_optional ? "other nodes are preferred"
                                                  : "this node does not lead");
+        json_t *event = hook_event_new(HOOK_EVENT_HEALTH, group->settings->name,
+                                       actor_link_name(group->agent->link));
+        json_object_update_new(event, json_pack("{s:s, s:b}", "check",
+                                                hook_action_name(&checker->check->task).text,
+                                                "passes", is_healthy));
+        char *json = exact_json_dumps(event, 0);
         if (group->agent->publish != NULL) {
-            group->agent->publish(group, json_pack("{s:s, s:s, s:s, s:b}", "event", "health",
-                                                   "group", group->settings->name, "check",
-                                                   hook_action_name(&checker->check->task).text,
-                                                   "passes", is_healthy));
+            group->agent->publish(group, json_incref(event));
         }
         update_group_health(group, checker->health->per_group[group->number]);
         runners_reconsider(group);
+        if (json != NULL) { // after the hooks that stop the service
+            hooks_send(group, HOOK_EVENT_HEALTH, json);
+        }
+        free(json);
+        json_decref(event);
     }
     schedule(checker);
 }

@@ -2,7 +2,9 @@
 // Event filters, and the conversion of an event to environment variables.
 #include "hook_event.h"
 
+#include "daemon/config/hook_spec.h"
 #include "format/exact_json.h"
+#include "os/clock.h"
 
 #include <ctype.h>
 #include <jansson.h>
@@ -12,6 +14,13 @@
 #include <unistd.h>
 
 #define PREFIX "ACTOR_"
+
+json_t *hook_event_new(enum actor_event_type type, const char *group, const char *node)
+{
+    return json_pack("{s:s, s:s, s:s, s:s, s:f}", "event", hook_event_name(type), "group", group,
+                     "node", node, "time", utc_text(clock_realtime_ms()).text, "mono",
+                     (double)clock_boottime_ns() / 1e9);
+}
 
 static bool has_event(uint64_t events, enum actor_event_type type)
 {

@@ -5,6 +5,9 @@
 
 #include "asyncactor/actor.h"
 
+// Returns a new event of the agent's own, with the common fields.
+struct json_t *hook_event_new(enum actor_event_type type, const char *group, const char *node);
+
 // Whether a hook that subscribes to `events`, a bit mask of types, receives an event of `type`.
 bool hook_event_matches(uint64_t events, enum actor_event_type type);
 

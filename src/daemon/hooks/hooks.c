@@ -131,12 +131,18 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     }
 }
 
+void hooks_send(const struct agent_group *group, enum actor_event_type type, const char *json)
+{
+    struct group_hooks *group_hooks = group->agent->hooks->groups[group->number];
+    if (group_hooks != NULL) {
+        enqueue(group_hooks, type, json, false);
+    }
+}
+
 static void on_verdict(void *self, struct agent_group *group, const char *json)
 {
-    const struct hooks *hooks = self;
-    if (hooks->groups[group->number] != NULL) {
-        enqueue(hooks->groups[group->number], HOOK_EVENT_VERDICT, json, false);
-    }
+    (void)self;
+    hooks_send(group, HOOK_EVENT_VERDICT, json);
 }
 
 // --- Life cycle ----------------------------------------------------------------------------------

@@ -12,6 +12,9 @@ int64_t hooks_stop_time_ns(const struct group_settings *settings);
 // The same for any event.
 int64_t hooks_time_ns(const struct group_settings *settings, enum actor_event_type type);
 
+// Passes an event of the agent's own to the group's hooks.
+void hooks_send(const struct agent_group *group, enum actor_event_type type, const char *json);
+
 // Sets `marks[N]` for each shard N whose hooks for the `unshard` event are running or queued.
 void hooks_mark_unshards(const struct agent_group *group, bool *marks);
 

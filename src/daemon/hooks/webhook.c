@@ -69,15 +69,13 @@ static void on_response(void *context, int status, const char *cause)
 {
     struct receiver *receiver = context;
     bool is_accepted = status >= 200 && status < 300;
-    bool is_refused =
-        status >= 300 && status < 500 && status != 408 && status != 425 && status != 429;
     char text[400];
     if (status != 0) {
         snprintf(text, sizeof text, "responded with status %d", status);
     } else {
         snprintf(text, sizeof text, "did not respond: %s", cause);
     }
-    if (!is_accepted && !is_refused && !receiver->is_shutting_down) {
+    if (!is_accepted && !http_is_refusal(status) && !receiver->is_shutting_down) {
         back_off(receiver, text);
         return;
     }

@@ -17,6 +17,12 @@ struct http_target;
 // send the next request or free the target.
 typedef void http_response_fn(void *context, int status, const char *error);
 
+// Whether the server would also reject a repetition of the request.
+static inline bool http_is_refusal(int status)
+{
+    return status >= 300 && status < 500 && status != 408 && status != 425 && status != 429;
+}
+
 // Returns NULL if out of memory, or if the build has no HTTP client.
 struct http_client *http_client_open(struct uv_loop_s *loop);
 
