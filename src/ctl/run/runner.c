@@ -53,6 +53,7 @@ struct runner {
     struct role role;
     struct role_control control;
     struct runner_registration registration;
+    struct task_failure task_failure;
     const char *outcome; // "left", "finished" or "failed"; sent to the agent on exit
     int signals, timer_fd;
     // The time just before the current event stream was requested. An earlier timestamp in the
@@ -416,6 +417,7 @@ static void handle_command_end(struct runner *runner, const struct report *repor
     }
     if (!was_stopped && !runner->control.is_leaving) {
         runner->outcome = report->status == 0 ? "finished" : "failed";
+        runner->task_failure = task_failure_of(&runner->settings->task, report->status);
     }
     if (!was_stopped || runner->control.is_leaving) {
         finish(runner, WIFEXITED(report->status) ? WEXITSTATUS(report->status)
@@ -490,7 +492,8 @@ static int watch_signals(void)
 static void close_runner(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
-    runner_registration_end(&runner->registration, &runner->agent, runner->outcome);
+    runner_registration_end(&runner->registration, &runner->agent, runner->outcome,
+                            &runner->task_failure);
     shutdown(end.fd, SHUT_WR);
     poll(&end, 1, SUPERVISOR_EXIT_MS);
     close(end.fd);

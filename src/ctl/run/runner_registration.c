@@ -98,14 +98,20 @@ static bool report(const struct runner_registration *registration, const struct 
     return put(agent, registration->group, "runner", body);
 }
 
-void runner_registration_obstacle(const struct agent *agent, const char *cause)
+// Shortening the text may split a character, which jansson refuses. Returns NULL for no text.
+static json_t *shortened(const char *cause)
 {
     json_t *text = NULL;
-    // Shortening the text may split a character, which jansson refuses.
     for (size_t len = cause != NULL ? strnlen(cause, CAUSE_MAX_BYTES) : 0; len > 0 && text == NULL;
          len--) {
         text = json_stringn(cause, len);
     }
+    return text;
+}
+
+void runner_registration_obstacle(const struct agent *agent, const char *cause)
+{
+    json_t *text = shortened(cause);
     char *body = json_dumps(text, JSON_ENCODE_ANY);
     put(agent, agent->group, "obstacle", body != NULL ? body : "null");
     free(body);
@@ -136,9 +142,20 @@ void runner_registration_update(struct runner_registration *registration, const 
 }
 
 void runner_registration_end(const struct runner_registration *registration,
-                             const struct agent *agent, const char *outcome)
+                             const struct agent *agent, const char *outcome,
+                             const struct task_failure *failure)
 {
     if (registration->group[0] != '\0' && registration->owes_stop) {
-        report(registration, agent, outcome);
+        int64_t ago_ns = failure->time_ns != 0 ? clock_boottime_ns() - failure->time_ns : 0;
+        json_t *json =
+            json_pack("{ss ss so* so* sI}", "id", registration->id, "state", outcome, "resource",
+                      shortened(failure->resource), "cause", shortened(failure->cause), "ago",
+                      (json_int_t)(ago_ns / NS_PER_MS));
+        char *body = json_dumps(json, 0);
+        if (body != NULL) {
+            put(agent, registration->group, "runner", body);
+        }
+        free(body);
+        json_decref(json);
     }
 }

@@ -6,6 +6,7 @@
 #define CTL_RUN_RUNNER_REGISTRATION_H
 
 #include "ctl/client/http_request.h"
+#include "task.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -51,7 +52,8 @@ void runner_registration_update(struct runner_registration *registration, const 
 // Tells the agent why this process exits: "left", "finished" or "failed". Call only after the
 // command has ended. Waits up to a second for the response.
 void runner_registration_end(const struct runner_registration *registration,
-                             const struct agent *agent, const char *outcome);
+                             const struct agent *agent, const char *outcome,
+                             const struct task_failure *failure);
 
 // Reports the state of the service's resources. Returns whether the agent responded.
 bool runner_registration_resources(const struct agent *agent, const struct json_t *resources);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static int execute(const void *context)
@@ -20,6 +21,20 @@ static int execute(const void *context)
 struct task task_from_command(char *const *command)
 {
     return (struct task){.run = execute, .context = command};
+}
+
+struct task_failure task_failure_of(const struct task *task, int status)
+{
+    struct task_failure failure = {0};
+    if (task->view != NULL && task->view->failure.time_ns != 0) {
+        return task->view->failure;
+    }
+    if (WIFEXITED(status)) {
+        snprintf(failure.cause, sizeof failure.cause, "exit status %d", WEXITSTATUS(status));
+    } else {
+        snprintf(failure.cause, sizeof failure.cause, "signal %d", WTERMSIG(status));
+    }
+    return failure;
 }
 
 void task_clean_up(const struct task *task)

@@ -9,6 +9,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+// Why a task has ended by itself, for the history.
+struct task_failure {
+    int64_t time_ns; // 0: the task has not described a failure
+    char resource[160], cause[200];
+};
+
 // What a running task can see of the role, in memory that it shares with the runner.
 struct role_view {
     _Atomic int64_t until_ns; // the task must be dead by this time, on CLOCK_BOOTTIME
@@ -17,6 +23,7 @@ struct role_view {
     atomic_bool is_paused;                    // the operator works on the service by hand
     atomic_bool has_addresses;                // set by the task once its addresses are added
     atomic_bool keeps_addresses; // they must stay after SIGTERM, because a service still stops
+    struct task_failure failure; // written by the task
 };
 
 struct task {
@@ -38,6 +45,9 @@ struct task {
 
 // Returns a task that executes `command`, a NULL-terminated argument vector.
 struct task task_from_command(char *const *command);
+
+// Returns the task's own description of its failure, or else one of the status from wait().
+struct task_failure task_failure_of(const struct task *task, int status);
 
 void task_clean_up(const struct task *task);
 

@@ -266,6 +266,16 @@ static void log_finding(const struct executor *executor, const struct resource *
         [FINDING_CRASH_LOOP] = {"keeps restarting", ": giving up the role"},
     };
     bool has_cause = finding > FINDING_STOPPED && resource->cause[0] != '\0';
+    struct task_failure *failure = &executor->service->view.failure;
+    if (finding >= FINDING_NOT_STARTED && failure->time_ns == 0) {
+        // A check's name is its command, which may contain a secret.
+        snprintf(failure->resource, sizeof failure->resource, "%s%s%.128s", resource->kind->name,
+                 resource->kind == &check_kind ? "" : " ",
+                 resource->kind == &check_kind ? "" : resource->name);
+        snprintf(failure->cause, sizeof failure->cause, "%s%s%.160s", texts[finding][0],
+                 has_cause ? ", " : "", resource->cause);
+        failure->time_ns = clock_boottime_ns();
+    }
     if (finding != FINDING_NONE) {
         service_log(executor->service, "%s %s %s%s%s%s%s", resource->kind->name, resource->name,
                     texts[finding][0], has_cause ? " (" : "", has_cause ? resource->cause : "",

@@ -16,6 +16,7 @@ static int keep(const void *context)
     pid_t none = 0;
     bool has_resources = false, was_stopped = false, may_start = false;
     prctl(PR_SET_NAME, "actorctl-keep");
+    service->view.failure.time_ns = 0;
     executor_init(&executor, service, SEQUENCE_LEADING);
     while (executor.sequence.mode == SEQUENCE_LEADING || !sequence_is_idle(&executor.sequence)) {
         service->unanswered = 0;
