@@ -10,7 +10,7 @@ static const struct module *const modules[] = {
     &hooks_module,         &shard_holder_module,  &health_module,
     &runners_module,       &api_module,           &bloc_module,
     &epoch_file_module,    &change_log_module,    &reaper_module,
-    &monitor_module,       &verdict_topic_module,
+    &monitor_module,       &verdict_topic_module, &incidents_module,
 };
 
 enum { MODULE_COUNT = sizeof modules / sizeof *modules };

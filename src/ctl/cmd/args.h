@@ -12,7 +12,7 @@ struct args {
     const char *socket, *group, *token_file; // NULL: not given
     bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
     bool waits, abandons_others, deletes; // --wait, --lose-quorum and --delete
-    bool is_dry_run;
+    bool is_test, is_dry_run;
     const char *level;       // read consistency; NULL: not given
     const char *config;      // the configuration file; NULL: not given
     const char *shards;      // a count or names; NULL: not given

@@ -18,6 +18,8 @@ command_fn cmd_value, cmd_enable, cmd_disable, cmd_drain, cmd_handover, cmd_epoc
     cmd_set, cmd_tell, cmd_solo;
 // Defined in cmd_debug.c.
 command_fn cmd_why, cmd_record, cmd_decode;
+// Defined in cmd_history.c.
+command_fn cmd_history, cmd_notify;
 // Defined in cmd_run.c.
 command_fn cmd_run, cmd_lock, cmd_is_leader;
 // Defined in ../shards/cmd_shards.c.

@@ -83,6 +83,7 @@ struct agent {
     struct holds *holds;
     struct hooks *hooks;
     struct monitor *monitor;
+    struct incidents *incidents;
     struct shard_holder *shard_holder;
     int closing_members; // Raft members that are still closing, and still lock their stores
     bool joins_later;    // a reload is waiting until `closing_members` is 0
@@ -162,6 +163,7 @@ extern const struct module health_module;          // health checks
 extern const struct module runners_module;         // follows commands that run on the leader
 extern const struct module monitor_module;         // keeps each group's verdict current
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
+extern const struct module incidents_module;       // the history, and notifications
 extern const struct module api_module;             // the local API
 extern const struct module epoch_file_module;      // stores the highest fencing token on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log

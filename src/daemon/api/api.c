@@ -19,6 +19,7 @@
 #include "daemon/failover/runners.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
+#include "daemon/incidents/incidents.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
@@ -387,6 +388,17 @@ CONTROL(solo)
 CONTROL(drained)
 CONTROL(parameters)
 CONTROL(tell)
+CONTROL(notify)
+
+static void get_history(void *context, const struct request *request, struct response *response)
+{
+    const struct agent_group *group = find_group(context, request->part, response);
+    if (group != NULL && group->drained) {
+        response_error(response, 409, "this node has left the group: ask another node");
+    } else if (group != NULL) {
+        send_json(response, incidents_describe(group));
+    }
+}
 
 static void get_strict(void *context, const struct request *request, struct response *response)
 {
@@ -467,6 +479,8 @@ static const struct route routes[] = {
     {"GET", "/v1/groups/*", get_group},
     {"GET", "/v1/groups/*/peers", get_peers},
     {"GET", "/v1/groups/*/why", get_why},
+    {"GET", "/v1/groups/*/history", get_history},
+    {"POST", "/v1/groups/*/notify", put_notify},
     {"GET", "/v1/groups/*/record", get_record},
     {"PUT", "/v1/groups/*/value", put_value},
     {"PUT", "/v1/groups/*/enabled", put_enabled},
@@ -548,21 +562,13 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 static void on_message(void *self, struct agent_group *group, const char *sender,
                        const void *payload, size_t len)
 {
-    const struct api *api = self;
     json_t *message = control_parse_message(payload, len);
-    if (message == NULL) {
-        return;
+    (void)self;
+    if (message != NULL) {
+        group->agent->publish(group,
+                              json_pack("{s:s, s:s, s:s, s:o}", "event", "told", "group",
+                                        group->settings->name, "member", sender, "data", message));
     }
-    json_t *event = json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:o}", "event", "told", "group",
-                              group->settings->name, "node", actor_link_name(api->agent->link),
-                              "time", utc_text(clock_realtime_ms()).text, "mono",
-                              (double)clock_boottime_ns() / 1e9, "member", sender, "data", message);
-    char *text = exact_json_dumps(event, 0);
-    if (text != NULL) {
-        event_stream_publish(api->events, group->settings->name, text);
-    }
-    free(text);
-    json_decref(event);
 }
 
 static void publish(struct agent_group *group, json_t *event)

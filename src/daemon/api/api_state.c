@@ -4,6 +4,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/failover/runners.h"
+#include "daemon/incidents/incidents.h"
 #include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
@@ -257,6 +258,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "voting", describe_voting(group));
     copy_keys(parameters, state->setup, setup_keys);
     monitor_describe(group, object);
+    json_object_set_new(object, "last_incident", incidents_describe_last(group));
     json_t *service = json_object_get(object, "service");
     json_object_set_new(
         service, "addresses",

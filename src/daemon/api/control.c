@@ -4,6 +4,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/failover/runners.h"
+#include "daemon/incidents/incidents.h"
 #include "daemon/verdict/verdict_rules.h"
 #include "os/clock.h"
 
@@ -78,7 +79,7 @@ void control_away(struct agent_group *group, const json_t *body, struct response
     }
 }
 
-void control_handover(struct agent_group *group, const json_t *body, struct response *response)
+static void move_turn(struct agent_group *group, const json_t *body, struct response *response)
 {
     const char *node = json_string_value(body);
     int error = node != NULL ? actor_hand_over(group->actor, node) : ACTOR_EINVAL;
@@ -119,7 +120,16 @@ static void refuse(const struct agent_group *group, const char *node, struct res
                    node, cause);
 }
 
-void control_steady(struct agent_group *group, const json_t *body, struct response *response)
+void control_notify(struct agent_group *group, const json_t *body, struct response *response)
+{
+    if (json_is_null(body) || json_is_string(body)) {
+        incidents_note(group, INCIDENT_TEST, NULL, json_string_value(body));
+    } else {
+        response_error(response, BAD_REQUEST, "the body must be null, or a text for the test");
+    }
+}
+
+static void move_steady(struct agent_group *group, const json_t *body, struct response *response)
 {
     const char *node = json_is_null(body) ? "" : json_string_value(body);
     if (node == NULL) {
@@ -152,6 +162,31 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
             node[0] != '\0' ? node : "another node");
     } else {
         check(error, response);
+    }
+}
+
+// The role may end during the request, so the history learns the cause first.
+static void move(control_fn *request, struct agent_group *group, const json_t *body,
+                 struct response *response)
+{
+    incidents_expect(group, INCIDENT_MOVE, NULL);
+    request(group, body, response);
+    if (response->body != NULL) {
+        incidents_expect(group, INCIDENT_UNKNOWN, NULL);
+    }
+}
+
+void control_steady(struct agent_group *group, const json_t *body, struct response *response)
+{
+    move(move_steady, group, body, response);
+}
+
+void control_handover(struct agent_group *group, const json_t *body, struct response *response)
+{
+    if (group->settings->is_strict) {
+        move(move_turn, group, body, response);
+    } else {
+        move_turn(group, body, response);
     }
 }
 

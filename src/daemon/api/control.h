@@ -13,7 +13,7 @@ typedef void control_fn(struct agent_group *group, const struct json_t *body,
                         struct response *response);
 
 control_fn control_value, control_enabled, control_away, control_handover, control_steady,
-    control_epoch, control_solo, control_drained, control_parameters, control_tell;
+    control_epoch, control_solo, control_drained, control_parameters, control_tell, control_notify;
 
 // Parses a message that another agent's API sent. Returns a new reference, or NULL for any other
 // payload.

@@ -3,6 +3,7 @@
 
 #include "api_state.h"
 #include "daemon/agent/agent.h"
+#include "daemon/incidents/incidents.h"
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
@@ -140,6 +141,25 @@ static void print_verdicts(FILE *out, struct agent *agent)
                         level_text(cause_kind(cause)->level));
             }
         }
+    }
+}
+
+static void print_incidents(FILE *out, struct agent *agent)
+{
+    const struct agent_group *group = NULL;
+    print_header(out, "incidents_total", "counter",
+                 "Incidents, by the cause that was first known.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        for (enum incident_cause cause = 0; cause < INCIDENT_CAUSES; cause++) {
+            print_label(out, "incidents_total", group);
+            fprintf(out, ",cause=\"%s\"} %" PRIu64 "\n", incident_code(cause),
+                    incidents_total(group, cause));
+        }
+    }
+    print_header(out, "incidents_unsent", "gauge", "Incidents that a receiver has yet to accept.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        print_label(out, "incidents_unsent", group);
+        fprintf(out, "} %d\n", incidents_unsent(group));
     }
 }
 
@@ -360,6 +380,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     print_link(out, agent);
     print_transports(out, agent->link);
     print_verdicts(out, agent);
+    print_incidents(out, agent);
     print_groups(out, agent, metrics);
     print_events(out, agent, metrics);
     print_drops(out, agent);

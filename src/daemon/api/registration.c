@@ -6,6 +6,7 @@
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
+#include "daemon/incidents/incidents.h"
 #include "daemon/order/holds.h"
 #include "util/time_units.h"
 
@@ -92,6 +93,9 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
     for (size_t i = 0; i < sizeof states / sizeof *states && id != NULL && state != NULL; i++) {
         if (strcmp(states[i], state) != 0) {
             continue;
+        }
+        if (i >= RUNNER_LEFT && i <= RUNNER_FAILED) {
+            incidents_runner_ended(group, i == RUNNER_FAILED, body);
         }
         if (runners_report(group, id, (enum runner_report)i)) {
             holds_review(group);

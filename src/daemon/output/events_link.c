@@ -5,6 +5,8 @@
 
 #include "daemon/base/log.h"
 
+#include "asyncactor/transport.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <uv.h>
@@ -104,6 +106,24 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
 struct actor_link *events_link_of(struct events_link *link, const struct agent *agent)
 {
     return link != NULL ? link->link : agent->link;
+}
+
+static void add_broker(void *context, const struct actor_transport_state *state)
+{
+    struct brokers *brokers = context;
+    const struct actor_transport_info *info = actor_transport_describe(state->url);
+    if (info != NULL && info->ops->publish != NULL) {
+        brokers->exists = true;
+        brokers->is_up |= state->is_up;
+        brokers->outages += state->outages;
+    }
+}
+
+struct brokers events_link_brokers(const struct actor_link *link)
+{
+    struct brokers brokers = {0};
+    actor_link_transports(link, add_broker, &brokers);
+    return brokers;
 }
 
 void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context)

@@ -15,6 +15,12 @@ enum status events_link_open(struct events_link **link, struct agent *agent);
 // connection if `link` is NULL.
 struct actor_link *events_link_of(struct events_link *link, const struct agent *agent);
 
+struct brokers {
+    bool exists, is_up;
+    uint64_t outages;
+};
+struct brokers events_link_brokers(const struct actor_link *link);
+
 // Sets a function that is called after each connect.
 void events_link_on_up(struct events_link *link, void (*on_up)(void *context), void *context);
 

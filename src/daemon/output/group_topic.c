@@ -31,29 +31,6 @@ struct group_topic {
     struct publisher publisher;
 };
 
-struct brokers {
-    bool exists, is_up;
-    uint64_t outages;
-};
-
-static void add_broker(void *context, const struct actor_transport_state *state)
-{
-    struct brokers *brokers = context;
-    const struct actor_transport_info *info = actor_transport_describe(state->url);
-    if (info != NULL && info->ops->publish != NULL) {
-        brokers->exists = true;
-        brokers->is_up |= state->is_up;
-        brokers->outages += state->outages;
-    }
-}
-
-static struct brokers brokers_of(const struct actor_link *link)
-{
-    struct brokers brokers = {0};
-    actor_link_transports(link, add_broker, &brokers);
-    return brokers;
-}
-
 // --- Publishing ----------------------------------------------------------------------------------
 
 static void publish_event(struct group_topic *topic, const struct actor_event *event, uint64_t id)
@@ -137,7 +114,7 @@ static void apply(struct group_topic *topic, const struct publisher_effects *eff
 static void step(struct group_topic *topic, struct publisher_input input)
 {
     struct publisher_effects effects;
-    const struct brokers brokers = brokers_of(topic->link);
+    const struct brokers brokers = events_link_brokers(topic->link);
     int64_t proven_ns = actor_link_proven(topic->link); // 0: the link has no acknowledgements
     if (brokers.outages != topic->outages) {
         topic->outages = brokers.outages;
@@ -233,7 +210,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct actor_link *link = events_link_of(group->agent->events_link, group->agent);
-    if (!brokers_of(link).exists) {
+    if (!events_link_brokers(link).exists) {
         return;
     }
     struct group_topic *topic = calloc(1, sizeof *topic);

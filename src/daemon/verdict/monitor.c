@@ -66,7 +66,7 @@ bool monitor_has_cause(const struct agent_group *group, enum cause cause)
                                      : cause == CAUSE_NODE_DISABLED;
 }
 
-static const char *sentence_of(const struct agent_group *group, enum cause cause)
+const char *monitor_sentence(const struct agent_group *group, enum cause cause)
 {
     return watched_of(group) != NULL ? verdict_sentence(&watched_of(group)->verdict, cause)
                                      : drained_sentence;
@@ -82,7 +82,7 @@ const char *monitor_summary(const struct agent_group *group)
 {
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         if (monitor_has_cause(group, cause)) {
-            return sentence_of(group, cause);
+            return monitor_sentence(group, cause);
         }
     }
     return monitor_level(group) == LEVEL_OK ? watched_of(group)->summary : joining_sentence;
@@ -96,7 +96,7 @@ static json_t *causes_json(const struct agent_group *group)
         if (monitor_has_cause(group, cause)) {
             json_array_append_new(causes, json_pack("{s:s, s:s, s:s, s:s}", "code", kind->code,
                                                     "state", level_text(kind->level), "sentence",
-                                                    sentence_of(group, cause), "remedy",
+                                                    monitor_sentence(group, cause), "remedy",
                                                     remedy_of(group, cause)));
         }
     }
@@ -163,7 +163,7 @@ static void log_changes(const struct agent_group *group, const struct verdict_ch
         const struct cause_kind *kind = cause_kind(cause);
         if (changes->begins[cause] && log_level >= ACTOR_LOG_WARNING) {
             log_printf(ACTOR_LOG_WARNING, "group %s: %s (%s): %s -> %s", group->settings->name,
-                       level_text(kind->level), kind->code, sentence_of(group, cause),
+                       level_text(kind->level), kind->code, monitor_sentence(group, cause),
                        remedy_of(group, cause));
         } else if (changes->ends[cause] && log_level >= ACTOR_LOG_NOTICE) {
             log_printf(ACTOR_LOG_NOTICE, "group %s: %s has ended; the verdict is %s",

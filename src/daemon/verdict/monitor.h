@@ -10,6 +10,9 @@
 enum level monitor_level(const struct agent_group *group);
 bool monitor_has_cause(const struct agent_group *group, enum cause cause);
 
+// Returns the sentence of a cause that the group has.
+const char *monitor_sentence(const struct agent_group *group, enum cause cause);
+
 // Returns the sentence of the first cause, or else a description of the group.
 const char *monitor_summary(const struct agent_group *group);
 

@@ -1,0 +1,386 @@
+// SPDX-License-Identifier: MIT
+#include "incidents.h"
+
+#include "daemon/agent/agent.h"
+#include "daemon/agent/stored_record.h"
+#include "daemon/agent/uv_handle.h"
+#include "daemon/base/atomic_file.h"
+#include "daemon/verdict/monitor.h"
+#include "notifier.h"
+#include "os/clock.h"
+#include "tenure.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <uv.h>
+
+#define ORDER_NS (80 * NS_PER_S)   // a hand-over may wait 70 s for the successor's test
+#define VACANCY_NS (6 * NS_PER_S)  // after so long without a leader, every host notifies
+#define VERDICT_NS (15 * NS_PER_S) // by then, the verdict shows what a change of leader has left
+#define REWRITE_NS (10 * NS_PER_S) // until a failed write is repeated
+
+enum { FORMAT = 1, FLUSH_POLL_MS = 2 };
+
+struct group_history {
+    struct agent_group *group;
+    struct exchange exchange;
+    struct tenures tenures;
+    struct notifier notifier;
+    struct stored_record record;
+    uv_timer_t timer;
+    int64_t changed_ns; // when the leader last changed
+    int64_t rewrite_ns;
+    bool is_failure_noted, is_loss_noted;
+};
+
+struct incidents {
+    struct group_history *groups[GROUPS_MAX]; // NULL while not in the group
+};
+
+static struct group_history *history_of(const struct agent_group *group)
+{
+    return group->agent->incidents->groups[group->number];
+}
+
+// The time also identifies the entry, so it must differ from those of the others.
+static struct incident new_entry(const struct group_history *history, enum incident_cause cause,
+                                 const char *node, const char *detail)
+{
+    struct incident entry = {
+        .time_ms = clock_realtime_ms(), .outage_ms = -1, .count = 1, .cause = cause};
+    entry.last = entry.time_ms;
+    FOR_INCIDENTS (item, &history->exchange.table) {
+        if (!item->ends_role && item->last >= entry.last && item->last < INT64_MAX) {
+            entry.last = item->last + 1;
+        }
+    }
+    entry.first = entry.last;
+    incident_copy_text(entry.from, sizeof entry.from,
+                       node != NULL ? node : actor_link_name(history->group->agent->link));
+    incident_copy_text(entry.detail, sizeof entry.detail, detail);
+    return entry;
+}
+
+// --- The verdict ---------------------------------------------------------------------------------
+
+// Whether the newest entry of `begin`, or of its end, which is the next cause, is the former.
+static bool is_open(const struct group_history *history, enum incident_cause begin)
+{
+    const struct incident *newest = NULL;
+    FOR_INCIDENTS (item, &history->exchange.table) {
+        bool is_either = item->cause == begin || item->cause == begin + 1;
+        if (is_either && (newest == NULL || item->last > newest->last)) {
+            newest = item;
+        }
+    }
+    return newest != NULL && newest->cause == begin;
+}
+
+// `sentence` is NULL unless the condition holds. `is_noted` keeps two hosts that disagree from
+// contradicting each other for ever.
+static void follow_condition(struct group_history *history, enum incident_cause begin,
+                             const char *sentence, bool *is_noted)
+{
+    bool is_current = clock_boottime_ns() - history->changed_ns >= VERDICT_NS;
+    if (sentence != NULL && !*is_noted && !is_open(history, begin)) {
+        incidents_note(history->group, begin, NULL, sentence);
+    } else if (sentence == NULL && is_current && is_open(history, begin)) {
+        incidents_note(history->group, begin + 1, NULL, NULL);
+    }
+    *is_noted = sentence != NULL;
+}
+
+static void follow_verdict(struct group_history *history)
+{
+    static const enum cause losses[] = {CAUSE_NO_STANDBY, CAUSE_NO_SPARE_VOTER,
+                                        CAUSE_VOTING_REDUCED, CAUSE_MEMBER_SILENT};
+    const struct agent_group *group = history->group;
+    const char *loss = NULL;
+    enum level level = monitor_level(group);
+    // Without a connection, each member of a large group would add an entry.
+    bool is_bystander =
+        !group->is_steady && group->settings->hook_count == 0 && !group->retains_lease;
+    if (level == LEVEL_UNKNOWN || group->is_departing || is_bystander) {
+        return;
+    }
+    follow_condition(history, INCIDENT_FAILED,
+                     level == LEVEL_FAILED ? monitor_summary(group) : NULL,
+                     &history->is_failure_noted);
+    for (size_t i = 0; loss == NULL && i < sizeof losses / sizeof *losses; i++) {
+        loss = monitor_has_cause(group, losses[i]) ? monitor_sentence(group, losses[i]) : NULL;
+    }
+    if (level != LEVEL_FAILED) {
+        follow_condition(history, INCIDENT_REDUNDANCY_LOST, loss, &history->is_loss_noted);
+    }
+}
+
+// --- Storing and notifying -----------------------------------------------------------------------
+
+// Returns when to call again.
+static int64_t save(struct group_history *history, int64_t now_ns)
+{
+    enum stored_record_state state = stored_record_state(&history->record);
+    bool is_saved = state == STORED_RECORD_ON_DISK && !history->exchange.is_unsaved;
+    if (is_saved || state == STORED_RECORD_NO_DIRECTORY) {
+        return INT64_MAX;
+    }
+    if (history->exchange.is_unsaved || now_ns >= history->rewrite_ns) {
+        json_t *list = json_array();
+        FOR_INCIDENTS (item, &history->exchange.table) {
+            json_array_append_new(list, incident_encode(item));
+        }
+        json_t *value =
+            json_pack("{so so}", "leader", tenures_encode(&history->tenures), "incidents", list);
+        stored_record_write(&history->record, value);
+        json_decref(value);
+        history->exchange.is_unsaved = false;
+        history->rewrite_ns = now_ns + REWRITE_NS;
+    }
+    return history->rewrite_ns;
+}
+
+static bool is_sender(const struct group_history *history, int64_t now_ns)
+{
+    const struct agent_group *group = history->group;
+    if (group->is_steady) {
+        return !tenures_are_settling(&history->tenures);
+    }
+    if (agent_group_steady_leader(group) != NULL || group->is_stopping) {
+        return false;
+    }
+    return monitor_level(group) != LEVEL_UNKNOWN && now_ns - history->changed_ns >= VACANCY_NS;
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct group_history *history = timer->data;
+    const struct incident_table *table = &history->exchange.table;
+    int64_t now_ns = clock_boottime_ns(), due_ns = tenures_run(&history->tenures);
+    bool sends = is_sender(history, now_ns);
+    if (sends) {
+        follow_verdict(history);
+    } else {
+        history->is_failure_noted = history->is_loss_noted = false;
+    }
+    for (int i = table->count - 1; i >= 0; i--) {
+        struct incident *entry = &table->list[i];
+        bool is_own = strcmp(entry->from, actor_link_name(history->group->agent->link)) == 0;
+        // A test is about the receivers of its host.
+        if (entry->cause == INCIDENT_TEST ? is_own : sends) {
+            notifier_enqueue(&history->notifier, entry);
+        }
+    }
+    int64_t notify_ns = notifier_run(&history->notifier);
+    int64_t exchange_ns = exchange_run(&history->exchange, history->group);
+    int64_t save_ns = save(history, now_ns);
+    due_ns = MIN(MIN(due_ns, notify_ns), MIN(exchange_ns, save_ns));
+    if (now_ns < history->changed_ns + VACANCY_NS) {
+        due_ns = MIN(due_ns, history->changed_ns + VACANCY_NS);
+    } else if (now_ns < history->changed_ns + VERDICT_NS) {
+        due_ns = MIN(due_ns, history->changed_ns + VERDICT_NS);
+    }
+    if (due_ns != INT64_MAX) {
+        uv_timer_start(timer, on_timer, (uint64_t)(MAX(due_ns - now_ns, 0) / NS_PER_MS) + 1, 0);
+    }
+}
+
+static void wake(struct group_history *history)
+{
+    uv_timer_start(&history->timer, on_timer, 0, 0);
+}
+
+// --- Interface -----------------------------------------------------------------------------------
+
+void incidents_note(struct agent_group *group, enum incident_cause cause, const char *node,
+                    const char *detail)
+{
+    struct group_history *history = history_of(group);
+    if (history != NULL) {
+        struct incident entry = new_entry(history, cause, node, detail);
+        incident_collapse(&history->exchange.table, &entry);
+        exchange_add(&history->exchange, group, &entry);
+        wake(history);
+    }
+}
+
+void incidents_expect(struct agent_group *group, enum incident_cause cause, const char *detail)
+{
+    struct group_history *history = history_of(group);
+    if (history != NULL && group->is_steady) {
+        history->tenures.order = new_entry(history, cause, NULL, detail);
+        history->tenures.order_until_ns =
+            cause != INCIDENT_UNKNOWN ? clock_boottime_ns() + ORDER_NS : 0;
+    }
+}
+
+void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report)
+{
+    struct group_history *history = history_of(group);
+    if (history == NULL || !group->is_steady) {
+        return;
+    }
+    struct tenures *tenures = &history->tenures;
+    if (tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED) {
+        return; // the service is still down from the first failure
+    }
+    json_int_t ago_ms = json_integer_value(json_object_get(report, "ago"));
+    tenures->reported_ns = clock_boottime_ns();
+    ago_ms = MIN(MAX(ago_ms, 0), (tenures->reported_ns - tenures->taken_ns) / NS_PER_MS);
+    tenures->exit_ns = tenures->reported_ns - ago_ms * NS_PER_MS;
+    tenures->exit =
+        new_entry(history, has_failed ? INCIDENT_SERVICE_FAILED : INCIDENT_RUNNER_STOPPED, NULL,
+                  json_string_value(json_object_get(report, "cause")));
+    incident_copy_text(tenures->exit.resource, sizeof tenures->exit.resource,
+                       json_string_value(json_object_get(report, "resource")));
+    incident_collapse(&history->exchange.table, &tenures->exit);
+    wake(history);
+}
+
+static const struct incident_table *table_of(const struct agent_group *group)
+{
+    static const struct incident_table empty;
+    return history_of(group) != NULL ? &history_of(group)->exchange.table : &empty;
+}
+
+json_t *incidents_describe(const struct agent_group *group)
+{
+    const struct group_history *history = history_of(group);
+    json_t *list = json_array();
+    FOR_INCIDENTS (item, table_of(group)) {
+        json_t *entry = incident_describe(item);
+        json_object_set_new(entry, "sent", json_boolean(item->is_sent));
+        json_array_append_new(list, entry);
+    }
+    return json_pack("{so so}", "incidents", list, "receivers",
+                     history != NULL ? notifier_describe(&history->notifier) : json_array());
+}
+
+json_t *incidents_describe_last(const struct agent_group *group)
+{
+    return table_of(group)->count > 0 ? incident_describe(table_of(group)->list) : json_null();
+}
+
+uint64_t incidents_total(const struct agent_group *group, enum incident_cause cause)
+{
+    return history_of(group) != NULL ? history_of(group)->exchange.totals[cause] : 0;
+}
+
+int incidents_unsent(const struct agent_group *group)
+{
+    int count = 0;
+    FOR_INCIDENTS (item, table_of(group)) {
+        count += !item->is_sent;
+    }
+    return count;
+}
+
+// --- Module callbacks ----------------------------------------------------------------------------
+
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
+                     const char *json)
+{
+    struct group_history *history = history_of(group);
+    (void)self;
+    (void)json;
+    if (group->state.steady.has_changed) {
+        history->changed_ns = event->mono_ns;
+    }
+    if (tenures_event(&history->tenures, event) || event->type == ACTOR_EVENT_JOIN ||
+        event->type == ACTOR_EVENT_LINK_UP) {
+        exchange_compare(&history->exchange, group);
+        save(history, event->mono_ns);
+        wake(history);
+    }
+}
+
+static void on_message(void *self, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
+{
+    (void)self;
+    (void)sender;
+    if (exchange_receive(&history_of(group)->exchange, group, payload, len)) {
+        wake(history_of(group));
+    }
+}
+
+static void on_verdict(void *self, struct agent_group *group, const char *json)
+{
+    (void)self;
+    (void)json;
+    wake(history_of(group));
+}
+
+static void on_join(void *self, struct agent_group *group, bool *has_memory)
+{
+    struct group_history *history = malloc(sizeof *history);
+    ((struct incidents *)self)->groups[group->number] = history;
+    if (history == NULL) {
+        *has_memory = false;
+        return;
+    }
+    *history = (struct group_history){.group = group,
+                                      .tenures = {.group = group, .exchange = &history->exchange},
+                                      .notifier = {.group = group, .exchange = &history->exchange},
+                                      .changed_ns = clock_boottime_ns()};
+    uv_timer_init(actor_link_loop(group->agent->link), &history->timer);
+    history->timer.data = history;
+    json_t *stored = stored_record_open(&history->record, group, "history", FORMAT, has_memory);
+    const json_t *list = json_object_get(stored, "incidents");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        struct incident entry;
+        if (incident_decode(json_array_get(list, i), &entry)) {
+            *has_memory &= incident_merge(&history->exchange.table, &entry) != NULL;
+        }
+    }
+    tenures_restore(&history->tenures, json_object_get(stored, "leader"));
+    json_decref(stored);
+    *has_memory &= notifier_configure(&history->notifier);
+}
+
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
+                      bool *has_memory)
+{
+    (void)self;
+    (void)old;
+    *has_memory &= notifier_configure(&history_of(group)->notifier);
+    wake(history_of(group));
+}
+
+static void on_part(void *self, struct agent_group *group)
+{
+    struct group_history *history = history_of(group);
+    ((struct incidents *)self)->groups[group->number] = NULL;
+    if (history != NULL) {
+        save(history, clock_boottime_ns());
+        stored_record_close(&history->record);
+        notifier_close(&history->notifier);
+        free(history->exchange.table.list);
+        uv_close((uv_handle_t *)&history->timer, free_handle_data);
+    }
+}
+
+static enum status open_incidents(struct agent *agent, void **self)
+{
+    *self = agent->incidents = calloc(1, sizeof *agent->incidents);
+    return *self != NULL ? STATUS_OK : STATUS_ERROR;
+}
+
+// Without its last write, an orderly stop would later pass for a crash. The role is released by
+// now, and the wait for a disk that hangs is limited.
+static void free_incidents(void *self)
+{
+    while (atomic_file_any_is_writing()) {
+        uv_sleep(FLUSH_POLL_MS);
+    }
+    free(self);
+}
+
+const struct module incidents_module = {.open = open_incidents,
+                                        .join = on_join,
+                                        .event = on_event,
+                                        .message = on_message,
+                                        .verdict = on_verdict,
+                                        .reload = on_reload,
+                                        .part = on_part,
+                                        .free = free_incidents};

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: MIT
+#include "notifier.h"
+
+#include "daemon/base/log.h"
+#include "daemon/hooks/child.h"
+#include "daemon/hooks/hook_event.h"
+#include "daemon/hooks/hook_exec.h"
+#include "daemon/http/client.h"
+#include "daemon/output/events_link.h"
+#include "daemon/output/retained.h"
+#include "format/exact_json.h"
+#include "os/backoff.h"
+#include "os/clock.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define POLL_NS (100 * NS_PER_MS)
+
+enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000, GIVE_UP_MS = 86400000 };
+
+struct recipient {
+    struct recipient *next;
+    const struct agent_group *group;
+    struct hook_action task; // empty for the topic
+    int number;              // among the group's hooks, from 1; 0: the topic
+    struct child *child;
+    struct http_target *target;
+    uint64_t done, current; // tickets: the last that has ended, and the one in flight or 0
+    bool is_last_attempt;
+    uint64_t outages; // of the brokers, at the publication
+    int64_t started_ns, retry_ns;
+    struct backoff backoff;
+    char error[200];
+};
+
+// --- One delivery --------------------------------------------------------------------------------
+
+// `error` is NULL after a success.
+static void finish(struct recipient *to, const char *error)
+{
+    if (error != NULL && to->number > 0 && (to->is_last_attempt || to->error[0] == '\0')) {
+        log_printf(ACTOR_LOG_WARNING, "group %s: hook on incident: %s: %s -> %s",
+                   to->group->settings->name, hook_action_name(&to->task).text, error,
+                   to->is_last_attempt ? "giving up; see actorctl history" : "retrying");
+    }
+    incident_copy_text(to->error, sizeof to->error, error);
+    if (error == NULL || to->is_last_attempt) {
+        to->done = to->current;
+        backoff_reset(&to->backoff);
+    } else {
+        to->retry_ns = clock_boottime_ns() + (int64_t)backoff_take_ms(&to->backoff) * NS_PER_MS;
+    }
+    to->current = 0;
+}
+
+static void on_ended(void *context, const struct child_result *result)
+{
+    struct recipient *to = context;
+    const struct child_text outcome = child_text(result);
+    to->child = NULL;
+    finish(to, result->end == CHILD_EXITED && result->number == 0 ? NULL : outcome.text);
+}
+
+static void on_response(void *context, int status, const char *cause)
+{
+    struct recipient *to = context;
+    char text[40];
+    snprintf(text, sizeof text, "responded with status %d", status);
+    to->is_last_attempt |= http_is_refusal(status);
+    if (status == 0) {
+        finish(to, cause);
+    } else {
+        finish(to, status / 100 == 2 ? NULL : text);
+    }
+}
+
+static void run_program(struct recipient *to, const char *json)
+{
+    char **environment = hook_event_environment(json);
+    const struct child_options options = {.words = to->task.words,
+                                          .environment = environment,
+                                          .input = json,
+                                          .timeout_ms = to->task.timeout_ns / NS_PER_MS,
+                                          .grace_ms = HOOK_EXEC_GRACE_MS};
+    struct uv_loop_s *loop = actor_link_loop(to->group->agent->link);
+    int error =
+        environment != NULL ? child_start(&to->child, loop, &options, on_ended, to) : -ENOMEM;
+    if (error != 0) {
+        finish(to, strerror(-error));
+    }
+    hook_event_free_environment(environment);
+}
+
+static struct actor_link *link_of(const struct recipient *to)
+{
+    return events_link_of(to->group->agent->events_link, to->group->agent);
+}
+
+static void publish(struct recipient *to, const char *json)
+{
+    char topic[TOPIC_MAX];
+    snprintf(topic, sizeof topic, "%s/%s/incident", actor_link_prefix(link_of(to)),
+             to->group->settings->name);
+    to->outages = events_link_brokers(link_of(to)).outages;
+    if (actor_link_publish(link_of(to), topic, json, strlen(json), false) != ACTOR_OK) {
+        finish(to, "the broker is unreachable");
+    }
+}
+
+// The broker has a message once it has acknowledged a later packet.
+static void confirm_publication(struct recipient *to)
+{
+    int64_t proven_ns = actor_link_proven(link_of(to));
+    if (events_link_brokers(link_of(to)).outages != to->outages) {
+        finish(to, "the broker is unreachable");
+    } else if (proven_ns == 0 || proven_ns >= to->started_ns) {
+        finish(to, NULL);
+    }
+}
+
+static json_t *event_of(const struct agent_group *group, const struct incident *entry)
+{
+    json_t *event = hook_event_new(HOOK_EVENT_INCIDENT, group->settings->name,
+                                   actor_link_name(group->agent->link));
+    json_object_update_new(event, incident_describe(entry));
+    return event;
+}
+
+static void deliver(struct recipient *to, const struct incident *entry)
+{
+    json_t *event = event_of(to->group, entry);
+    char *json = exact_json_dumps(event, 0);
+    to->current = entry->ticket;
+    to->started_ns = clock_boottime_ns();
+    to->is_last_attempt = clock_realtime_ms() - entry->time_ms > GIVE_UP_MS;
+    if (json != NULL && to->number == 0) {
+        publish(to, json);
+    } else if (json != NULL && to->task.words != NULL) {
+        run_program(to, json);
+    } else if (json == NULL || !http_target_send(to->target, json)) {
+        finish(to, "out of memory");
+    }
+    free(json);
+    json_decref(event);
+}
+
+// --- The queue -----------------------------------------------------------------------------------
+
+void notifier_enqueue(struct notifier *notifier, struct incident *entry)
+{
+    struct agent_group *group = notifier->group;
+    if (entry->is_sent || entry->ticket != 0) {
+        return;
+    }
+    entry->ticket = ++notifier->tickets;
+    // A test follows a repair, so it does not wait for the backoff.
+    for (struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+        to->retry_ns = entry->cause == INCIDENT_TEST ? 0 : to->retry_ns;
+    }
+    json_t *event = event_of(group, entry);
+    const char *summary = json_string_value(json_object_get(event, "summary"));
+    if (summary != NULL && group->agent->settings->log_level >= ACTOR_LOG_NOTICE) {
+        log_printf(ACTOR_LOG_NOTICE, "group %s: incident: %s", group->settings->name, summary);
+    }
+    if (group->agent->publish != NULL) {
+        group->agent->publish(group, json_incref(event));
+    }
+    json_decref(event);
+}
+
+// Returns the unsent entry with the lowest ticket above `ticket`, or NULL.
+static const struct incident *next_after(const struct notifier *notifier, uint64_t ticket)
+{
+    const struct incident *next = NULL;
+    FOR_INCIDENTS (item, &notifier->exchange->table) {
+        if (!item->is_sent && item->ticket > ticket &&
+            (next == NULL || item->ticket < next->ticket)) {
+            next = item;
+        }
+    }
+    return next;
+}
+
+int64_t notifier_run(struct notifier *notifier)
+{
+    int64_t now_ns = clock_boottime_ns(), due_ns = INT64_MAX;
+    uint64_t done_by_all = notifier->tickets;
+    for (struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+        if (to->number == 0 && to->current != 0) {
+            confirm_publication(to);
+        }
+        const struct incident *entry = next_after(notifier, to->done);
+        if (entry != NULL && to->current == 0 && now_ns >= to->retry_ns) {
+            deliver(to, entry);
+        }
+        if (entry != NULL) {
+            due_ns = MIN(due_ns, MAX(to->retry_ns, now_ns + POLL_NS));
+        }
+        done_by_all = MIN(done_by_all, to->done);
+    }
+    const struct incident *oldest = next_after(notifier, 0);
+    if (oldest == NULL || oldest->ticket > done_by_all) {
+        return due_ns;
+    }
+    struct incident sent = *oldest;
+    sent.is_sent = true;
+    exchange_add(notifier->exchange, notifier->group, &sent);
+    return now_ns + POLL_NS;
+}
+
+// --- Receivers -----------------------------------------------------------------------------------
+
+// A hook is named by its number, because its command or URL may contain a secret.
+json_t *notifier_describe(const struct notifier *notifier)
+{
+    json_t *list = json_array();
+    for (const struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+        json_t *name = to->number > 0 ? json_sprintf("hook %d", to->number) : json_string("topic");
+        json_array_insert_new(list, 0,
+                              json_pack("{so ss? sb}", "name", name, "error",
+                                        to->error[0] != '\0' ? to->error : NULL, "waiting",
+                                        next_after(notifier, to->done) != NULL));
+    }
+    return list;
+}
+
+static void free_recipients(struct recipient *first)
+{
+    while (first != NULL) {
+        struct recipient *to = first;
+        first = to->next;
+        child_kill(to->child);
+        http_target_free(to->target);
+        hook_action_free(&to->task);
+        free(to);
+    }
+}
+
+// `task` is NULL for the topic. Returns NULL if out of memory.
+static struct recipient *new_recipient(struct notifier *notifier, const struct hook_action *task)
+{
+    struct recipient *to = calloc(1, sizeof *to);
+    bool has_memory = to != NULL && (task == NULL || hook_action_copy(task, &to->task));
+    if (has_memory && to->task.url != NULL) {
+        if (notifier->client == NULL) {
+            notifier->client = http_client_open(actor_link_loop(notifier->group->agent->link));
+        }
+        if (notifier->client != NULL) {
+            to->target = http_target_new(notifier->client, to->task.url,
+                                         to->task.timeout_ns / NS_PER_MS, on_response, to);
+        }
+        has_memory = to->target != NULL;
+    }
+    if (!has_memory) {
+        free_recipients(to);
+        return NULL;
+    }
+    to->group = notifier->group;
+    to->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
+    return to;
+}
+
+static bool has_task(const struct recipient *to, const struct hook_action *task)
+{
+    return task != NULL ? to->number > 0 && hook_action_equal(&to->task, task) : to->number == 0;
+}
+
+// Moves the receiver from the list `old`, or creates it.
+static bool add_recipient(struct notifier *notifier, struct recipient **old,
+                          const struct hook_action *task, int number)
+{
+    while (*old != NULL && !has_task(*old, task)) {
+        old = &(*old)->next;
+    }
+    struct recipient *to = *old != NULL ? *old : new_recipient(notifier, task);
+    if (to != NULL) {
+        *old = to->next;
+        to->number = number;
+        to->next = notifier->recipients;
+        notifier->recipients = to;
+    }
+    return to != NULL;
+}
+
+bool notifier_configure(struct notifier *notifier)
+{
+    const struct group_settings *settings = notifier->group->settings;
+    struct recipient *old = notifier->recipients;
+    bool has_memory = true;
+    notifier->recipients = NULL;
+    for (int i = 0; i < settings->hook_count; i++) {
+        if (hook_event_matches(settings->hooks[i].events, HOOK_EVENT_INCIDENT)) {
+            has_memory &= add_recipient(notifier, &old, &settings->hooks[i].task, i + 1);
+        }
+    }
+    const struct agent *agent = notifier->group->agent;
+    if (agent->settings->topics == TOPICS_ALL &&
+        events_link_brokers(events_link_of(agent->events_link, agent)).exists) {
+        has_memory &= add_recipient(notifier, &old, NULL, 0);
+    }
+    free_recipients(old);
+    return has_memory;
+}
+
+void notifier_close(struct notifier *notifier)
+{
+    free_recipients(notifier->recipients);
+    http_client_close(notifier->client);
+}
