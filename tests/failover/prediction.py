@@ -15,6 +15,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 
+import causes
 from clock import Failure, now
 from faults import Outcome, failover, kill_agent, silence_host
 from fleet import FORMING, Fleet, Member
@@ -206,10 +207,14 @@ def judge(episode: Episode, planted: set[str], fault: str) -> Outcome:
     is_promised = len(running) == 1 and verdicts[running[0]].startswith("OK")
     if not are_ok(verdicts) and (not is_promised or planted & {"deaf", "mute"}):
         return Outcome(0.0, 0.0, math.inf, now(), WARNED)
-    outcome = FAULTS[fault](episode, fleet.leader())
+    leader = fleet.leader()
+    epoch = leader.last("steady")["epoch"]
+    outcome = FAULTS[fault](episode, leader)
     outcome.bound += START + (0 if are_ok(verdicts) else DETOUR)
     if not any(f" {ADDRESS}/" in member.host.run("ip", "-o", "address") for member in fleet.wait(1, fleet.running)):
         outcome.outage = math.inf
+    else:
+        causes.compare(fleet, leader, epoch, fault, outcome.outage)
     return outcome
 
 

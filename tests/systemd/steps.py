@@ -17,6 +17,7 @@ import manual
 import members
 import operating
 import readme
+import notification
 import services
 import tutorial
 from clock import Failure, Skip, check, now
@@ -432,6 +433,7 @@ PARTS = {
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
     "database": database.STEPS,
+    "notification": notification.STEPS,
     "beacons": beacons.STEPS,
     "members": members.STEPS,
     "readme": (quick_start, from_source),
@@ -449,6 +451,9 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
     elif part in ("services", "tutorial", "beacons", "members"):
         packages = {"new": image.current_package(keep)}
         system = image.service_system(keep, packages["new"], directory / "shared" / "nginx")
+    elif part == "notification":
+        packages = {"new": image.current_package(keep)}
+        system = image.extended_system(keep, packages["new"], part, "python3-aiosmtpd")
     elif part == "database":
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, database.PACKAGES)
@@ -473,7 +478,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part in ("services", "tutorial", "beacons", "database", "operating")
+            is_pair = part in ("services", "notification", "tutorial", "beacons", "database", "operating")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()

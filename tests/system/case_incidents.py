@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: MIT
+"""The history, and the delivery of incidents."""
+
+import json
+import os
+import subprocess
+
+import api
+from cases import case
+from clock import Skip, check, check_duration
+from ctl import Runner, ask, ctl, start_agent
+from http_servers import Server
+from processes import Node
+from site_of_hosts import DEFAULTS, DISK, Site
+from world import STEADY, World
+
+STRANGE = "\"it's\" <b>$(id)</b> %s\\\nactord_forged 1\r\n\x1b[2J é"
+
+
+def stored(world: World, name: str, *options: str, under: tuple[str, ...] = ()) -> Node:
+    (world.dir / name).mkdir(exist_ok=True)
+    return start_agent(world, name, *options, prefix=("env", f"STATE_DIRECTORY={world.dir / name}", *under))
+
+
+def await_entry(world: World, node: Node, **fields) -> dict:
+    def find():
+        return next((entry for entry in ask(node, "history") if fields.items() <= entry.items()), None)
+
+    return world.wait(f"{fields} in the history of {node.name}", 30, find)
+
+
+def pair(world: World, *options: str, **how) -> tuple[Node, Node]:
+    """The leader and the standby."""
+    nodes = [stored(world, name, *options, **how) for name in "ab"]
+    standby = world.await_event("steady-ping", 20).node
+    return next(node for node in nodes if node is not standby), standby
+
+
+def server_of(world: World) -> Server:
+    server = Server(world.changed)
+    world.stack.callback(server.close)
+    return server
+
+
+@case(seconds=15, timing=STEADY)
+def history_merges_and_survives(world: World) -> None:
+    """A silent leader later adds its cause. Both copies outlast a kill, and a damaged one is replaced."""
+    old, new = pair(world)
+    world.wait("stored role", 5, lambda: list((world.dir / old.name).glob("*.history")))
+    old.kill()
+    seen = await_entry(world, new, cause="silent", to=new.name, planned=False, sent=True)
+    old = stored(world, old.name)
+    for node in (old, new):
+        await_entry(world, node, id=seen["id"], cause="agent-crashed", to=new.name, outage=seen["outage"])
+    world.wait("hand-over", 20, lambda: ctl(new, "handover", "--steady", old.name).returncode == 0)
+    await_entry(world, new, cause="move", to=old.name, planned=True)
+    old.terminate()
+    await_entry(world, new, cause="agent-stopped", to=new.name, planned=True)
+    old.wait(5)
+    new.kill()
+    (world.dir / new.name / f"g+{new.name}.history").write_text('{"format": 1, "rec')
+    old, new = stored(world, old.name), stored(world, new.name)
+    for cause in ("agent-crashed", "move", "agent-stopped"):
+        await_entry(world, new, cause=cause)
+    check(new.said("renamed to"), "the damaged file is not reported")
+    check("\tplanned\tmove\t" in ctl(new, "history").stdout, ctl(new, "history"))
+
+
+@case(seconds=15, timing=STEADY)
+def incident_outlasts_its_sender(world: World) -> None:
+    """Receivers that were down get every incident, from the next leader. A hook on * gets none."""
+    server, mail, star = server_of(world), world.dir / "spool/mail", world.dir / "star"
+    server.status = 503
+    hooks = (f"incident={server.url}", f"incident=echo $ACTOR_CAUSE >>{mail}", f"*=echo $ACTOR_EVENT >>{star}")
+    old, new = pair(world, "--health", "true", *(f"--on={hook}" for hook in hooks))
+    ctl(old, "disable")
+    world.wait("first attempt", 20, lambda: server.told)
+    done = ctl(new, "notify", "--test", "--timeout", "1")
+    check(done.returncode == 1 and "hook 1: responded with status 503" in done.stderr, done)
+    ctl(old, "enable")
+    new.kill()
+    await_entry(world, old, cause="silent", sent=False)
+    server.status, refused = 200, len(server.told)
+    mail.parent.mkdir()
+    await_entry(world, old, cause="silent", sent=True)
+    check([body["cause"] for _, body in server.told[refused:]][:2] == ["disabled", "silent"], server.told)
+    check(server.told[refused][1]["id"] == server.told[0][1]["id"], "the identifier has changed")
+    check(mail.read_text().split()[:2] == ["disabled", "silent"], mail.read_text())
+    check(not {"incident", "health"} & set(star.read_text().split()), star.read_text())
+    check(ctl(old, "notify", "--test").stdout == "hook 1: delivered\nhook 2: delivered\n", "the test fails")
+
+
+@case(seconds=5, timing=STEADY)
+def incident_text_stays_text(world: World) -> None:
+    """Quotes, markup and newlines in the log, hooks, the topic, the metrics and the table."""
+    world.start_broker()
+    server, tap, file = server_of(world), world.tap("actor/g/incident"), world.dir / "detail"
+    node, other = pair(world, f"--on=incident={server.url}", f'--on=incident=printf %s "$ACTOR_DETAIL" >{file}')
+    check(api.ask(node.socket, "/v1/groups/g/notify", "POST", STRANGE)[0] == 200, "the test is refused")
+    summary = await_entry(world, other, detail=STRANGE, sent=True)["summary"]
+    world.wait("message", 5, lambda: tap.heard)
+    texts = (file.read_bytes().decode(), server.told[0][1]["detail"], json.loads(tap.heard[0].payload)["detail"])
+    check(set(texts) == {STRANGE} and summary.isprintable(), (texts, summary))
+    check(node.said(r"incident: .*<b>\$\(id\)</b> %s.*forged 1.*é"), "the log lacks the text in one line")
+    check(len(ctl(other, "history").stdout.splitlines()) == 1, ctl(other, "history"))
+    metrics = api.ask(other.socket, "/metrics")[1]
+    check('actord_incidents_total{group="g",cause="test"} 1\n' in metrics and "forged" not in metrics, metrics)
+
+
+@case(seconds=20, timing=STEADY)
+def history_is_bounded(world: World) -> None:
+    """Repeats collapse, long texts are cut, and a newcomer gets the last 200 entries."""
+    node = stored(world, "a")
+    for text in (*map(str, range(210)), *["é" * 300] * 3):
+        api.ask(node.socket, "/v1/groups/g/notify", "POST", text)
+    entries = ask(node, "history")
+    check((len(entries), entries[0]["count"], entries[0]["detail"]) == (200, 3, "é" * 199), entries[0])
+    other = stored(world, "b")
+    world.wait("equal histories", 60, lambda: ask(other, "history") == ask(node, "history"))
+
+
+@case(seconds=30, timing=DEFAULTS)
+def history_of_a_service(world: World) -> None:
+    """The failing resource is named, and the loss and return of the standby are incidents."""
+    site = Site(world)
+    site.install_ocf_agent()
+    site.start("ab", service=DISK)
+    site.serve("ab")
+    old, new = site.leader()
+    world.wait("start", 10, (world.dir / f"{old}.runs").exists)
+    (world.dir / f"{old}.monitor").write_text("1")
+    entry = await_entry(world, site.agents[new], cause="service-failed", resource="ocf disk", to=new, sent=True)
+    check(entry["outage"] > 0, entry)
+    (world.dir / f"{old}.monitor").unlink()
+    site.agents[old].kill()
+    await_entry(world, site.agents[new], cause="redundancy-lost")
+    site.start(old, service=DISK)
+    await_entry(world, site.agents[old], cause="redundancy-restored")
+
+
+@case(seconds=8, timing=STEADY)
+def history_of_a_lone_node(world: World) -> None:
+    """A failure without a failover is recorded, and a check's result reaches the history and a hook."""
+    sick, results = world.dir / "sick", world.dir / "results"
+    node = stored(world, "a", "--health", f"test ! -e {sick}", f"--on=health=echo $ACTOR_PASSES >>{results}")
+    Runner(world, node, "--", "sh", "-c", "exit 3").process.wait(30)
+    Runner(world, node, "--", "sleep", "600")
+    await_entry(world, node, cause="service-failed", detail="exit status 3", to="a", epoch=None)
+    sick.touch()
+    await_entry(world, node, cause="check-failed", resource="check number 1")
+    world.wait("both results", 5, lambda: results.read_text().split() == ["true", "false"])
+
+
+def fail_over_under(world: World, *under: str) -> Node:
+    server = server_of(world)
+    old, new = pair(world, f"--on=incident={server.url}", under=under)
+    for node in (old, new):
+        Runner(world, node, "--", "sh", "-c", f"touch {world.dir}/{node.name}.runs; exec sleep 600")
+    world.wait("command", 5, (world.dir / f"{old.name}.runs").exists)
+    world.wait("standby", 20, lambda: ctl(old, "check").returncode == 0)
+    killed = old.kill()
+    took = world.await_event("steady", 10, after=killed, node=new)["mono"] - killed
+    world.note(f"failover in {took:.2f} s")
+    check_duration(took, world.timing.gap, "the failover")  # the wait of rule L6
+    world.wait("command", 2, (world.dir / f"{new.name}.runs").exists)
+    world.wait("notification", 5, lambda: any(body["cause"] == "silent" for _, body in server.told))
+    return new
+
+
+@case(seconds=10, timing=DEFAULTS)
+def history_on_a_full_disk(world: World) -> None:
+    """A full state directory delays neither the failover nor its notification."""
+    unshare = ("unshare", "--mount", *(("--map-root-user",) if os.geteuid() else ()))
+    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
+        raise Skip("no mount namespace")
+    fill = 'd=$STATE_DIRECTORY; mount -t tmpfs -o size=4k none "$d" && echo >"$d/full" && exec "$@"'
+    node = fail_over_under(world, *unshare, "sh", "-c", fill, "-")
+    check(node.said("history cannot be written: No space"), "the full disk is not reported")
+
+
+@case(seconds=10, timing=DEFAULTS)
+def history_on_a_hanging_disk(world: World) -> None:
+    """Nor does a write that never returns, and the agent still exits."""
+    for name in "ab":
+        (world.dir / name).mkdir()
+        os.mkfifo(world.dir / name / f".g+{name}.history.new")
+    node = fail_over_under(world)
+    node.terminate()
+    check(node.wait(5) == 0, "the agent has failed")
