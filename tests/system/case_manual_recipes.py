@@ -17,17 +17,19 @@ from cases import case
 from clock import Skip, now
 from ctl import ACTORCTL, ask, await_socket
 from processes import ACTORD
+from site_of_hosts import verdict_of
 from world import STEADY, World
 
 ADDRESS = "10.77.0.9"
 PATH = os.environ["PATH"] + ":/usr/sbin"
 
-# Responds with the host's name, or with 503 unless the file of that name exists.
+# Responds with the host's name, or with 503 unless the file of that name exists. /health fails if NAME.down exists.
 WEB_SERVER = """
 import http.server, os, socketserver, sys
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        self.send_response(200 if os.path.exists(sys.argv[2]) else 503)
+        is_up = not os.path.exists(sys.argv[2] + ".down") if self.path == "/health" else os.path.exists(sys.argv[2])
+        self.send_response(200 if is_up else 503)
         self.end_headers()
         self.wfile.write(os.path.basename(sys.argv[2]).encode())
 socketserver.ThreadingTCPServer(("", int(sys.argv[1])), Handler).serve_forever()
@@ -126,6 +128,21 @@ def manual_recipe_primary(world: World) -> None:
         world.wait(f"a response of {primary}", 15, lambda primary=primary: site.fetch(8008) == primary)
         site.await_holder(primary)
         (world.dir / primary).unlink()
+
+
+@case(seconds=18, timing=STEADY)
+def manual_recipe_primary_verdict(world: World) -> None:
+    """That recipe is degraded while the replica is down, and ok when it is healthy."""
+    site = Site(world)
+    for file in ("a", "b.down"):
+        (world.dir / file).touch()
+    for name in "ab":
+        site.start_web_server(name, 8008)
+        site.configure(name, manual.block("recipe-primary"))
+    agents = site.agents.values()
+    world.wait("the failed check", 20, lambda: all("number 2" in verdict_of(one).get("summary", "") for one in agents))
+    (world.dir / "b.down").unlink()
+    world.wait("ok", 10, lambda: all(verdict_of(one)["state"] == "ok" for one in agents))
 
 
 @case(seconds=14, timing=STEADY)
