@@ -3,10 +3,10 @@
 
 #include "daemon/config/raw_values.h"
 #include "daemon/config/service_mistakes.h"
+#include "daemon/verdict/voting_mistakes.h"
 #include "format/url.h"
 #include "os/endpoint.h"
 #include "os/secret_file.h"
-#include "services.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
@@ -197,6 +197,17 @@ static void review_url(const struct review *review, const struct raw_value *raw)
     }
 }
 
+static const char *witness_hint(const struct review *review)
+{
+    for (int i = 0; i < review->settings->group_count; i++) {
+        if (review->settings->groups[i].witness != NULL) {
+            return "; a witness has its login and TLS files in its URL, as in "
+                   "\"mqtts://USER@HOST?password-file=FILE&ca=FILE\"";
+        }
+    }
+    return "";
+}
+
 static void review_tls(const struct review *review, const struct raw_value *raw)
 {
     bool is_key = is_setting(raw, "key");
@@ -204,7 +215,8 @@ static void review_tls(const struct review *review, const struct raw_value *raw)
     if (!has_tls(review->transport)) {
         diagnostics_add(
             review->warnings, raw->where,
-            "this TLS setting has no effect unless the transport is mqtts:// or wss://%s", hint);
+            "this TLS setting has no effect unless the transport is mqtts:// or wss://%s%s", hint,
+            witness_hint(review));
     } else if (is_key && text_of(review, "cert") == NULL) {
         diagnostics_add(review->warnings, raw->where,
                         "a TLS key has no effect without its certificate, cert%s", hint);
@@ -221,7 +233,7 @@ static void review_address(const struct review *review, const struct raw_value *
                             "(see `ip address`)",
                             text.text);
         }
-    } else if (services_have_address(review->settings, raw->text)) {
+    } else if (settings_is_floating_address(review->settings, raw->text)) {
         diagnostics_add(review->warnings, raw->where,
                         "%s is a floating address, but this setting is the host's own; remove it",
                         text.text);
@@ -286,9 +298,10 @@ static void review_value(const struct review *review, const struct raw_value *ra
         review_tls(review, raw);
     } else if ((is_setting(raw, "user") || is_setting(raw, "password-file")) && !has_login &&
                raw->rank != FROM_CREDENTIALS) {
-        diagnostics_add(
-            review->warnings, raw->where,
-            "this transport has no login, so the setting has no effect; key-file protects a group");
+        diagnostics_add(review->warnings, raw->where,
+                        "this transport has no login, so the setting has no effect; key-file "
+                        "protects a group%s",
+                        witness_hint(review));
     } else if (is_setting(raw, "password-file") || is_setting(raw, "redis-password-file")) {
         review_secret(review, raw->where, raw->text, true);
     } else if (is_setting(raw, "token-file")) {
@@ -401,6 +414,7 @@ void mistakes_find(const struct settings *settings, struct diagnostics *warnings
     }
     for (int i = 0; i < settings->group_count; i++) {
         review_group(&review, &settings->groups[i]);
+        voting_mistakes_find(settings, &settings->groups[i], warnings);
         service_mistakes_find(settings, &settings->groups[i], warnings);
     }
 }

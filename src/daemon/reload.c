@@ -8,6 +8,7 @@
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/output/events_link.h"
+#include "daemon/verdict/voting_mistakes.h"
 #include "groups.h"
 #include "modules.h"
 #include "preflight.h"
@@ -124,6 +125,9 @@ static void check_settings(const struct settings *current, struct settings *next
     services_check(next, current, errors);
     check_joins(current, next, report->restart_cause != NULL, errors);
     preflight_duplicate_listeners(next, errors);
+    for (int i = 0; i < next->group_count; i++) {
+        voting_mistakes_find(next, &next->groups[i], &report->warnings);
+    }
     if (errors->count == 0) {
         listener_check_free(current, next, errors);
     }
@@ -282,6 +286,7 @@ void reload_begin(struct reload *reload, struct settings *next)
     reload->is_rollback = false;
     reload->report.restart_cause = NULL;
     reload->report.left_count = 0;
+    diagnostics_clear(&reload->report.warnings);
     if (next != NULL) {
         validate(reload);
     }
@@ -344,4 +349,5 @@ void reload_free(struct reload *reload)
     discard(&reload->next);
     discard(&reload->previous);
     diagnostics_clear(&reload->report.errors);
+    diagnostics_clear(&reload->report.warnings);
 }

@@ -396,23 +396,6 @@ void services_check(const struct settings *settings, const struct settings *runn
     json_decref(owners);
 }
 
-bool services_have_address(const struct settings *settings, const char *ip)
-{
-    struct ip_prefix wanted, address;
-    bool has = false, is_valid = ip_prefix_parse(&wanted, ip) == NULL;
-    for (int i = 0; is_valid && i < settings->raw_values->groups; i++) {
-        json_t *addresses =
-            raw_values_addresses_of(settings->raw_values, settings->raw_values->group[i]);
-        for (size_t j = 0; j < json_array_size(addresses); j++) {
-            has |= ip_prefix_parse(&address, json_string_value(json_array_get(addresses, j))) ==
-                       NULL &&
-                   ip_prefix_has_same_address(&address, &wanted);
-        }
-        json_decref(addresses);
-    }
-    return has;
-}
-
 void services_describe(const struct settings *settings, const char *group)
 {
     json_t *service = load(raw_values_service_of(settings->raw_values, group));

@@ -15,9 +15,6 @@ void services_check(const struct settings *settings, const struct settings *runn
 // container with a restart policy. Runs the OCF agents and the engines, and therefore blocks.
 void services_inspect(const struct settings *settings, struct diagnostics *warnings);
 
-// Whether the IP address is a floating address of any service.
-bool services_have_address(const struct settings *settings, const char *ip);
-
 // Prints one line for each resource of the group's service.
 void services_describe(const struct settings *settings, const char *group);
 

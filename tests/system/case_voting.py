@@ -94,7 +94,7 @@ def voting_tls(world: World) -> None:
 
 @case(seconds=30, timing=STEADY)
 def voting_two_witnesses(world: World) -> None:
-    """Voters with different brokers fail the self-check, and both report it."""
+    """Voters with different brokers fail the take-over test, and both report it."""
     other = world.dir / "other"
     other.mkdir()
     brokers = {"a": Broker(world.dir), "b": Broker(other)}
@@ -102,6 +102,7 @@ def voting_two_witnesses(world: World) -> None:
         world.stack.callback(broker.remove)
         broker.start()
     nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name, broker in brokers.items()]
+    await_causes(world, nodes, "witness-unproved")
     await_causes(world, nodes, "witness-shared", seconds=5 * WAIT)
     check(ask(nodes[0], "-g", "g", "status")["voting"]["redundancy"] == "unsafe", "the redundancy is not unsafe")
     for node in nodes:
@@ -109,9 +110,9 @@ def voting_two_witnesses(world: World) -> None:
         check("serves two voters" in ctl(node, "check").stdout, ctl(node, "check").stdout)
 
 
-@case(seconds=45, timing=STEADY)
+@case(seconds=60, timing=STEADY)
 def voting_manual_steps(world: World) -> None:
-    """The steps of doc/failures.md turn voting on in a running pair, and add and remove a voter."""
+    """The steps of doc/operating.md turn voting on in a running pair, add and remove a voter, and replace the witness."""
     require_ctl()
     broker = world.start_broker()
     pair = manual.block("voting").replace("mqtt://broker.example", broker.url).replace("group web", "group g")
@@ -146,7 +147,68 @@ def voting_manual_steps(world: World) -> None:
     for name in nodes:
         change(name, pair)
     await_causes(world, list(nodes.values()))
+
+    (world.dir / "other").mkdir()
+    other = Broker(world.dir / "other")
+    world.stack.callback(other.remove)
+    other.start()
+    nodes["web2"].terminate()
+    nodes.pop("web2").wait(10)
+    change("web1", pair.replace(broker.url, other.url))
+    start("web2", pair.replace(broker.url, other.url))
+    broker.kill()
+    await_causes(world, list(nodes.values()))
     referee.check_epochs(world.nodes)
+
+
+@case(seconds=25, timing=STEADY)
+def voting_witness_login(world: World) -> None:
+    """The manual's URL gives a witness its own login and TLS. Its death shows in both verdicts."""
+    ca = Authority(world.dir, "ca")
+    certificate, key = ca.certify("broker")
+    secret, users = world.dir / "secret", world.dir / "users"
+    secret.touch(0o600)
+    secret.write_text("word\n")
+    Broker(world.dir)  # skips without mosquitto
+    subprocess.run(["mosquitto_passwd", "-b", "-c", users, "web", "word"], check=True)
+    # With the last option, a probe that logged in would evict the vote.
+    broker = world.start_broker("allow_anonymous false", f"password_file {users}", f"cafile {ca.certificate}",
+                                f"certfile {certificate}", f"keyfile {key}", "use_username_as_clientid true")
+    config = world.dir / "witness.conf"
+    config.write_text(manual.block("witness-login").replace("broker.example", broker.url.removeprefix("mqtt://"))
+                      .replace("/etc/actord/witness.password", str(secret))
+                      .replace("/etc/actord/ca.pem", str(ca.certificate)))
+    ports = {name: free_port() for name in "ab"}
+    peers = "&".join(f"peer=127.0.0.1:{port}" for port in ports.values())
+    nodes = [start_agent(world, name, *PAIR, "-c", str(config), url=f"udp://127.0.0.1:{port}?{peers}")
+             for name, port in ports.items()]
+    await_roles(world, nodes)
+    broker.kill()
+    for node in nodes:
+        world.wait("a warning", WAIT, lambda node=node: "is unreachable" in ctl(node, "check").stdout)
+
+
+@case(seconds=4)
+def voting_mistakes(world: World) -> None:
+    """A service that cannot work with the voters is named by --check, a reload and the verdict."""
+    require_ctl()
+    config = world.dir / "a.conf"
+    config.write_text("group g { voters = { a, b, c } }\n")
+    node = start_agent(world, "a", "-c", str(config))
+    refusal = ctl(node, "set", "cycle=20", "gap=3")
+    check(refusal.returncode != 0 and "at most 2.5 s" in refusal.stderr, refusal)
+    check(not any(host["able"] for host in ask(node, "-g", "g", "status")["hosts"]), "able before it can vote")
+    # Neither is the address added, without `serve`, nor does a node that is no voter connect to it.
+    config.write_text('group g {\nvoters = { a.example, b.example }\nwitness = "mqtt://192.0.2.9"\n'
+                      'service {\nvip = "192.0.2.9/24"\ndevice = lo\n}\n}\n')
+
+    def warns(done: "subprocess.CompletedProcess[str]") -> bool:
+        return all(text in done.stdout + done.stderr for text in ("is named a,", "floating address 192.0.2.9"))
+
+    node.left_at.append(now())
+    for done in (world.run("--check", "-n", "a", "-c", str(config)), ctl(node, "reload")):
+        check(done.returncode == 0 and warns(done), done)
+    world.wait("a warning", WAIT, lambda: warns(ctl(node, "check")))
 
 
 @case(seconds=2)
@@ -165,7 +227,10 @@ def voting_check(world: World) -> None:
             ((*udp, *PAIR, "--witness", "udp://127.0.0.1"), 2, "the witness must be a broker"),
             ((*udp, *PAIR, "--witness", "mqtt://broker.invalid?pasword=x"), 2, "unknown option pasword"),
             ((*udp, *PAIR, "--voters", "a"), 2, "named twice"),
-            ((*udp, "--voters", "a,b"), 2, "one node's name"),
+            ((*udp, "--voters", "a,b,c"), 0, "3 voters"),
+            ((*udp, "--voters", "a,,b"), 2, "one node's name"),
+            ((*udp, *PAIR, *witness, "--user", "me"), 2, r"error.*USER@HOST\?password-file"),
+            ((*udp, *PAIR, *witness, "--ca", "/dev/null"), 0, r"warning.*TLS setting.*USER@HOST.*ca=FILE"),
             ((*udp, *PAIR, "--gap", "3"), 2, r"at most 2\.5 s"),
             ((*udp, *PAIR, "--strict", "none"), 2, "exclude each other")):
         done = world.run("--check", *options)

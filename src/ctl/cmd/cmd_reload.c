@@ -38,6 +38,10 @@ static void print_report(const json_t *report, const char *result, bool is_dry_r
     if (json_array_size(json_object_get(report, "left")) > 0) {
         puts("a running group keeps its cycle and gap; change those with \"actorctl set\"");
     }
+    json_array_foreach(json_object_get(report, "warnings"), i, item)
+    {
+        print_line("warning: ", item, "");
+    }
     json_array_foreach(json_object_get(report, "errors"), i, item)
     {
         fail(STATUS_REFUSED, "%s", text_of(item));

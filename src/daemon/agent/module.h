@@ -43,9 +43,10 @@ struct agent_group {
 
 // The result of a reload.
 struct reload_report {
-    uint64_t serial;           // number of this reload, counted from 1
-    struct diagnostics errors; // if not empty, the old settings are in force
-    const char *restart_cause; // the setting whose change needs a restart; NULL: none
+    uint64_t serial;             // number of this reload, counted from 1
+    struct diagnostics errors;   // if not empty, the old settings are in force
+    struct diagnostics warnings; // about the new settings
+    const char *restart_cause;   // the setting whose change needs a restart; NULL: none
     int left_count;
     char left[GROUPS_MAX][65]; // groups that were left, for a rejoin or permanently
 };

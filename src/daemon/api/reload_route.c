@@ -73,20 +73,27 @@ static json_t *error_json(const char *line)
     return text != NULL ? text : json_string(printable_text(line).text);
 }
 
+static json_t *lines_json(const struct diagnostics *diagnostics)
+{
+    json_t *lines = json_array();
+    for (int i = 0; i < diagnostics->count && i < DIAGNOSTICS_MAX; i++) {
+        json_array_append_new(lines, error_json(diagnostics->lines[i]));
+    }
+    return lines;
+}
+
 static json_t *report_json(const struct reload_report *report)
 {
-    json_t *errors = json_array(), *left = json_array();
-    for (int i = 0; i < report->errors.count && i < DIAGNOSTICS_MAX; i++) {
-        json_array_append_new(errors, error_json(report->errors.lines[i]));
-    }
+    json_t *errors = lines_json(&report->errors), *left = json_array();
+    json_t *warnings = report->warnings.count > 0 ? lines_json(&report->warnings) : NULL;
     for (int i = 0; i < report->left_count; i++) {
         json_array_append_new(left, json_string(report->left[i]));
     }
     const char *result = report->errors.count > 0        ? "refused"
                          : report->restart_cause != NULL ? "restarting"
                                                          : "applied";
-    return json_pack("{s:s, s:o, s:o, s:s?}", "result", result, "errors", errors, "left", left,
-                     "cause", report->restart_cause);
+    return json_pack("{s:s, s:o, s:o, s:s?, s:o*}", "result", result, "errors", errors, "left",
+                     left, "cause", report->restart_cause, "warnings", warnings);
 }
 
 void reload_route_respond(struct reload_waiter **waiters, const struct reload_report *report)
@@ -102,6 +109,7 @@ void reload_route_preview(struct agent *agent, struct response *response)
     response->body = json_dumps(body, 0);
     json_decref(body);
     diagnostics_clear(&report.errors);
+    diagnostics_clear(&report.warnings);
 }
 
 // The readers of reloads follow a group of this name, which no real group can have.

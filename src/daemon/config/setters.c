@@ -81,7 +81,17 @@ const char *option_set_takeover(const struct option_value *value)
 
 const char *option_add_voter(const struct option_value *value)
 {
-    return group_error(value->group, actor_config_add_voter(value->group->config, value->text));
+    for (const char *at = value->text;; at++) {
+        char name[80]; // longer than any valid name
+        int len = (int)strcspn(at, ",");
+        snprintf(name, sizeof name, "%.*s", len, at);
+        int error = actor_config_add_voter(value->group->config, name);
+        at += len;
+        if (error != ACTOR_OK || *at == '\0') {
+            return group_error(value->group, error);
+        }
+        at += strspn(at + 1, " ");
+    }
 }
 
 const char *option_set_witness(const struct option_value *value)

@@ -3,11 +3,13 @@
 
 #include "command_line.h"
 #include "config_file.h"
+#include "os/ip_prefix.h"
 #include "raw_values.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -193,4 +195,21 @@ void settings_free(struct settings *settings)
     }
     actor_link_config_free(settings->link);
     raw_values_free(settings->raw_values);
+}
+
+bool settings_is_floating_address(const struct settings *settings, const char *ip)
+{
+    struct ip_prefix wanted, address;
+    bool has = false, is_valid = ip_prefix_parse(&wanted, ip) == NULL;
+    for (int i = 0; is_valid && i < settings->raw_values->groups; i++) {
+        json_t *addresses =
+            raw_values_addresses_of(settings->raw_values, settings->raw_values->group[i]);
+        for (size_t j = 0; j < json_array_size(addresses); j++) {
+            has |= ip_prefix_parse(&address, json_string_value(json_array_get(addresses, j))) ==
+                       NULL &&
+                   ip_prefix_has_same_address(&address, &wanted);
+        }
+        json_decref(addresses);
+    }
+    return has;
 }

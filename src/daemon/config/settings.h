@@ -115,6 +115,9 @@ void settings_free(struct settings *settings);
 // itself. The result is as for settings_read().
 bool settings_init(struct settings *settings, struct diagnostics *diagnostics);
 
+// Whether the IP address is a floating address of any service.
+bool settings_is_floating_address(const struct settings *settings, const char *ip);
+
 // The group of that name, or NULL.
 const struct group_settings *settings_group(const struct settings *settings, const char *name);
 

@@ -270,6 +270,9 @@ static void step(struct agent_group *group, struct placer_input input)
     if (effects.changes_preemption) {
         actor_suspend_preempt(group->actor, effects.is_suspended);
     }
+    if (effects.changes_serving) {
+        actor_set_serving(group->actor, effects.is_serving);
+    }
     if (effects.cancels) {
         actor_cancel_hand_over(group->actor);
     }

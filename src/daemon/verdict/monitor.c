@@ -9,6 +9,8 @@
 #include "os/clock.h"
 #include "verdict_facts.h"
 
+#include "asyncactor/voting.h"
+
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -109,12 +111,17 @@ json_t *monitor_verdict_json(const struct agent_group *group)
                      monitor_summary(group), "causes", causes_json(group));
 }
 
-static json_t *hosts_json(const struct facts *facts, const struct service_facts *service)
+static json_t *hosts_json(const struct agent_group *group, const struct facts *facts,
+                          const struct service_facts *service)
 {
     json_t *hosts = json_array();
     char reason[SENTENCE_BYTES];
     for (int i = 0; i < facts->host_count; i++) {
         bool is_able = verdict_is_able(service, &facts->hosts[i], reason);
+        if (is_able && facts->is_voting && !actor_is_voting(group->actor, facts->hosts[i].name)) {
+            is_able = false;
+            snprintf(reason, sizeof reason, "it does not vote at the moment");
+        }
         json_array_append_new(hosts,
                               json_pack("{s:s, s:b, s:s?, s:b}", "name", facts->hosts[i].name,
                                         "able", is_able, "reason", is_able ? NULL : reason,
@@ -151,7 +158,7 @@ void monitor_describe(const struct agent_group *group, json_t *state)
     facts_collect(collected, group, &watched_of(group)->past, &monitor->findings);
     const struct service_facts service = verdict_service(&collected->facts);
     json_object_set_new(state, "service", service_json(group, &service));
-    json_object_set_new(state, "hosts", hosts_json(&collected->facts, &service));
+    json_object_set_new(state, "hosts", hosts_json(group, &collected->facts, &service));
 }
 
 // --- Assessment ----------------------------------------------------------------------------------

@@ -44,6 +44,8 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                              "this host's shards"},
     [CAUSE_SHARD_LAYOUT] = {"shard-layout", LEVEL_DEGRADED, false,
                             "give every host the same `shards`, in the same order"},
+    [CAUSE_VOTING_MISTAKE] = {"voting-mistake", LEVEL_DEGRADED, true,
+                              "correct `voters` or `witness`, and run `actorctl reload`"},
     [CAUSE_MULTICAST_BLOCKED] = {"multicast-blocked", LEVEL_DEGRADED, true,
                                  "allow the transport's UDP port in this host's firewall"},
     [CAUSE_WRONG_INTERFACE] =
@@ -188,9 +190,10 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
                           (is_electing && i == CAUSE_SERVICE_DOWN);
             state->since_ns = is_new ? now_ns : state->since_ns;
             state->seen_ns = now_ns;
+            bool is_certain = i == CAUSE_VOTING_REDUCED && causes->is_voting_broken && !is_electing;
+            int64_t delay_ns = is_certain ? 0 : delay_of(verdict, (enum cause)i, timing);
             changes.begins[i] =
-                !state->counts && !has_stalled &&
-                now_ns - state->since_ns >= delay_of(verdict, (enum cause)i, timing);
+                !state->counts && !has_stalled && now_ns - state->since_ns >= delay_ns;
             state->counts |= changes.begins[i];
         } else if (!state->counts || now_ns - state->seen_ns >= END_NS) {
             changes.ends[i] = state->counts;

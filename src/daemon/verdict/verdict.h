@@ -24,6 +24,7 @@ enum cause {
     CAUSE_SHARDS_VACANT,
     CAUSE_SHARD_FAILING,
     CAUSE_SHARD_LAYOUT,
+    CAUSE_VOTING_MISTAKE,
     CAUSE_MULTICAST_BLOCKED,
     CAUSE_WRONG_INTERFACE,
     CAUSE_KEY_MISMATCH,
@@ -62,7 +63,8 @@ enum { SENTENCE_BYTES = 400 };
 // The causes that hold at one moment. Zero-initialize before use.
 struct causes {
     char sentences[CAUSE_COUNT][SENTENCE_BYTES]; // "": the cause does not hold
-    bool is_in_transition;      // the service is down because its leader starts, stops or doubts it
+    bool is_in_transition; // the service is down because its leader starts, stops or doubts it
+    bool is_voting_broken; // CAUSE_VOTING_REDUCED is no passing effect of a restart or hand-over
     const char *standby_remedy; // static; NULL: the general remedy of CAUSE_NO_STANDBY fits
 };
 

@@ -9,6 +9,7 @@
 #include "daemon/shards/shard_holder.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
+#include "voting_mistakes.h"
 
 #include "asyncactor/voting.h"
 
@@ -274,15 +275,23 @@ static void collect_shards(struct facts *facts, const struct agent_group *group)
     facts->has_left_shards = !shard_holder_has_program(group);
 }
 
-static void add_weakness(void *causes, const struct actor_weakness *weakness)
+static void add_weakness(void *context, const struct actor_weakness *weakness)
 {
+    struct causes *causes = context;
+    causes->is_voting_broken |= strcmp(weakness->code, "witness-down") == 0;
     bool is_unsafe = weakness->redundancy == ACTOR_REDUNDANCY_UNSAFE;
-    causes_add((struct causes *)causes, is_unsafe ? CAUSE_VOTING_UNSAFE : CAUSE_VOTING_REDUCED,
-               "%s", weakness->text);
+    causes_add(causes, is_unsafe ? CAUSE_VOTING_UNSAFE : CAUSE_VOTING_REDUCED, "%s",
+               weakness->text);
 }
 
 static void collect_voting(struct facts *facts, const struct agent_group *group)
 {
+    struct diagnostics mistakes = {0};
+    voting_mistakes_find(group->agent->settings, group->settings, &mistakes);
+    for (int i = 0; i < mistakes.count && mistakes.lines[i] != NULL; i++) {
+        causes_add(&facts->reported, CAUSE_VOTING_MISTAKE, "%s", mistakes.lines[i]);
+    }
+    diagnostics_clear(&mistakes);
     facts->is_voting =
         actor_redundancy(group->actor, add_weakness, &facts->reported) != ACTOR_REDUNDANCY_OFF;
     facts->leads_by_votes = facts->is_voting && actor_steady_until(group->actor) != 0;

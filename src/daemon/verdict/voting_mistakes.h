@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: MIT
+// Finds settings of voting that contradict a declared service.
+#ifndef DAEMON_VERDICT_VOTING_MISTAKES_H
+#define DAEMON_VERDICT_VOTING_MISTAKES_H
+
+#include "daemon/config/settings.h"
+
+// Adds a warning, with its remedy, for each. Resolves no name.
+void voting_mistakes_find(const struct settings *settings, const struct group_settings *group,
+                          struct diagnostics *warnings);
+
+#endif
