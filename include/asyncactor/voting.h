@@ -21,6 +21,9 @@ int actor_config_add_voter(struct actor_config *config, const char *name);
 // Returns the number of voters; 0 if voting is off.
 unsigned actor_config_voters(const struct actor_config *config);
 
+// Returns the name of a voter, which belongs to the configuration, or NULL after the last.
+const char *actor_config_voter(const struct actor_config *config, unsigned index);
+
 // Returns the node's name, which belongs to `link`, if there are voters and it is not among them.
 // Otherwise returns NULL.
 const char *actor_config_non_voter(const struct actor_config *config,

@@ -61,6 +61,11 @@ const char *voting_config_check_params(const struct params *params)
     return 2 * params->gap_ns > VOTING_HOLD_NS ? "with voters, gap must be at most 2.5 s" : NULL;
 }
 
+const char *actor_config_voter(const struct actor_config *config, unsigned index)
+{
+    return index < actor_config_voters(config) ? config->voters.names[index] : NULL;
+}
+
 static bool can_witness(const struct url *url)
 {
     const struct actor_transport_info *info = actor_transport_describe(url->scheme);
