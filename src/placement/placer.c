@@ -273,7 +273,7 @@ static int64_t review_preemption(struct placer *placer, const struct group_view 
     bool is_delayed =
         group->preempt_delay_ns > 0 && group->now_ns - group->preempt_delay_ns < placer->preempt_ns;
     fx->is_suspended =
-        is_delayed || group->optional_failures != 0 ||
+        is_delayed || group->is_drilling || group->optional_failures != 0 ||
         placement_withheld_preemption(&placer->placement, group->now_ns) != HINDRANCE_NONE;
     fx->changes_preemption = fx->is_suspended != placer->is_suspended;
     placer->is_suspended = fx->is_suspended;
@@ -307,7 +307,7 @@ static const char *hand_over_cause(const struct placer *placer, int64_t now_ns)
 static void seek_successor(struct placer *placer, const struct group_view *group,
                            struct placer_effects *fx)
 {
-    if (group->now_ns < placer->move_ns) {
+    if (group->is_pinned || group->now_ns < placer->move_ns) {
         return;
     }
     const struct choice choice = placement_choose(&placer->placement, group->now_ns);

@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: MIT
+#include "orders.h"
+#include "util/time_units.h"
+
+#include <stddef.h>
+#include <string.h>
+#include <sys/param.h>
+
+// Under `wait-for-all`, a standby that has seen no leader for longer than a failover takes may be
+// the one that is cut off.
+#define FAILOVER_NS (15 * NS_PER_S)
+
+enum { INQUIRIES = 5 }; // they end before a newcomer can lead (rule L1)
+
+static int64_t repeat_ns(const struct orders_view *view)
+{
+    return view->gap_ns / 2;
+}
+
+static int64_t round_trip_ns(const struct orders_view *view)
+{
+    return 2 * view->gap_ns;
+}
+
+// A request carries the clock of a report, which may be a round trip old when the request is sent.
+static int64_t request_life_ns(const struct orders_view *view)
+{
+    return 2 * round_trip_ns(view);
+}
+
+// --- Hosts ---------------------------------------------------------------------------------------
+
+void orders_copy_name(char to[ORDERS_NAME_BYTES], const char *from)
+{
+    memset(to, 0, ORDERS_NAME_BYTES);
+    memcpy(to, from, MIN(strlen(from), ORDERS_NAME_BYTES - 1));
+}
+
+void orders_init(struct orders *orders, const char *node, const struct mode *mode, int64_t now_ns)
+{
+    *orders = (struct orders){.mode = *mode, .joined_ns = now_ns, .send_ns = INT64_MAX, .count = 1};
+    orders_copy_name(orders->hosts[0].name, node);
+}
+
+const struct order_host *orders_find(const struct orders *orders, const char *node)
+{
+    FOR_ORDER_HOSTS (host, orders) {
+        if (strcmp(host->name, node) == 0) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
+static struct order_host *find_unused(struct orders *orders)
+{
+    if (orders->count < ORDERS_HOSTS_MAX) {
+        return &orders->hosts[orders->count++];
+    }
+    for (int i = 1; i < orders->count; i++) {
+        if (!orders->hosts[i].serves && !orders->hosts[i].is_voter) {
+            return &orders->hosts[i];
+        }
+    }
+    return NULL;
+}
+
+struct order_host *orders_add(struct orders *orders, const char *node, bool serves)
+{
+    const struct order_host *known = orders_find(orders, node);
+    struct order_host *host =
+        known != NULL ? &orders->hosts[known - orders->hosts] : find_unused(orders);
+    if (host == NULL) {
+        orders->has_overflowed |= serves;
+        return NULL;
+    }
+    if (known == NULL) {
+        *host = (struct order_host){0};
+        orders_copy_name(host->name, node);
+    }
+    orders->is_dirty |= serves && !host->serves;
+    host->serves |= serves;
+    return host;
+}
+
+void orders_forget(struct orders *orders)
+{
+    for (int i = 0; i < orders->count; i++) {
+        struct order_host *host = &orders->hosts[i];
+        orders->is_dirty |= host->serves;
+        host->serves &= host->is_voter;
+    }
+    orders->has_overflowed = false;
+    orders_inquire(orders);
+}
+
+bool orders_is_fresh(const struct order_host *host, const struct orders_view *view)
+{
+    return host->heard_ns != 0 && view->now_ns - host->heard_ns < round_trip_ns(view);
+}
+
+const struct order_host *orders_find_unconfirmed(const struct orders *orders)
+{
+    FOR_ORDER_HOSTS (host, orders) {
+        if (host->serves && !(host->has_mode && host_reports(host, REPORT_STORED))) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
+// --- The mode ------------------------------------------------------------------------------------
+
+// Returns a positive number if the first mode replaces the second, and 0 if they are one order.
+static int compare_modes(const struct mode *first, const struct mode *second)
+{
+    if (first->version != second->version) {
+        return first->version > second->version ? 1 : -1;
+    }
+    if (first->kind != second->kind) {
+        return (int)first->kind - (int)second->kind;
+    }
+    int by_issuer = strcmp(first->issuer, second->issuer);
+    return by_issuer != 0 ? by_issuer : strcmp(first->node, second->node);
+}
+
+static void adopt(struct orders *orders, const struct orders_view *view, const struct mode *mode)
+{
+    orders->mode = *mode;
+    orders->is_dirty = true;
+    orders->adopted_ns = view->now_ns;
+    orders->watched_until_ns = view->now_ns + round_trip_ns(view);
+    orders->send_ns = 0;
+    for (int i = 0; i < orders->count; i++) {
+        orders->hosts[i].has_mode = false;
+    }
+}
+
+// With the clock in the version, the later of two orders in a partition wins after the repair.
+void orders_issue(struct orders *orders, const struct orders_view *view, struct mode mode)
+{
+    mode.version = MAX(orders->mode.version + 1, view->time_s);
+    mode.time_s = view->time_s;
+    orders_copy_name(mode.issuer, orders->hosts[0].name);
+    adopt(orders, view, &mode);
+}
+
+// A stop that ends a pause must not let the leader start anything first.
+bool orders_is_paused(const struct orders *orders)
+{
+    if (orders->mode.kind == MODE_STOPPED && host_reports(orders->hosts, REPORT_LEADS)) {
+        return host_reports(orders->hosts, REPORT_PAUSED);
+    }
+    return orders->mode.kind == MODE_PAUSED;
+}
+
+// --- Who may lead --------------------------------------------------------------------------------
+
+void orders_override(struct orders *orders, int64_t now_ns)
+{
+    orders->current_until_ns = now_ns + FAILOVER_NS;
+}
+
+// Decides for a host that may have missed a run of the service.
+static enum bar compare_runs(struct orders *orders, const struct orders_view *view)
+{
+    const struct order_host *unseen = NULL, *latest = orders->hosts;
+    FOR_ORDER_HOSTS (host, orders) {
+        if (!host->is_voter) {
+            continue;
+        }
+        if (!orders_is_fresh(host, view)) {
+            unseen = host;
+        } else if (view->has_leader && host != orders->hosts && host_reports(host, REPORT_UP)) {
+            return BAR_NONE;
+        } else if (host->report.run_epoch > latest->report.run_epoch) {
+            latest = host;
+        }
+    }
+    orders_copy_name(orders->awaited, unseen != NULL ? unseen->name : latest->name);
+    if (unseen != NULL) {
+        return BAR_VOTER_UNSEEN;
+    }
+    return latest == orders->hosts ? BAR_NONE : BAR_OUTDATED;
+}
+
+static enum bar wait_for_all(struct orders *orders, const struct orders_view *view, bool has_led)
+{
+    // A former leader that sees no successor soon has lost the majority.
+    if (has_led || host_reports(orders->hosts, REPORT_LEADS)) {
+        orders->current_until_ns = view->now_ns + round_trip_ns(view);
+        return BAR_NONE;
+    }
+    bool is_current = view->now_ns < orders->current_until_ns;
+    enum bar bar = is_current ? BAR_NONE : compare_runs(orders, view);
+    if (bar == BAR_NONE && (view->has_leader || !is_current)) {
+        orders->current_until_ns = view->now_ns + FAILOVER_NS;
+    }
+    return bar;
+}
+
+// The host that runs the service stops last, so that no standby takes over.
+static bool awaits_standbys(const struct orders *orders, const struct orders_view *view)
+{
+    if (orders->bar != BAR_NONE || !host_reports(orders->hosts, REPORT_ACTIVE)) {
+        return false;
+    }
+    return view->now_ns < orders->adopted_ns + round_trip_ns(view) &&
+           orders_find_unconfirmed(orders) != NULL;
+}
+
+// Outside strict groups, the wait of rule L1 gives a newcomer the time to ask.
+static bool is_uninformed(const struct orders *orders, const struct orders_view *view)
+{
+    if (orders->is_informed || !view->has_key || host_reports(orders->hosts, REPORT_LEADS)) {
+        return false;
+    }
+    return orders->hosts[0].serves && view->now_ns < orders->joined_ns + view->election_ns;
+}
+
+static enum bar decide(struct orders *orders, const struct orders_view *view, bool has_led)
+{
+    enum bar waiting = view->waits_for_all ? wait_for_all(orders, view, has_led) : BAR_NONE;
+    const struct mode *mode = &orders->mode;
+    if (mode->kind == MODE_STOPPED && !awaits_standbys(orders, view)) {
+        return BAR_STOPPED;
+    }
+    if (mode->kind == MODE_PAUSED && strcmp(mode->node, orders->hosts[0].name) != 0) {
+        return BAR_PAUSED;
+    }
+    return is_uninformed(orders, view) ? BAR_UNINFORMED : waiting;
+}
+
+// --- Messages ------------------------------------------------------------------------------------
+
+// One message responds to all inquiries of an interval.
+static void send_soon(struct orders *orders, const struct orders_view *view)
+{
+    orders->send_ns = MIN(orders->send_ns, orders->sent_ns + repeat_ns(view));
+}
+
+void orders_inquire(struct orders *orders)
+{
+    orders->inquiries = INQUIRIES;
+}
+
+void orders_inform(struct orders *orders, const struct orders_view *view)
+{
+    if (orders->mode.version != 0) {
+        send_soon(orders, view);
+    }
+}
+
+static bool accept_request(struct orders *orders, const struct orders_view *view,
+                           struct order_host *sender, const struct host_request *request)
+{
+    int64_t age_ms = view->now_ns / NS_PER_MS - request->clock_ms;
+    if (request->id == 0 || strcmp(request->to, orders->hosts[0].name) != 0) {
+        return false;
+    }
+    if (request->id == sender->request_id) {
+        return false;
+    }
+    if (age_ms < 0 || age_ms > request_life_ns(view) / NS_PER_MS) {
+        return false;
+    }
+    sender->request_id = request->id;
+    orders->response = (struct host_response){.id = request->id};
+    orders->send_ns = 0;
+    return true;
+}
+
+static void receive_mode(struct orders *orders, const struct orders_view *view,
+                         const struct mode *mode)
+{
+    int order = compare_modes(mode, &orders->mode);
+    if (order > 0) {
+        adopt(orders, view, mode);
+    } else if (order < 0) {
+        orders->send_ns = 0;
+    }
+    orders->is_informed = true;
+}
+
+bool orders_receive(struct orders *orders, const struct orders_view *view, const char *sender,
+                    const struct orders_message *message)
+{
+    struct order_host *host =
+        orders_add(orders, sender, (message->report.flags & REPORT_SERVES) != 0);
+    bool is_other = host != orders->hosts;
+    if (is_other && view->has_key) { // a forged stop would outlast reboots
+        receive_mode(orders, view, &message->mode);
+    }
+    if (message->inquiry == INQUIRY_WATCH) {
+        orders->watched_until_ns = view->now_ns + round_trip_ns(view);
+        orders->send_ns = is_other ? 0 : orders->send_ns;
+    } else if (message->inquiry == INQUIRY_ONCE && is_other) {
+        send_soon(orders, view);
+    }
+    if ((message->report.flags & REPORT_DRILLING) != 0) {
+        orders->drill_until_ns = view->now_ns + round_trip_ns(view);
+    }
+    if (host == NULL || (orders_is_fresh(host, view) && message->clock_ms < host->clock_ms)) {
+        return false; // a later message has overtaken this one
+    }
+    host->report = message->report;
+    host->heard_ns = view->now_ns;
+    host->clock_ms = message->clock_ms;
+    host->has_mode = compare_modes(&message->mode, &orders->mode) == 0;
+    return accept_request(orders, view, host, &message->request);
+}
+
+static bool must_inquire(const struct orders *orders, const struct orders_view *view)
+{
+    if (view->waits_for_all && view->now_ns >= orders->current_until_ns) {
+        return orders->mode.kind != MODE_STOPPED;
+    }
+    return orders->inquiries > 0 && orders->hosts[0].serves;
+}
+
+void orders_review(struct orders *orders, const struct orders_view *view)
+{
+    struct order_host *self = orders->hosts;
+    struct host_report report = view->report;
+    bool has_led = host_reports(self, REPORT_LEADS) && orders_is_fresh(self, view);
+    orders_add(orders, self->name, (report.flags & REPORT_SERVES) != 0);
+    if (orders->is_dirty) {
+        report.flags &= ~REPORT_STORED;
+    }
+    bool has_changed = memcmp(&report, &self->report, sizeof report) != 0;
+    self->report = report;
+    self->heard_ns = view->now_ns;
+    self->clock_ms = view->now_ns / NS_PER_MS;
+    self->has_mode = true;
+    orders->bar = decide(orders, view, has_led);
+    if (has_changed && view->now_ns < orders->watched_until_ns) {
+        orders->send_ns = 0;
+    } else if (must_inquire(orders, view)) {
+        send_soon(orders, view);
+    } else if (orders->mode.kind != MODE_RUNNING) { // repairs any loss
+        orders->send_ns = MIN(orders->send_ns, orders->sent_ns + view->cycle_ns);
+    }
+}
+
+bool orders_compose(struct orders *orders, const struct orders_view *view,
+                    struct orders_message *message)
+{
+    const struct order_host *self = orders->hosts;
+    bool has_operation = message->inquiry != INQUIRY_NONE;
+    if (!has_operation && view->now_ns < orders->send_ns) {
+        return false;
+    }
+    if (!has_operation && must_inquire(orders, view)) {
+        message->inquiry = INQUIRY_ONCE;
+        orders->inquiries = MAX(orders->inquiries - 1, 0);
+    }
+    message->clock_ms = self->clock_ms;
+    message->mode = orders->mode;
+    message->report = self->report;
+    bool is_watched = view->now_ns < orders->watched_until_ns;
+    if (is_watched) {
+        message->response = orders->response;
+    }
+    orders->sent_ns = view->now_ns;
+    orders->send_ns = INT64_MAX;
+    return has_operation || is_watched || self->serves || self->is_voter;
+}
+
+int64_t orders_next_ns(const struct orders *orders, const struct orders_view *view)
+{
+    int64_t next_ns = orders->send_ns;
+    if (orders->bar == BAR_UNINFORMED) {
+        next_ns = MIN(next_ns, orders->joined_ns + view->election_ns);
+    }
+    if (view->waits_for_all || view->now_ns < orders->watched_until_ns) {
+        next_ns = MIN(next_ns, view->now_ns + repeat_ns(view));
+    }
+    return next_ns;
+}

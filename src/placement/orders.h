@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: MIT
+// The mode of a group's service, and the reports that its hosts exchange about it (PROTOCOL.md
+// G1 to G4). Decides whether this host must keep away from the steady role. It never grants that
+// role. Reads no clock and allocates nothing.
+#ifndef PLACEMENT_ORDERS_H
+#define PLACEMENT_ORDERS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { ORDERS_HOSTS_MAX = 64, ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201 };
+
+// At equal versions, a later one of these wins.
+enum mode_kind { MODE_RUNNING, MODE_PAUSED, MODE_STOPPED };
+
+struct mode {
+    enum mode_kind kind;
+    int64_t version; // 0: no order was ever given
+    int64_t time_s;  // on the issuer's wall clock
+    char issuer[ORDERS_NAME_BYTES];
+    char node[ORDERS_NAME_BYTES]; // the only host that may lead while paused
+    char reason[ORDERS_TEXT_BYTES];
+};
+
+// The values travel between hosts.
+enum report_flag {
+    REPORT_SERVES = 1 << 0,    // the host has a service, and is not configured never to lead
+    REPORT_ABLE = 1 << 1,      // it would accept a planned move
+    REPORT_LEADS = 1 << 2,     // it has the steady role, or retains it while the service stops
+    REPORT_ACTIVE = 1 << 3,    // it leads, or a part of the service may run there
+    REPORT_UP = 1 << 4,        // the service runs there, and its checks have passed
+    REPORT_BUSY = 1 << 5,      // it starts or stops the service, or waits for a successor's test
+    REPORT_PAUSABLE = 1 << 6,  // all its runners can pause
+    REPORT_PAUSED = 1 << 7,    // `actorctl serve` has confirmed the pause
+    REPORT_PREEMPTS = 1 << 8,  // it has the setting `preempt`
+    REPORT_STORED = 1 << 9,    // its mode is on disk
+    REPORT_NO_DISK = 1 << 10,  // it has no state directory, or the last write has failed
+    REPORT_DRILLING = 1 << 11, // it runs a drill, so no host may preempt
+};
+
+// A drill has run the service on a host.
+struct drill_result {
+    int64_t time_s; // on the wall clock; 0: none
+    int64_t outage_ms;
+    int64_t digest; // of the service at that time
+};
+
+// What a host says about itself. It has no padding, so memcmp() finds a change.
+struct host_report {
+    int64_t flags;     // a bit mask of enum report_flag
+    int64_t run_epoch; // under `wait-for-all`: the epoch of its last run of the service
+    int64_t failures;  // changes whenever the service fails there
+    int64_t prefer;
+    struct drill_result drill;
+};
+
+// The values travel between hosts.
+enum verb {
+    VERB_STOP,
+    VERB_START,
+    VERB_PAUSE,
+    VERB_RESUME,
+    VERB_DRILL,
+    // The following are also requests to one host.
+    VERB_MOVE,
+    VERB_RESTART,
+    VERB_DISABLE,
+    VERB_ENABLE,
+    VERB_RECORD_DRILL,
+};
+
+struct host_request {
+    int64_t id; // 0: none
+    enum verb verb;
+    int64_t clock_ms;  // from the recipient's latest message; the request expires by that clock
+    int64_t outage_ms; // VERB_RECORD_DRILL
+    char to[ORDERS_NAME_BYTES];
+    char node[ORDERS_NAME_BYTES]; // VERB_MOVE: the successor
+};
+
+struct host_response {
+    int64_t id;                    // of the request; 0: none
+    char error[ORDERS_TEXT_BYTES]; // "": it was carried out
+};
+
+enum inquiry {
+    INQUIRY_NONE,
+    INQUIRY_ONCE, // each host is to report soon
+    INQUIRY_WATCH // each host is to report at once, and every change for a while
+};
+
+// An `orders:` message.
+struct orders_message {
+    int64_t clock_ms;
+    enum inquiry inquiry;
+    struct mode mode;
+    struct host_report report;
+    struct host_request request;
+    struct host_response response;
+};
+
+struct order_host {
+    char name[ORDERS_NAME_BYTES];
+    bool serves;   // it could start the service, so it must store each order
+    bool is_voter; // set by the caller
+    bool has_mode; // its last message had this host's mode
+    int64_t heard_ns, clock_ms;
+    int64_t request_id; // of its last request that was carried out here
+    struct host_report report;
+};
+
+// Why this host must not lead.
+enum bar {
+    BAR_NONE,
+    BAR_STOPPED,
+    BAR_PAUSED,       // on another host
+    BAR_UNINFORMED,   // it has just started, and may have missed an order
+    BAR_VOTER_UNSEEN, // `wait-for-all`: the voter `awaited` may have run the service meanwhile
+    BAR_OUTDATED,     // `wait-for-all`: the voter `awaited` has run it later than this host
+};
+
+struct orders_view {
+    int64_t now_ns, gap_ns, cycle_ns;
+    int64_t time_s;      // the wall clock
+    int64_t election_ns; // the election timeout of a strict group; otherwise 0
+    bool has_key, waits_for_all;
+    bool has_leader;           // some host holds the lease
+    struct host_report report; // of this host
+};
+
+struct orders {
+    struct mode mode;
+    enum bar bar;
+    char awaited[ORDERS_NAME_BYTES];
+    int count;
+    struct order_host hosts[ORDERS_HOSTS_MAX]; // the first is this host
+    bool has_overflowed;                       // a host that serves has found no entry
+    bool is_dirty;    // the mode or the serving hosts have changed; the caller clears it to write
+    bool is_informed; // another host has reported its mode
+    int inquiries;    // so many further messages ask for the others' reports
+    int64_t joined_ns, adopted_ns;
+    int64_t send_ns, sent_ns;
+    int64_t watched_until_ns; // changes are reported at once until then
+    int64_t drill_until_ns;   // this host must not preempt until then
+    int64_t current_until_ns; // `wait-for-all`: this host has missed no run until then
+    struct host_response response;
+};
+
+#define FOR_ORDER_HOSTS(host, orders)                       \
+    for (const struct order_host *(host) = (orders)->hosts; \
+         (host) < (orders)->hosts + (orders)->count; (host)++)
+
+static inline bool host_reports(const struct order_host *host, int flags)
+{
+    return (host->report.flags & flags) != 0;
+}
+
+// Copies a name, and fills the rest with zeros.
+void orders_copy_name(char to[ORDERS_NAME_BYTES], const char *from);
+
+// `mode` is the stored one, or all zero.
+void orders_init(struct orders *orders, const char *node, const struct mode *mode, int64_t now_ns);
+
+const struct order_host *orders_find(const struct orders *orders, const char *node);
+
+// Returns the entry of a host, which is added if necessary. With `serves`, records that the host
+// has a service. Returns NULL if the table is full.
+struct order_host *orders_add(struct orders *orders, const char *node, bool serves);
+
+// Forgets which hosts serve, and asks those that are present.
+void orders_forget(struct orders *orders);
+
+// Call when this host has connected, and so may have missed an order.
+void orders_inquire(struct orders *orders);
+
+// Call when a member has joined, which may have missed an order.
+void orders_inform(struct orders *orders, const struct orders_view *view);
+
+// Replaces the mode. Sets its version, time and issuer.
+void orders_issue(struct orders *orders, const struct orders_view *view, struct mode mode);
+
+// Lets this host start although `wait-for-all` would make it wait.
+void orders_override(struct orders *orders, int64_t now_ns);
+
+// Handles a message, also one that this host has sent. Returns whether the caller must carry out
+// its request now, and write any error to `response.error`.
+bool orders_receive(struct orders *orders, const struct orders_view *view, const char *sender,
+                    const struct orders_message *message);
+
+// Updates `bar`, which the caller must apply before it sends anything. Call after each other call
+// and each change of the view.
+void orders_review(struct orders *orders, const struct orders_view *view);
+
+// Completes `message`, which is all zero or has an operation's inquiry and request. Returns whether
+// to broadcast it.
+bool orders_compose(struct orders *orders, const struct orders_view *view,
+                    struct orders_message *message);
+
+// Returns the time of the next review.
+int64_t orders_next_ns(const struct orders *orders, const struct orders_view *view);
+
+// Whether `actorctl serve` must leave the resources alone.
+bool orders_is_paused(const struct orders *orders);
+
+// Whether the host's report is recent enough to describe the present.
+bool orders_is_fresh(const struct order_host *host, const struct orders_view *view);
+
+// Returns a serving host that is not known to have stored the mode, or NULL.
+const struct order_host *orders_find_unconfirmed(const struct orders *orders);
+
+#endif
