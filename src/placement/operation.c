@@ -1,0 +1,423 @@
+// SPDX-License-Identifier: MIT
+#include "operation.h"
+#include "util/time_units.h"
+
+#include <stddef.h>
+#include <string.h>
+#include <sys/param.h>
+
+// A command that exits right after its start must not count as a running service.
+#define SETTLE_NS NS_PER_S
+
+struct context {
+    struct operation *op;
+    struct orders *orders;
+    const struct orders_view *view;
+};
+
+static int64_t inquiry_interval_ns(const struct orders_view *view)
+{
+    return view->gap_ns / 4;
+}
+
+static int64_t poll_ns(const struct orders_view *view)
+{
+    return 2 * view->gap_ns;
+}
+
+// Longer than any election. A start or a stop has no limit here.
+static int64_t stall_ns(const struct orders_view *view)
+{
+    return MAX(20 * NS_PER_S, 10 * MAX(view->gap_ns, view->election_ns));
+}
+
+static enum progress about(const struct context *c, const char *node, enum progress progress)
+{
+    orders_copy_name(c->op->subject, node);
+    return progress;
+}
+
+static bool is_present(const struct context *c, const struct order_host *host)
+{
+    return host != NULL && host->heard_ns >= c->op->begun_ns && orders_is_fresh(host, c->view);
+}
+
+static const struct order_host *find_reporting(const struct context *c, int flags)
+{
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (is_present(c, host) && host_reports(host, flags)) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
+// Whether the operation must wait for the host.
+static bool is_required(const struct context *c, const struct order_host *host)
+{
+    return host->serves && (!c->op->is_forced || is_present(c, host));
+}
+
+// A voter that has never reported may have a service.
+static const struct order_host *find_absent(const struct context *c)
+{
+    FOR_ORDER_HOSTS (host, c->orders) {
+        bool may_serve = host->serves || (host->is_voter && host->heard_ns == 0);
+        if (may_serve && !is_present(c, host)) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
+// --- Orders that change the mode -----------------------------------------------------------------
+
+static enum mode_kind mode_after(enum verb verb)
+{
+    if (verb == VERB_STOP) {
+        return MODE_STOPPED;
+    }
+    return verb == VERB_PAUSE ? MODE_PAUSED : MODE_RUNNING;
+}
+
+static enum progress issue(const struct context *c)
+{
+    struct operation *op = c->op;
+    struct mode mode = {.kind = mode_after(op->verb)};
+    if (mode.kind == MODE_PAUSED) {
+        const struct order_host *host = find_reporting(c, REPORT_LEADS);
+        host = host != NULL ? host : c->orders->hosts;
+        if (!host_reports(host, REPORT_PAUSABLE)) {
+            return about(c, host->name, PROGRESS_UNPAUSABLE);
+        }
+        orders_copy_name(mode.node, host->name);
+    }
+    memcpy(mode.reason, op->reason, sizeof mode.reason);
+    orders_issue(c->orders, c->view, mode);
+    op->version = c->orders->mode.version;
+    op->stage = STAGE_STORE;
+    return PROGRESS_STORING;
+}
+
+static enum progress change_mode(const struct context *c)
+{
+    struct operation *op = c->op;
+    enum mode_kind kind = c->orders->mode.kind;
+    // Neither command ends another operator's work of the other kind.
+    if ((op->verb == VERB_RESUME && kind == MODE_STOPPED) ||
+        (op->verb == VERB_START && kind == MODE_PAUSED && !op->is_forced)) {
+        return PROGRESS_WRONG_MODE;
+    }
+    if (op->verb == VERB_START && op->is_forced) {
+        orders_override(c->orders, c->view->now_ns);
+    }
+    if (kind == MODE_RUNNING && mode_after(op->verb) == MODE_RUNNING && !c->view->has_key) {
+        op->stage = STAGE_FOLLOW;
+        return PROGRESS_ELECTING;
+    }
+    if (!op->is_forced && c->orders->has_overflowed) {
+        return PROGRESS_TOO_MANY;
+    }
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (!op->is_forced && host->serves && host_reports(host, REPORT_NO_DISK)) {
+            return about(c, host->name, PROGRESS_NO_DISK);
+        }
+    }
+    return issue(c);
+}
+
+static enum progress await_storage(const struct context *c)
+{
+    int accepted = c->op->is_forced ? REPORT_STORED | REPORT_NO_DISK : REPORT_STORED;
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (!is_required(c, host) || (host->has_mode && host_reports(host, accepted))) {
+            continue;
+        }
+        if (host->has_mode && host_reports(host, REPORT_NO_DISK)) {
+            return about(c, host->name, PROGRESS_NO_DISK);
+        }
+        return about(c, host->name, PROGRESS_STORING);
+    }
+    c->op->stage = STAGE_FOLLOW;
+    return PROGRESS_STORING;
+}
+
+static enum progress await_stop(const struct context *c)
+{
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (is_required(c, host) && host_reports(host, REPORT_ACTIVE)) {
+            return about(c, host->name, PROGRESS_STOPPING);
+        }
+    }
+    return PROGRESS_STOPPED;
+}
+
+static enum progress await_pause(const struct context *c)
+{
+    FOR_ORDER_HOSTS (host, c->orders) {
+        bool must_lead = strcmp(host->name, c->orders->mode.node) == 0;
+        if (must_lead && !host_reports(host, REPORT_LEADS)) {
+            return PROGRESS_ELECTING;
+        }
+        if (is_required(c, host) && host_reports(host, REPORT_PAUSABLE) &&
+            !host_reports(host, REPORT_PAUSED)) {
+            return about(c, host->name, PROGRESS_PAUSING);
+        }
+    }
+    return about(c, c->orders->mode.node, PROGRESS_PAUSED);
+}
+
+// --- Requests ------------------------------------------------------------------------------------
+
+static enum progress request(const struct context *c, enum verb verb, const char *to,
+                             const char *node)
+{
+    struct operation *op = c->op;
+    struct host_request next = {op->id + op->requests++, verb, .outage_ms = op->outage_ms};
+    orders_copy_name(next.to, to);
+    orders_copy_name(next.node, node);
+    op->request = next;
+    op->stage = STAGE_REQUEST;
+    op->inquire_ns = op->down_ns = op->up_ns = 0;
+    op->active_ns = c->view->now_ns;
+    return about(c, next.to, verb == VERB_RECORD_DRILL ? PROGRESS_DRILLED : PROGRESS_REQUESTING);
+}
+
+static bool is_standby(const struct context *c, const struct order_host *host)
+{
+    return host->serves && is_present(c, host) && strcmp(host->name, c->op->home) != 0;
+}
+
+// Without an able standby, returns another one, so that the leader says what it lacks.
+static const struct order_host *choose_standby(const struct context *c)
+{
+    const struct order_host *best = NULL;
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (!is_standby(c, host)) {
+            continue;
+        }
+        if (best == NULL || !host_reports(best, REPORT_ABLE) ||
+            (host_reports(host, REPORT_ABLE) && host->report.prefer > best->report.prefer)) {
+            best = host;
+        }
+    }
+    return best;
+}
+
+static enum progress move(const struct context *c)
+{
+    struct operation *op = c->op;
+    const struct order_host *target =
+        op->node[0] != '\0' ? orders_find(c->orders, op->node) : choose_standby(c);
+    if (target == NULL) {
+        return PROGRESS_NO_STANDBY;
+    }
+    FOR_ORDER_HOSTS (host, c->orders) {
+        bool preempts = host_reports(host, REPORT_PREEMPTS) && host_reports(host, REPORT_ABLE);
+        if (preempts && is_present(c, host) && host->report.prefer > target->report.prefer) {
+            return about(c, host->name, PROGRESS_PREEMPTED);
+        }
+    }
+    return request(c, VERB_MOVE, op->home, target->name);
+}
+
+static enum progress drill_next(const struct context *c)
+{
+    struct operation *op = c->op;
+    while (op->drilled < c->orders->count) {
+        const struct order_host *host = &c->orders->hosts[op->drilled++];
+        if (host->serves && host->heard_ns >= op->begun_ns && strcmp(host->name, op->home) != 0) {
+            return request(c, VERB_MOVE, op->home, host->name);
+        }
+    }
+    op->outage_ms = 0;
+    return about(c, op->home, op->requests > 0 ? PROGRESS_RUNS : PROGRESS_NO_STANDBY);
+}
+
+static enum progress ask_leader(const struct context *c)
+{
+    const struct order_host *leader = find_reporting(c, REPORT_LEADS), *absent = find_absent(c);
+    if (leader == NULL) {
+        return absent != NULL ? about(c, absent->name, PROGRESS_ABSENT) : PROGRESS_NO_LEADER;
+    }
+    orders_copy_name(c->op->home, leader->name);
+    if (c->op->verb == VERB_RESTART) {
+        return request(c, VERB_RESTART, leader->name, leader->name);
+    }
+    return c->op->verb == VERB_MOVE ? move(c) : drill_next(c);
+}
+
+void operation_receive(struct operation *operation, const struct orders_message *message)
+{
+    if (message->response.id == operation->request.id) {
+        operation->response = message->response;
+    }
+}
+
+static enum progress await_response(const struct context *c)
+{
+    struct operation *op = c->op;
+    if (op->response.id != op->request.id) {
+        return op->progress;
+    }
+    if (op->response.error[0] != '\0') {
+        return PROGRESS_REFUSED;
+    }
+    if (op->request.verb == VERB_RECORD_DRILL) {
+        bool is_home = strcmp(op->request.to, op->home) == 0;
+        return is_home ? drill_next(c) : request(c, VERB_MOVE, op->request.to, op->home);
+    }
+    op->stage = STAGE_FOLLOW;
+    return op->verb >= VERB_DISABLE ? PROGRESS_DONE : op->progress;
+}
+
+// --- Following the service -----------------------------------------------------------------------
+
+static enum progress await_settling(const struct context *c, const struct order_host *host)
+{
+    struct operation *op = c->op;
+    op->up_ns = op->up_ns != 0 ? op->up_ns : c->view->now_ns;
+    if (host->heard_ns - op->up_ns < SETTLE_NS) {
+        return about(c, host->name, PROGRESS_STARTING);
+    }
+    if (op->request.id != 0 && op->down_ns != 0) {
+        op->outage_ms = (op->up_ns - op->down_ns) / NS_PER_MS;
+    }
+    if (op->verb == VERB_DRILL) {
+        return request(c, VERB_RECORD_DRILL, host->name, "");
+    }
+    return about(c, host->name, PROGRESS_RUNS);
+}
+
+static enum progress await_service(const struct context *c)
+{
+    struct operation *op = c->op;
+    const struct order_host *target = orders_find(c->orders, op->request.node);
+    const struct order_host *up = find_reporting(c, REPORT_UP);
+    const struct order_host *leader = find_reporting(c, REPORT_LEADS);
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (host->report.failures > op->failures[host - c->orders->hosts]) {
+            return about(c, host->name, PROGRESS_SERVICE_FAILED);
+        }
+    }
+    if (up != NULL && (target == NULL || up == target) && !host_reports(up, REPORT_PAUSED)) {
+        return await_settling(c, up);
+    }
+    op->up_ns = 0;
+    if (up != NULL && target != NULL) {
+        bool is_pending = host_reports(up, REPORT_BUSY) || host_reports(target, REPORT_ABLE);
+        return about(c, target->name, is_pending ? PROGRESS_TESTING : PROGRESS_UNABLE);
+    }
+    op->down_ns = op->down_ns != 0 ? op->down_ns : c->view->now_ns;
+    if (leader == NULL) {
+        return PROGRESS_ELECTING;
+    }
+    bool is_leaving = leader != target && strcmp(leader->name, op->request.to) == 0;
+    return about(c, leader->name, is_leaving ? PROGRESS_STOPPING : PROGRESS_STARTING);
+}
+
+// --- Steps ---------------------------------------------------------------------------------------
+
+static bool needs_key(const struct operation *op)
+{
+    return op->verb == VERB_STOP || op->verb == VERB_PAUSE || op->verb >= VERB_DISABLE;
+}
+
+static bool moves_service(const struct operation *op)
+{
+    return op->verb >= VERB_DRILL && op->verb <= VERB_RESTART;
+}
+
+static enum progress poll(const struct context *c)
+{
+    struct operation *op = c->op;
+    const struct order_host *absent = find_absent(c);
+    bool lacks_node = op->node[0] != '\0' && !is_present(c, orders_find(c->orders, op->node));
+    bool lacks_service = find_reporting(c, REPORT_SERVES) == NULL;
+    // A host that has just started, or has no service, may not know all hosts yet.
+    bool is_sure = c->orders->hosts[0].serves && c->orders->inquiries == 0;
+    if (needs_key(op) && !c->view->has_key) {
+        return PROGRESS_NO_KEY;
+    }
+    if ((absent != NULL || lacks_node || !is_sure) &&
+        c->view->now_ns < op->begun_ns + poll_ns(c->view)) {
+        return PROGRESS_ASKING;
+    }
+    if (lacks_node) {
+        return about(c, op->node, PROGRESS_ABSENT);
+    }
+    if (op->verb >= VERB_DISABLE) {
+        return request(c, op->verb, op->node, "");
+    }
+    if (absent != NULL && op->verb <= VERB_DRILL && !op->is_forced) {
+        return about(c, absent->name, PROGRESS_ABSENT);
+    }
+    if (lacks_service && absent == NULL && c->orders->mode.kind == MODE_RUNNING) {
+        return PROGRESS_NO_SERVICE;
+    }
+    FOR_ORDER_HOSTS (host, c->orders) {
+        op->failures[host - c->orders->hosts] = host->report.failures;
+    }
+    return moves_service(op) ? ask_leader(c) : change_mode(c);
+}
+
+static bool is_replaced(const struct context *c)
+{
+    const struct mode *mode = &c->orders->mode;
+    return c->op->version != 0 &&
+           (mode->version != c->op->version || strcmp(mode->issuer, c->orders->hosts[0].name) != 0);
+}
+
+static enum progress advance(const struct context *c)
+{
+    const struct operation *op = c->op;
+    if (is_replaced(c)) {
+        return about(c, c->orders->mode.issuer, PROGRESS_REPLACED);
+    }
+    if (moves_service(op) && c->orders->mode.kind != MODE_RUNNING) {
+        return PROGRESS_WRONG_MODE;
+    }
+    if (c->view->now_ns - op->active_ns > stall_ns(c->view)) {
+        return op->stage == STAGE_FOLLOW ? PROGRESS_STALLED : PROGRESS_SILENT;
+    }
+    switch (op->stage) {
+    case STAGE_POLL:
+        return poll(c);
+    case STAGE_STORE:
+        return await_storage(c);
+    case STAGE_REQUEST:
+        return await_response(c);
+    case STAGE_FOLLOW:
+        break;
+    }
+    if (op->verb == VERB_STOP) {
+        return await_stop(c);
+    }
+    return op->verb == VERB_PAUSE ? await_pause(c) : await_service(c);
+}
+
+void operation_step(struct operation *operation, struct orders *orders,
+                    const struct orders_view *view, struct orders_message *message)
+{
+    const struct context c = {operation, orders, view};
+    if (!operation_is_running(operation)) {
+        return;
+    }
+    if (operation->progress == PROGRESS_IDLE) {
+        operation->begun_ns = operation->active_ns = view->now_ns;
+    }
+    if (operation->stage == STAGE_FOLLOW && find_reporting(&c, REPORT_BUSY) != NULL) {
+        operation->active_ns = view->now_ns;
+    }
+    operation->progress = advance(&c);
+    if (!operation_is_running(operation) || view->now_ns < operation->inquire_ns) {
+        return;
+    }
+    operation->inquire_ns = view->now_ns + inquiry_interval_ns(view);
+    message->inquiry = INQUIRY_WATCH;
+    const struct order_host *recipient = orders_find(orders, operation->request.to);
+    if (operation->stage == STAGE_REQUEST && recipient != NULL) {
+        message->request = operation->request;
+        message->request.clock_ms = recipient->clock_ms;
+    }
+}
