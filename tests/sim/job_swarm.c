@@ -3,7 +3,7 @@
 //
 //   job_swarm [--runs WORLDS] [--first SEED] [--only KIND]
 //       runs WORLDS (500) worlds of each kind, from SEED (1) on, and lists those with a violation;
-//       without --only, the four kinds of prediction share that number
+//       without --only, the kinds with predictions or orders run a quarter of that number
 //   job_swarm -t KIND SEED
 //       prints the trace of one world
 //   job_swarm -i VIOLATION KIND WORLDS
@@ -21,7 +21,7 @@ enum { WORLDS = 500 };
 
 static const struct kind {
     const char *name;
-    bool has_acks, has_presence, is_strict, is_declared, is_predicted;
+    bool has_acks, has_presence, is_strict, is_declared, is_predicted, has_orders;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
@@ -38,9 +38,16 @@ static const struct kind {
      .has_presence = true,
      .is_declared = true,
      .is_predicted = true},
+    {.name = "orders-udp", .has_orders = true},
+    {.name = "orders-broker",
+     .has_acks = true,
+     .has_presence = true,
+     .is_declared = true,
+     .has_orders = true},
+    {.name = "orders-strict", .is_strict = true, .has_orders = true},
 };
 
-enum { KINDS = sizeof kinds / sizeof *kinds };
+enum { KINDS = sizeof kinds / sizeof *kinds, SEED_STRIDE = 10 }; // a new kind keeps the seeds
 
 static struct job_election *draw_strict(const struct episode_plan *plan, struct prng *prng)
 {
@@ -64,7 +71,7 @@ static struct job_election *draw_strict(const struct episode_plan *plan, struct 
 static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *trace)
 {
     static const int sizes[] = {2, 2, 2, 2, 3, 3, 4, 5}, strict_sizes[] = {2, 3, 3, 3, 3, 3, 4, 5};
-    struct prng prng = {seed * KINDS + (uint64_t)(kind - kinds)};
+    struct prng prng = {seed * SEED_STRIDE + (uint64_t)(kind - kinds)};
     struct episode_plan plan = {.hosts =
                                     (kind->is_strict ? strict_sizes : sizes)[prng_below(&prng, 8)],
                                 .params = params_default,
@@ -89,6 +96,9 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
         fprintf(trace, "%d hosts, gap %g s%s\n", plan.hosts, (double)plan.params.gap_ns / 1e9,
                 plan.has_preemption ? ", a preempts" : "");
     }
+    if (kind->has_orders) {
+        return episode_operate(&plan, prng_bits(&prng));
+    }
     return (kind->is_predicted ? episode_predict : episode_run)(&plan, prng_bits(&prng));
 }
 
@@ -112,12 +122,12 @@ static bool run_kind(const struct kind *kind, uint64_t first, uint64_t runs)
     for (uint64_t seed = first; seed < first + runs; seed++) {
         const struct job_verdict verdict = play(kind, seed, NULL);
         broken += print_violations(kind, seed, &verdict);
-        count += kind->is_predicted ? verdict.was_ok : (uint64_t)verdict.stops;
+        count += kind->is_predicted || kind->has_orders ? verdict.was_ok : (uint64_t)verdict.stops;
     }
     printf("%s %" PRIu64 " %s worlds with a job from %" PRIu64 " on: %" PRIu64 " %s, %" PRIu64
            " worlds with a violation\n",
            broken == 0 ? "ok" : "not ok", runs, kind->name, first, count,
-           kind->is_predicted ? "promises" : "stops", broken);
+           kind->is_predicted || kind->has_orders ? "promises" : "stops", broken);
     return broken == 0;
 }
 
@@ -170,7 +180,8 @@ int main(int argc, char **argv)
         if (only == NULL || only == kind) {
             uint64_t runs = campaign.runs > 0 ? campaign.runs : WORLDS;
             ok &= run_kind(kind, campaign.first > 0 ? campaign.first : 1,
-                           kind->is_predicted && only == NULL ? (runs + 3) / 4 : runs);
+                           (kind->is_predicted || kind->has_orders) && only == NULL ? (runs + 3) / 4
+                                                                                    : runs);
         }
     }
     return ok ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -2,6 +2,7 @@
 #include "episode.h"
 
 #include "lease_election.h"
+#include "order_referee.h"
 
 #include <sys/param.h>
 
@@ -323,6 +324,47 @@ struct job_verdict episode_run(const struct episode_plan *plan, uint64_t seed)
     const struct job_verdict verdict = *job_referee_verdict(referee, fleet_now_ns(e.fleet));
     fleet_free(e.fleet);
     job_referee_free(referee);
+    return verdict;
+}
+
+// --- Orders --------------------------------------------------------------------------------------
+
+static void give_orders(struct episode *e, bool may_force)
+{
+    static const enum verb verbs[] = {VERB_STOP,  VERB_STOP,   VERB_STOP, VERB_START, VERB_START,
+                                      VERB_PAUSE, VERB_RESUME, VERB_MOVE, VERB_DRILL};
+    do {
+        enum verb verb = verbs[draw_below(e, sizeof verbs / sizeof *verbs)];
+        bool is_forced = may_force && draw_below(e, 4) == 0;
+        fleet_order(e->fleet, draw_below(e, e->plan->hosts), verb, is_forced);
+    } while (draw_below(e, 3) == 0);
+    pass(e, draw_ns(e, 0, draw_below(e, 2) == 0 ? 10 : 100));
+}
+
+struct job_verdict episode_operate(const struct episode_plan *plan, uint64_t seed)
+{
+    enum { ROUNDS = 4, REPAIR_CYCLES = 12 };
+    struct episode e = {.plan = plan, .prng = {seed}};
+    struct fleet_config config = draw_fleet(&e);
+    const struct job_rules rules = episode_rules(plan, config.grace_ns);
+    config.prng = &e.prng;
+    config.order_loss = 10 * draw_below(&e, 3);
+    config.waits_for_all = rules.is_strict && draw_below(&e, 2) == 0;
+    struct order_referee referee = {
+        .job = job_referee_new(&rules), .config = &config, .fleet = &e.fleet};
+    config.watch = order_referee_observe;
+    config.watch_context = &referee;
+    boot(&e, &config, &rules);
+    for (int round = 0; round < ROUNDS; round++) {
+        give_orders(&e, !config.waits_for_all);
+        inject_faults(&e);
+        pass(&e, draw_ns(&e, 0, 150));
+    }
+    fleet_run(e.fleet, MAX(e.repaired_ns, fleet_now_ns(e.fleet)) + 20 * NS_PER_S +
+                           REPAIR_CYCLES * plan->params.cycle_ns);
+    const struct job_verdict verdict = order_referee_verdict(&referee);
+    fleet_free(e.fleet);
+    job_referee_free(referee.job);
     return verdict;
 }
 

@@ -30,6 +30,9 @@ struct job_verdict episode_run(const struct episode_plan *plan, uint64_t seed);
 // they must all be `ok`.
 struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t seed);
 
+// Mixes orders on any host, also several at once, with the faults. See order_referee.h.
+struct job_verdict episode_operate(const struct episode_plan *plan, uint64_t seed);
+
 // Returns what the referee may expect of such a fleet. `grace_ns` is as in struct fleet_config.
 struct job_rules episode_rules(const struct episode_plan *plan, int64_t grace_ns);
 

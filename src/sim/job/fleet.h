@@ -6,6 +6,8 @@
 #define SIM_JOB_FLEET_H
 
 #include "job_election.h"
+#include "placement/operation.h"
+#include "sim/world/prng.h"
 
 #include <stdio.h>
 
@@ -57,6 +59,8 @@ enum job_event_type {
     JOB_REPAIRED,      // `serve` has restarted, or `ready` has recovered
     JOB_FAILURE_KNOWN, // the host's agent has learned that the command crashed
     JOB_AGENT_STARTED,
+    JOB_ORDER_ISSUED,    // field: mode
+    JOB_ORDER_CONFIRMED, // an unforced stop or pause has succeeded; field: mode
 };
 
 struct job_event {
@@ -66,6 +70,7 @@ struct job_event {
     enum fault fault;
     int64_t until_ns;
     int successor;
+    const struct mode *mode;
 };
 
 struct fleet_config {
@@ -81,6 +86,9 @@ struct fleet_config {
     int64_t crash_ns;   // from the start to the crash on a broken host
     bool has_verdicts;  // the agents assess the group
     int64_t restart_ns; // the service manager's delay before it restarts a runner
+    struct prng *prng;  // for the orders; NULL: the agents take none
+    int order_loss;     // of their messages, in percent
+    bool waits_for_all;
     void (*watch)(void *context, const struct job_event *event);
     void *watch_context;
     FILE *trace; // may be NULL
@@ -97,6 +105,8 @@ void fleet_inject(struct fleet *fleet, enum fault fault, int host, int64_t span_
 void fleet_inject_part(struct fleet *fleet, enum fault fault, int host, int part, int64_t span_ns);
 // Asks `host` to hand the role to `successor`, or to any candidate if that is NO_HOST.
 void fleet_hand_over(struct fleet *fleet, int host, int successor);
+// Gives an order on `host`, which replaces one in progress there.
+void fleet_order(struct fleet *fleet, int host, enum verb verb, bool is_forced);
 
 // Processes all events up to `until_ns`.
 void fleet_run(struct fleet *fleet, int64_t until_ns);
@@ -105,6 +115,8 @@ int64_t fleet_now_ns(const struct fleet *fleet);
 bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host);
 bool fleet_says_ok(const struct fleet *fleet, int host);      // needs `has_verdicts`
 bool fleet_runs_service(const struct fleet *fleet, int host); // the job and any companion
+const struct mode *fleet_stored_mode(const struct fleet *fleet, int host);
+bool fleet_has_agent(const struct fleet *fleet, int host);
 bool fleet_runs_job(const struct fleet *fleet, int host);
 int fleet_job_host(const struct fleet *fleet); // the first host that runs the job, or NO_HOST
 

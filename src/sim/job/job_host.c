@@ -170,6 +170,8 @@ void host_emit(const struct host *host, struct job_event event)
         [JOB_REPAIRED] = "the host shows signs of a repair",
         [JOB_FAILURE_KNOWN] = "the runner reports a failure",
         [JOB_AGENT_STARTED] = "the agent starts",
+        [JOB_ORDER_ISSUED] = "the mode changes",
+        [JOB_ORDER_CONFIRMED] = "the order is confirmed",
     };
     const struct fleet_config *config = &host->fleet->config;
     event.now_ns = host->fleet->now_ns;

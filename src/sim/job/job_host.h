@@ -58,6 +58,21 @@ struct sim_server {
     uint32_t reported; // a code for its content
 };
 
+enum { ORDER_PACKETS_MAX = 32 };
+
+struct sim_orders {
+    struct orders state;
+    struct operation operation;
+    int64_t run_epoch;
+    int64_t written_ns; // when the write in progress ends; 0: none
+    int queued;
+    struct order_packet {
+        int64_t due_ns;
+        int sender;
+        struct orders_message message;
+    } packets[ORDER_PACKETS_MAX];
+};
+
 struct sim_agent {
     bool is_running, is_frozen, is_link_down;
     bool is_disabled, is_unhealthy; // as last passed to the library
@@ -75,6 +90,8 @@ struct sim_agent {
     struct runner_table table;
     struct service_state service;
     struct sim_monitor monitor;
+    struct sim_orders orders;
+    bool is_barred; // as last passed to the library
     bool fails_optional_check;
 };
 
@@ -133,6 +150,8 @@ struct host {
     int64_t wake_ns;
     int64_t agent_due_ns; // the earliest restart
     uint32_t serial;      // yields the IDs of runners and connections
+    struct mode stored_mode;
+    int64_t stored_epoch;
     struct sim_agent agent;
     struct sim_server server;
     struct mailbox agent_mail;
@@ -174,6 +193,10 @@ void sim_agent_run(struct host *host);
 void sim_agent_hand_over(struct host *host, int successor);
 void sim_agent_step(struct host *host, struct placer_input input);
 struct group_view sim_agent_view(const struct host *host);
+
+// Defined in sim_orders.c.
+void sim_orders_start(struct host *host);
+void sim_orders_run(struct host *host);
 
 // Defined in sim_server.c.
 void sim_server_run(struct host *host);

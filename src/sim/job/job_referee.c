@@ -48,8 +48,9 @@ struct job_referee {
 
 const char *job_violation_name(enum job_violation violation)
 {
-    static const char *const names[JOB_VIOLATIONS] = {"overlap",  "late",     "unprovoked",
-                                                      "restless", "false-ok", "false-alarm"};
+    static const char *const names[JOB_VIOLATIONS] = {"overlap",   "late",     "unprovoked",
+                                                      "restless",  "false-ok", "false-alarm",
+                                                      "disobeyed", "diverged", "stale"};
     return names[violation];
 }
 
@@ -538,6 +539,9 @@ void job_referee_observe(void *referee, const struct job_event *event)
     case JOB_FAILURE_KNOWN:
         // An agent that learns of the crash late may already have asked for the role.
         host->has_failed = host->ended_ns == r->now_ns;
+        return;
+    case JOB_ORDER_ISSUED:
+    case JOB_ORDER_CONFIRMED:
         return;
     case JOB_AGENT_STARTED:
         host->has_failed = host->is_departing = false;

@@ -13,6 +13,10 @@ enum job_violation {
     // Found by prediction.h.
     JOB_FALSE_OK,
     JOB_FALSE_ALARM,
+    // Found by order_referee.h.
+    JOB_DISOBEYED,
+    JOB_DIVERGED,
+    JOB_STALE,
     JOB_VIOLATIONS
 };
 

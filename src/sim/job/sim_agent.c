@@ -51,6 +51,8 @@ struct group_view sim_agent_view(const struct host *host)
                                .retains_lease = agent->retains_lease,
                                .prefer = fleet->config.prefer[host->number],
                                .optional_failures = agent->fails_optional_check,
+                               .is_pinned = agent->orders.state.mode.kind != MODE_RUNNING,
+                               .is_drilling = fleet->now_ns < agent->orders.state.drill_until_ns,
                                .condition = condition,
                                .generation = agent->service.generation,
                                .cause = condition_hash(&condition),
@@ -323,9 +325,12 @@ static void follow_conditions(struct host *host)
         host_request(host, agent->is_disabled ? ELECTION_DISABLE : ELECTION_ENABLE);
         sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
-    if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY)) {
-        agent->is_unhealthy = !agent->is_unhealthy;
-        host_request(host, agent->is_unhealthy ? ELECTION_UNHEALTHY : ELECTION_HEALTHY);
+    bool is_barred = agent->orders.state.bar != BAR_NONE;
+    if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY) || agent->is_barred != is_barred) {
+        agent->is_unhealthy = host_has(host, FAULT_UNHEALTHY);
+        agent->is_barred = is_barred;
+        host_request(host,
+                     agent->is_unhealthy || is_barred ? ELECTION_UNHEALTHY : ELECTION_HEALTHY);
         sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
     if (agent->fails_optional_check != host_has(host, FAULT_OPTIONAL)) {
@@ -370,6 +375,9 @@ void sim_agent_run(struct host *host)
 {
     struct sim_agent *agent = &host->agent;
     read_mail(host);
+    if (host->fleet->config.prng != NULL) {
+        sim_orders_run(host);
+    }
     follow_conditions(host);
     if (host->fleet->now_ns >= agent->placer.review_ns) {
         probe(host, true, 0);
@@ -392,6 +400,7 @@ void sim_agent_start(struct host *host)
                                      .leader = NO_HOST,
                                      .members = 1};
     placer_init(&host->agent.placer);
+    sim_orders_start(host);
     host->agent.placer.placement.members = host->agent.records;
     host->agent.placer.placement.capacity = JOB_HOSTS_MAX;
     host_emit(host, (struct job_event){.type = JOB_AGENT_STARTED});
