@@ -119,6 +119,8 @@ def stream_events() -> dict[str, set[str]]:
     for members in packed_objects(daemon):
         if re.fullmatch(r'"[\w-]+"', members.get("event", "")):
             events[members["event"].strip('"')] = set(members)
+    for name, function in (("health", "record_result"), ("incident", "incident_describe")):
+        events[name] = set().union(*packed_objects(body(daemon, "hook_event_new") + body(daemon, function)))
     events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/output/stdout.c"), "format_lost")))
     events["state"] |= added_keys(body(api, "get_events")).union(*packed_objects(body(api, "agent_json")))
     for name in re.findall(r'\bsend_lock_event\(lock_client, "([\w-]+)"', api):
@@ -155,7 +157,8 @@ def reference_events(world: World) -> None:
 def reference_topics(world: World) -> None:
     """doc/events.md lists each MQTT topic, and the fields of the retained messages."""
     del world
-    source = code("src/daemon/output/*.c", "transports/mqtt/*.[ch]", "src/lib/group/group.h")
+    source = code("src/daemon/output/*.c", "src/daemon/incidents/*.c", "transports/mqtt/*.[ch]",
+                  "src/lib/group/group.h")
     formats = [call[2] for call in calls(source, "snprintf") if re.search("topic|question", call[0])]
     macros = dict(re.findall(rf"#define (\w+) ({STRING})", source))
     texts = ["".join(macros.get(token, token).strip('" \n') for token in TOKEN.findall(expression))

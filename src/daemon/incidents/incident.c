@@ -246,8 +246,8 @@ json_t *incident_describe(const struct incident *incident)
         sentence_add(summary, "; ", "%d times so far", incident->count);
     }
     json_t *id = json_sprintf("%lld-%08x", incident->last, fnv1a32_text(incident->from));
-    return json_pack("{so ss ss ss? sb ss ss? ss? so? si so? ss}", "id", id, "began",
-                     utc_text(incident->time_ms).text, "from", incident->from, "to",
+    return json_pack("{s:o, s:s, s:s, s:s?, s:b, s:s, s:s?, s:s?, s:o?, s:i, s:o?, s:s}", "id", id,
+                     "began", utc_text(incident->time_ms).text, "from", incident->from, "to",
                      or_null(incident->to), "planned", causes[incident->cause].is_planned, "cause",
                      incident_code(incident->cause), "resource", or_null(incident->resource),
                      "detail", or_null(incident->detail), "outage",
