@@ -122,7 +122,7 @@ def page_takeover(world: World) -> None:
     successor = world.await_event("steady", 10, after=killed_at, but=leader).node
     took = world.await_event(("steady", "steady-ping"), 10, after=lost.mono, node=viewer).mono - lost.mono
     world.wait("new headline", SIGHT, lambda: shown.browser.text("steady") == successor.name)
-    remark = shown.browser.facts("health")["Last failover"][1]
+    remark = world.wait("failover in the history", 5, lambda: shown.browser.facts("health")["Last failover"][1])
     found = re.fullmatch(rf"{successor.name} after {leader.name}, ([\d.]+) s later", remark)
     check(found and abs(float(found[1]) - took) < 0.06, f"the page says {remark}, the events {took:.3f} s")
     world.note(f"shown lost after {seen:.2f} s; {remark}")
@@ -152,6 +152,7 @@ def page_verdict(world: World) -> None:
     world.wait("ok", 15, lambda: browser.text("state") == "OK")
     check(ctl(site.agents["a"], "handover", "--steady").returncode == 0, "the hand-over has failed")
     world.wait("service on the other host", 5, lambda: browser.facts("service").get("Runs on", [""])[0] == other)
+    world.wait("hand-over in the history", 5, lambda: browser.facts("health")["Last hand-over"][1])
     health = browser.facts("health")
     check(health["Last hand-over"][1].startswith(f"{other} after a") and health["Last failover"][0] == "none", health)
     check(not browser.run("return document.querySelector('main b')"), "a name has become markup")

@@ -79,15 +79,33 @@ static void print_voting(const json_t *voting)
     }
 }
 
+static void print_mode(const json_t *mode)
+{
+    const char *name = text_of(mode, "name"), *reason = text_of(mode, "reason");
+    if (name[0] != '\0' && strcmp(name, "running") != 0) {
+        print_line("  mode: %s by %s%s%s", name, text_of(mode, "issuer"),
+                   reason[0] != '\0' ? ": " : "", reason);
+        print_line("    -> `actorctl %s` ends that",
+                   strcmp(name, "paused") == 0 ? "resume" : "start");
+    }
+}
+
 void overview_print(const json_t *group)
 {
-    check_print_verdict(text_of(group, "group"), json_object_get(group, "verdict"));
+    const json_t *verdict = json_object_get(group, "verdict");
+    const json_t *incident = json_object_get(group, "last_incident");
+    check_print_verdict(text_of(group, "group"), verdict);
+    print_mode(json_object_get(verdict, "mode"));
     if (json_is_object(json_object_get(group, "service"))) {
         print_service(json_object_get(group, "service"));
         print_standbys(group);
     }
     if (json_is_object(json_object_get(group, "voting"))) {
         print_voting(json_object_get(group, "voting"));
+    }
+    if (json_is_object(incident)) {
+        print_line("  last incident: %s %s", text_of(incident, "began"),
+                   text_of(incident, "summary"));
     }
 }
 

@@ -6,8 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-// Prints the verdict, the mode, the service with its resources and hosts, and the voting. `group`
-// is the API's state of a group.
+// Prints the verdict, the mode, the service with its resources and hosts, the voting and the last
+// incident. `group` is the API's state of a group.
 void overview_print(const json_t *group);
 
 // Whether the group has a use for the role, which is "turn" or "index".
