@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: MIT
+// This host's part in the orders: what it reports of its service, and what it tells its runners.
+#ifndef DAEMON_OPERATE_LOCAL_SERVICE_H
+#define DAEMON_OPERATE_LOCAL_SERVICE_H
+
+#include "daemon/agent/module.h"
+#include "placement/orders.h"
+
+// Returns the flags that describe the service, and a digest of its definition and files.
+int64_t local_service_flags(const struct agent_group *group, int64_t *digest);
+
+// Sends a `pause` event to each runner that does not know yet.
+void local_service_set_paused(const struct agent_group *group, bool is_paused);
+
+// Has all runners stop their commands and start them again. Returns an error, or NULL.
+const char *local_service_restart(const struct agent_group *group);
+
+#endif

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: MIT
+// Describes the state of an operation to the operator.
+#ifndef DAEMON_OPERATE_PROGRESS_TEXT_H
+#define DAEMON_OPERATE_PROGRESS_TEXT_H
+
+#include "daemon/agent/module.h"
+#include "daemon/verdict/verdict.h"
+#include "placement/operation.h"
+
+// Appends to `text`.
+void progress_text(const struct agent_group *group, const struct operation *operation,
+                   char text[SENTENCE_BYTES]);
+
+#endif
