@@ -93,7 +93,7 @@ static struct agent_group *find_free(struct agent *agent)
 static int open_strict(struct agent_group *group)
 {
     int error = actor_strict_new(&group->strict, group->actor, group->settings->strict);
-    if (error == ACTOR_OK && !agent_group_is_enabled(group)) {
+    if (error == ACTOR_OK && agent_group_only_listens(group)) {
         actor_disable(group->actor);
     }
     return error;
@@ -114,7 +114,7 @@ static int join_group(struct agent_group *group)
                              !agent_group_only_listens(group) && !group->settings->is_strict);
     int error = actor_new(&group->actor, group->agent->link, config, on_event, group);
     if (error == ACTOR_OK && !group->settings->is_strict &&
-        (group->disable_reasons & DISABLED_BY_HEALTH) != 0) {
+        (group->disable_reasons & UNFIT_REASONS) != 0) {
         actor_set_healthy(group->actor, false);
     }
     if (error == ACTOR_OK && group->settings->is_strict && open_strict(group) != ACTOR_OK) {

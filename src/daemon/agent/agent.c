@@ -35,7 +35,7 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 
 bool agent_group_is_enabled(const struct agent_group *group)
 {
-    return group->disable_reasons == 0;
+    return (group->disable_reasons & ~(unsigned)DISABLED_BY_ORDER) == 0;
 }
 
 const struct health_check *agent_group_failing_check(const struct agent_group *group)
@@ -61,9 +61,14 @@ const char *agent_group_steady_leader(const struct agent_group *group)
     return has_lease && group->state.steady.name[0] != '\0' ? group->state.steady.name : NULL;
 }
 
+enum mode_kind agent_group_mode(const struct agent_group *group)
+{
+    return group->orders != NULL ? group->orders->mode.kind : MODE_RUNNING;
+}
+
 bool agent_group_only_listens(const struct agent_group *group)
 {
-    unsigned ignored = group->settings->is_strict ? 0 : DISABLED_BY_HEALTH;
+    unsigned ignored = group->settings->is_strict ? 0 : UNFIT_REASONS;
     return (group->disable_reasons & ~ignored) != 0;
 }
 
@@ -76,8 +81,8 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
     if (group->actor == NULL || group->drained || group->disable_reasons == before) {
         return;
     }
-    if (reason == DISABLED_BY_HEALTH && !group->settings->is_strict) {
-        actor_set_healthy(group->actor, !is_set);
+    if ((reason & UNFIT_REASONS) != 0 && !group->settings->is_strict) {
+        actor_set_healthy(group->actor, (group->disable_reasons & UNFIT_REASONS) == 0);
     } else if (!agent_group_only_listens(group)) {
         actor_enable(group->actor);
     } else if (!was_disabled) {

@@ -5,6 +5,7 @@
 #define DAEMON_AGENT_AGENT_H
 
 #include "module.h"
+#include "placement/orders.h"
 
 // Returns the next group after `group` (NULL: the first), or NULL. Skips drained groups, which this
 // node has left at the operator's request.
@@ -29,8 +30,11 @@ const struct health_check *agent_group_failing_check(const struct agent_group *g
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.
 const char *agent_group_steady_leader(const struct agent_group *group);
 
-// Whether the library's node must be disabled. Outside strict groups a failed health check does not
-// need that, so the node stays a member.
+enum mode_kind agent_group_mode(const struct agent_group *group);
+
+// Whether the library's node must be disabled. Outside strict groups these reasons only make it
+// unhealthy, so it stays a member.
+enum { UNFIT_REASONS = DISABLED_BY_HEALTH | DISABLED_BY_ORDER };
 bool agent_group_only_listens(const struct agent_group *group);
 
 // Returns whether the operator has enabled this node, disabled it, or taken it out of the group.

@@ -14,7 +14,12 @@ struct agent;
 struct json_t;
 
 // Reasons for which a node is disabled in a group; see agent.h.
-enum disable_reason { DISABLED_BY_OPERATOR = 1, DISABLED_BY_HEALTH = 2, DISABLED_BY_DEPARTURE = 4 };
+enum disable_reason {
+    DISABLED_BY_OPERATOR = 1,
+    DISABLED_BY_HEALTH = 2,
+    DISABLED_BY_DEPARTURE = 4,
+    DISABLED_BY_ORDER = 8, // the node cannot lead, but still counts as enabled
+};
 
 // A group of this agent.
 struct agent_group {
@@ -29,6 +34,7 @@ struct agent_group {
     int optional_failures;       // optional health checks that fail; -1: one has no result yet
     int failing_check; // the number of a failing check, from 1, preferably a required one; 0: none
     struct directory *directory; // members and their addresses; NULL while not joined
+    struct orders *orders;       // placement/orders.h; NULL while not joined, or without the API
     struct group_state state;    // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
@@ -162,6 +168,7 @@ extern const struct module hooks_module;           // hook programs and HTTP rec
 extern const struct module shard_holder_module;    // releases shards once their work has stopped
 extern const struct module health_module;          // health checks
 extern const struct module runners_module;         // follows commands that run on the leader
+extern const struct module orders_module;          // stop, pause, move and the other orders
 extern const struct module monitor_module;         // keeps each group's verdict current
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications

@@ -20,6 +20,7 @@
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
 #include "daemon/incidents/incidents.h"
+#include "daemon/operate/orders_driver.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
@@ -388,6 +389,15 @@ CONTROL(solo)
 CONTROL(drained)
 CONTROL(parameters)
 CONTROL(tell)
+CONTROL(order)
+
+static void get_order(void *context, const struct request *request, struct response *response)
+{
+    struct agent_group *group = find_group(context, request->part, response);
+    if (group != NULL) {
+        control_order(group, NULL, response);
+    }
+}
 CONTROL(notify)
 
 static void get_history(void *context, const struct request *request, struct response *response)
@@ -494,6 +504,8 @@ static const struct route routes[] = {
     {"PUT", "/v1/groups/*/runner", put_runner},
     {"PUT", "/v1/groups/*/obstacle", put_obstacle},
     {"PUT", "/v1/groups/*/resources", put_resources},
+    {"POST", "/v1/groups/*/order", put_order},
+    {"GET", "/v1/groups/*/order", get_order},
     {"POST", "/v1/groups/*/tell", put_tell},
     {"GET", "/v1/groups/*/strict", get_strict},
     {"POST", "/v1/groups/*/strict", post_strict},

@@ -22,3 +22,6 @@ static void prepare(void *self, const struct settings *next, struct diagnostics 
 }
 
 const struct module api_module = {.open = open_api, .prepare = prepare};
+
+// Orders need the API, as runners do.
+const struct module orders_module = {.open = open_api};

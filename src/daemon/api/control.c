@@ -140,6 +140,10 @@ static void move_steady(struct agent_group *group, const json_t *body, struct re
     if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
         return;
     }
+    if (agent_group_mode(group) != MODE_RUNNING) {
+        response_error(response, CONFLICT, "the service is stopped or paused; see actorctl status");
+        return;
+    }
     if (runners_refusal(group, node) != HINDRANCE_NONE) {
         if (node[0] != '\0') {
             refuse(group, node, response);
@@ -151,9 +155,11 @@ static void move_steady(struct agent_group *group, const json_t *body, struct re
     }
     int error = runners_move(group, node);
     if (error == ACTOR_ESTATE) {
+        const char *leader = agent_group_steady_leader(group);
         response_error(response, CONFLICT,
                        "this node is not the steady leader: send the request to the steady "
-                       "leader's agent (see actorctl status)");
+                       "leader's agent (%s), or use actorctl move",
+                       leader != NULL ? leader : "none leads");
     } else if (error == ACTOR_EINVAL) {
         response_error(
             response, BAD_REQUEST,

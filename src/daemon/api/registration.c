@@ -7,6 +7,7 @@
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
 #include "daemon/incidents/incidents.h"
+#include "daemon/operate/orders_driver.h"
 #include "daemon/order/holds.h"
 #include "util/time_units.h"
 
@@ -65,6 +66,7 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (!runners_add(group, &runner)) {
         return "too many runners; stop some, or use another agent";
     }
+    orders_driver_notify(group, false);
     holds_review(group);
     return NULL;
 }
@@ -98,6 +100,7 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
             incidents_runner_ended(group, i == RUNNER_FAILED, body);
         }
         if (runners_report(group, id, (enum runner_report)i)) {
+            orders_driver_notify(group, i == RUNNER_FAILED);
             holds_review(group);
             if (group->agent->publish != NULL) {
                 group->agent->publish(group,
@@ -130,6 +133,7 @@ void registration_resources(struct agent_group *group, const json_t *body,
                             struct response *response)
 {
     if (runners_set_resources(group, body)) {
+        orders_driver_notify(group, false);
         response->body = strdup("{}");
     } else {
         response_error(

@@ -325,12 +325,25 @@ static bool uses_serf(const struct settings *settings)
     return uses;
 }
 
-static void check_groups(const struct settings *settings, struct diagnostics *diagnostics)
+static bool waits_for_all(const struct settings *settings, const char *group)
+{
+    const struct raw_value *raw = raw_values_service_of(settings->raw_values, group);
+    json_t *service = raw != NULL ? json_loads(raw->text, 0, NULL) : NULL;
+    bool waits = json_is_true(json_object_get(service, "wait_for_all"));
+    json_decref(service);
+    return waits;
+}
+
+static void check_groups(struct settings *settings, struct diagnostics *diagnostics)
 {
     char where[80];
     for (int i = 0; i < settings->group_count; i++) {
-        const struct group_settings *group = &settings->groups[i];
+        struct group_settings *group = &settings->groups[i];
         snprintf(where, sizeof where, "group %s", group->name);
+        group->waits_for_all = waits_for_all(settings, group->name);
+        if (group->waits_for_all && actor_config_voters(group->config) == 0) {
+            diagnostics_add(diagnostics, where, "wait-for-all needs `voters`, to know the hosts");
+        }
         if (actor_config_check(group->config) != ACTOR_OK) {
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }

@@ -81,6 +81,7 @@ cfg_opt_t service_section_option(void)
         LIST_KEY("compare"),
         TEXT_KEY("compare-arguments"),
         TEXT_KEY("compare-hosts"),
+        TEXT_KEY("wait-for-all"),
         TEXT_KEY("startup"),
         TEXT_KEY("grace"),
         CFG_END()};
@@ -93,9 +94,10 @@ cfg_opt_t service_section_option(void)
 
 const char *service_section_keys(const char *name)
 {
-    return strcmp(name, "service") == 0 ? "vip, device, vip-after, ocf, container, engine, unit, "
-                                          "exec, user, check, ready, compare, "
-                                          "compare-arguments, compare-hosts, startup, grace"
+    return strcmp(name, "service") == 0
+               ? "vip, device, vip-after, ocf, container, engine, unit, "
+                 "exec, user, check, ready, compare, "
+                 "compare-arguments, compare-hosts, wait-for-all, startup, grace"
            : strcmp(name, "ocf") == 0   ? "agent, params, interval, timeout"
            : strcmp(name, "ready") == 0 ? "exec, http, interval, timeout"
                                         : NULL;
@@ -479,6 +481,8 @@ char *service_section_json(cfg_t *section, int end_line, struct service_report *
     json_object_set_new(service, "has_grace", json_boolean(text_of(section, "grace") != NULL));
     separate_ready(service, json_object_get(service, "resources"), cfg_size(section, "ready"));
     add_comparison(&builder, section, service);
+    json_object_set_new(service, "wait_for_all",
+                        json_boolean(switch_of(&builder, section, "wait-for-all", false)));
     char *text = report->error[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
     json_decref(service);
     if (text == NULL) {

@@ -61,6 +61,7 @@ struct group_settings {
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     bool never_leads;                 // --never
     bool preempts;
+    bool waits_for_all; // from the `service` section
     const char *shards; // a count or names; NULL: none
     int64_t preempt_delay_ns;
     struct hook *hooks;

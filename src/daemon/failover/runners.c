@@ -180,6 +180,8 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
         .hooks_stop_ns = group->hooks_stop_ns,
         .preempt_delay_ns = group->settings->preempt_delay_ns,
         .prefer = actor_config_prefer(group->settings->config),
+        .is_pinned = agent_group_mode(group) != MODE_RUNNING,
+        .is_drilling = group->orders != NULL && clock_boottime_ns() < group->orders->drill_until_ns,
         .leader = leader,
         .condition = condition,
         .generation = state_of(group) != NULL ? state_of(group)->service.generation : 0,

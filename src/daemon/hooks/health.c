@@ -78,7 +78,9 @@ static void schedule(struct checker *checker)
 static void record_result(struct checker *checker, bool has_passed, const char *outcome)
 {
     struct agent_group *group = checker->group;
-    if (health_state_update(&checker->state, has_passed)) {
+    bool is_excused =
+        !has_passed && checker->state.has_result && agent_group_mode(group) == MODE_PAUSED;
+    if (!is_excused && health_state_update(&checker->state, has_passed)) {
         bool is_healthy = checker->state.is_healthy;
         log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
                    "group %s: health: %s %s -> %s", group->settings->name,

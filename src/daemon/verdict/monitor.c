@@ -8,6 +8,7 @@
 #include "format/exact_json.h"
 #include "os/clock.h"
 #include "verdict_facts.h"
+#include "verdict_mode.h"
 
 #include "asyncactor/voting.h"
 
@@ -36,6 +37,8 @@ struct watched {
     struct verdict verdict;
     struct recollection past;
     char summary[SENTENCE_BYTES];
+    char headline[SENTENCE_BYTES]; // the result of monitor_summary()
+    int64_t adopted_ns;            // of the mode that was last published
     bool has_asked_all, is_leaving;
     int64_t ask_ns;       // the earliest time of the next request for announcements
     int64_t confirmed_ns; // when the files were last read because of a difference
@@ -80,7 +83,7 @@ static const char *remedy_of(const struct agent_group *group, enum cause cause)
                                      : cause_kind(cause)->remedy;
 }
 
-const char *monitor_summary(const struct agent_group *group)
+static const char *plain_summary(const struct agent_group *group)
 {
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         if (monitor_has_cause(group, cause)) {
@@ -88,6 +91,17 @@ const char *monitor_summary(const struct agent_group *group)
         }
     }
     return monitor_level(group) == LEVEL_OK ? watched_of(group)->summary : joining_sentence;
+}
+
+const char *monitor_summary(const struct agent_group *group)
+{
+    struct watched *watched = watched_of(group);
+    if (watched == NULL || group->orders == NULL) {
+        return plain_summary(group);
+    }
+    verdict_mode_summarize(group->orders, plain_summary(group), monitor_level(group) == LEVEL_OK,
+                           clock_realtime_ms() / 1000, watched->headline);
+    return watched->headline;
 }
 
 static json_t *causes_json(const struct agent_group *group)
@@ -107,8 +121,12 @@ static json_t *causes_json(const struct agent_group *group)
 
 json_t *monitor_verdict_json(const struct agent_group *group)
 {
-    return json_pack("{s:s, s:s, s:o}", "state", level_text(monitor_level(group)), "summary",
-                     monitor_summary(group), "causes", causes_json(group));
+    json_t *verdict = json_pack("{s:s, s:s, s:o}", "state", level_text(monitor_level(group)),
+                                "summary", monitor_summary(group), "causes", causes_json(group));
+    if (group->orders != NULL) {
+        verdict_mode_describe(group->orders, clock_realtime_ms() / 1000, verdict);
+    }
+    return verdict;
 }
 
 static json_t *hosts_json(const struct agent_group *group, const struct facts *facts,
@@ -182,11 +200,10 @@ static void log_changes(const struct agent_group *group, const struct verdict_ch
 static void publish(struct agent_group *group)
 {
     json_t *event =
-        json_pack("{s:s, s:s, s:s, s:s, s:f, s:s, s:s, s:o}", "event", "verdict", "group",
-                  group->settings->name, "node", actor_link_name(group->agent->link), "time",
-                  utc_text(clock_realtime_ms()).text, "mono", (double)clock_boottime_ns() / 1e9,
-                  "state", level_text(monitor_level(group)), "summary", monitor_summary(group),
-                  "causes", causes_json(group));
+        json_pack("{s:s, s:s, s:s, s:s, s:f}", "event", "verdict", "group", group->settings->name,
+                  "node", actor_link_name(group->agent->link), "time",
+                  utc_text(clock_realtime_ms()).text, "mono", (double)clock_boottime_ns() / 1e9);
+    json_object_update_new(event, monitor_verdict_json(group));
     char *text = event != NULL ? exact_json_dumps(event, 0) : NULL;
     if (text != NULL) {
         group->agent->verdict_changed(group, text);
@@ -256,13 +273,19 @@ static void assess(struct monitor *monitor, struct agent_group *group)
     recollection_update(&watched->past, group, timing.now_ns);
     facts_collect(&monitor->collected, group, &watched->past, &monitor->findings);
     verdict_assess(facts, &causes);
+    bool has_new_mode = false;
+    if (group->orders != NULL) {
+        verdict_mode_assess(group->orders, facts, &causes);
+        has_new_mode = watched->adopted_ns != group->orders->adopted_ns;
+        watched->adopted_ns = group->orders->adopted_ns;
+    }
     verdict_summarize(facts, watched->summary);
     watched->past.has_service = verdict_service(facts).runners > 0;
     const struct verdict_changes changes = verdict_update(&watched->verdict, &causes, &timing);
     ask_for_runners(group, facts, timing.now_ns);
     confirm_difference(group, timing.now_ns);
     log_changes(group, &changes);
-    if (changes.is_any) {
+    if (changes.is_any || has_new_mode) {
         publish(group);
     }
 }

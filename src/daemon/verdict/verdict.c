@@ -24,6 +24,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_DISCONNECTED] =
         {"disconnected", LEVEL_FAILED, false,
          "check the network, the server and the login; the agent reconnects by itself"},
+    [CAUSE_WAITING_FOR_ALL] =
+        {"waiting-for-all", LEVEL_FAILED, false,
+         "start or repair that host; if its data are lost, run `actorctl start --force` here"},
     [CAUSE_NO_LEADER] =
         {"no-leader", LEVEL_FAILED, false,
          "start, enable or repair enough members; `actorctl why` shows the election"},
@@ -82,6 +85,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
         {"no-standby", LEVEL_DEGRADED, false,
          "run `systemctl start actord` on a standby, and compare group, prefix and transport with "
          "`actord --check`; after removing a host for good, run `actorctl reload`"},
+    [CAUSE_MODE_DIFFERS] =
+        {"mode-differs", LEVEL_DEGRADED, false,
+         "upgrade that host, or repair its state directory; see `journalctl -u actord` there"},
     [CAUSE_HOSTS_DIFFER] = {"hosts-differ", LEVEL_DEGRADED, false,
                             "make the hosts equal and run `actorctl reload`, or set "
                             "`compare-hosts = false` if they differ on purpose"},

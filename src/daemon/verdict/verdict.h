@@ -17,6 +17,7 @@ enum level { LEVEL_OK, LEVEL_DEGRADED, LEVEL_FAILED, LEVEL_UNKNOWN };
 // In the order of reporting: failures first, and a cause before its consequences.
 enum cause {
     CAUSE_DISCONNECTED,
+    CAUSE_WAITING_FOR_ALL,
     CAUSE_NO_LEADER,
     CAUSE_VOTING_UNSAFE,
     CAUSE_SERVICE_STUCK,
@@ -37,6 +38,7 @@ enum cause {
     CAUSE_CHECK_FAILING,
     CAUSE_HOST_UNABLE,
     CAUSE_NO_STANDBY,
+    CAUSE_MODE_DIFFERS,
     CAUSE_HOSTS_DIFFER,
     CAUSE_RESTART_POLICY,
     CAUSE_MOVE_WITHHELD,

@@ -220,6 +220,8 @@ static void collect_others(struct collected_facts *collected, const struct agent
     actor_params(group->actor, &params);
     actor_others(group->actor, add_other, collected);
     for (int i = 0; i < facts->host_count; i++) {
+        // An order makes a host look unhealthy. Its announcement names any real obstacle.
+        facts->hosts[i].is_unready &= i == 0 || agent_group_mode(group) == MODE_RUNNING;
         facts->hosts[i].is_unheard &=
             facts->host_count <= params.nodes && !group->settings->is_strict;
     }

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: MIT
+// Drives the orders (placement/orders.h) and the operation (placement/operation.h) of each group.
+#ifndef DAEMON_OPERATE_ORDERS_DRIVER_H
+#define DAEMON_OPERATE_ORDERS_DRIVER_H
+
+#include "daemon/api/control.h"
+
+// Call when a runner has registered or reported. `has_failed`: its command has failed.
+void orders_driver_notify(struct agent_group *group, bool has_failed);
+
+// The route `order` (doc/api.md). Without a body, only responds with the state of the last order.
+control_fn control_order;
+
+#endif
