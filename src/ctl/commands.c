@@ -21,8 +21,22 @@ static const struct command commands[] = {
     {"watch", "", 0, 0, cmd_watch, AGENT_REQUIRED, "print events as they happen"},
     {"value", "JSON", 1, 1, cmd_value, AGENT_REQUIRED,
      "set this node's value; null marks the node as not ready"},
-    {"enable", "", 0, 0, cmd_enable, AGENT_REQUIRED, "let this node lead again"},
-    {"disable", "[--drain]", 0, 0, cmd_disable, AGENT_REQUIRED,
+    {"stop", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED,
+     "stop the service on all hosts, also across reboots"},
+    {"start", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED,
+     "start a stopped service"},
+    {"pause", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED,
+     "leave the service alone, for work by hand"},
+    {"resume", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED,
+     "end a pause, and start what does not run"},
+    {"restart", "", 0, 0, cmd_order, AGENT_REQUIRED, "restart the service where it runs"},
+    {"move", "[NODE]", 0, 1, cmd_order, AGENT_REQUIRED,
+     "move the service, and wait for its checks"},
+    {"drill", "[--force]", 0, 0, cmd_order, AGENT_REQUIRED,
+     "move the service to each standby and back, and print the outages"},
+    {"enable", "[--node NODE] [--all]", 0, 0, cmd_set_enabled, AGENT_REQUIRED,
+     "let this node lead again"},
+    {"disable", "[--node NODE] [--all] [--drain]", 0, 0, cmd_set_enabled, AGENT_REQUIRED,
      "give up all leadership, and only observe"},
     {"drain", "", 0, 0, cmd_drain, AGENT_REQUIRED,
      "confirm that work for the old index has stopped"},
@@ -120,6 +134,13 @@ static const struct option_row options[] = {
      NULL, 0},
     {"help", NULL, "print this help", FIELD(wants_help), NULL, NULL, 'h'},
     {"version", NULL, "print the version", FIELD(wants_version), NULL, NULL, 'V'},
+    {"reason", "TEXT", "shown in the status and the history", FIELD(reason), NULL,
+     "stop, start, pause, resume", 0},
+    {"force", NULL, "proceed without absent hosts; start: also override wait-for-all",
+     FIELD(is_forced), NULL, "stop, start, pause, resume, drill", 0},
+    {"node", "NODE", "act on that node instead of this one", FIELD(node), NULL, "disable, enable",
+     0},
+    {"all", NULL, "act in all groups of this agent", FIELD(is_for_all), NULL, "disable, enable", 0},
     {"drain", NULL, "release this node's index too", FIELD(drains), NULL, "disable", 0},
     {"steady", NULL, "move the steady role instead, and wait until it has moved", FIELD(is_steady),
      NULL, "handover", 0},
@@ -132,7 +153,8 @@ static const struct option_row options[] = {
     {"read", "LEVEL", "sure (linearizable, the default), lease, or here (may be stale)",
      FIELD(level), NULL, "read", 0},
     {"timeout", "S",
-     "seconds to wait for a response (default: 10), or for the role or a lock (default: no limit)",
+     "seconds to wait for a response (default: 10), or for the role, a lock or an order (default: "
+     "no limit)",
      0, set_timeout, NULL, 0},
     {"ttl", "S", "seconds until an unrenewed lock expires, 1 to 3600; default: 10", 0, set_ttl,
      "lock", 0},
@@ -155,14 +177,21 @@ enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
 
 // --- Parsing -------------------------------------------------------------------------------------
 
-// Builds the option tables for getopt_long(). The "+" disables the reordering of arguments.
-static void describe_options(struct option described[OPTIONS + 1], char letters[2 * OPTIONS + 3])
+static bool belongs_to(const struct option_row *option, const struct command *command);
+static const struct option_row *find_option_by_word(const char *word);
+
+// Builds the option tables for getopt_long(). The "+" disables the reordering of arguments. Options
+// of other commands are left out, so that they make no abbreviation ambiguous.
+static void describe_options(const struct command *command, struct option described[OPTIONS + 1],
+                             char letters[2 * OPTIONS + 3])
 {
     *letters++ = '+';
     *letters++ = ':';
     for (int i = 0; i < OPTIONS; i++) {
         int has_argument = options[i].argument != NULL ? required_argument : no_argument;
-        described[i] = (struct option){options[i].name, has_argument, NULL, FIRST + i};
+        if (belongs_to(&options[i], command)) {
+            *described++ = (struct option){options[i].name, has_argument, NULL, FIRST + i};
+        }
         if (options[i].letter != 0) {
             *letters++ = options[i].letter;
             if (has_argument == required_argument) {
@@ -170,7 +199,7 @@ static void describe_options(struct option described[OPTIONS + 1], char letters[
             }
         }
     }
-    described[OPTIONS] = (struct option){0};
+    *described = (struct option){0};
     *letters = '\0';
 }
 
@@ -237,13 +266,16 @@ static bool parse_options(struct args *args, int argc, char **argv, const struct
     struct option described[OPTIONS + 1];
     char letters[2 * OPTIONS + 3];
     int found = 0, skipped = 0;
-    describe_options(described, letters);
+    describe_options(command, described, letters);
     opterr = optind = 0;
     getopt_long(1, argv, letters, described, NULL); // only resets getopt's state
     while (seek_option(argc, argv, command, &skipped) &&
            (found = getopt_long(argc, argv, letters, described, NULL)) != -1) {
         const struct option_row *option = find_option(found);
         const char *word = argv[optind - 1];
+        if (found == '?' && optopt == 0) {
+            option = find_option_by_word(word);
+        }
         if (option == NULL) {
             snprintf(error_text, error_size,
                      found == ':' ? "%s needs a value" : "unknown option %s", word);
@@ -278,6 +310,7 @@ static bool parse_command(struct args *args, int argc, char **argv, char *error_
                           size_t error_size)
 {
     const char *name = optind < argc ? argv[optind] : NULL;
+    args->name = name;
     args->command = name != NULL ? find_command(name) : NULL;
     if (args->command == NULL) {
         size_t used = (size_t)snprintf(error_text, error_size, "%s%s (allowed:",

@@ -13,14 +13,17 @@ struct args {
     bool is_json, is_turn, is_steady, never_waits, drains, wants_help, wants_version;
     bool waits, abandons_others, deletes; // --wait, --lose-quorum and --delete
     bool is_test, is_dry_run;
-    const char *level;       // read consistency; NULL: not given
-    const char *config;      // the configuration file; NULL: not given
-    const char *shards;      // a count or names; NULL: not given
-    const char *lock;        // the lock's name
-    double timeout_s, ttl_s; // 0: not given
-    int64_t grace_ns;        // negative: not given
+    bool is_forced, is_for_all;
+    const char *node, *reason; // NULL: not given
+    const char *level;         // read consistency; NULL: not given
+    const char *config;        // the configuration file; NULL: not given
+    const char *shards;        // a count or names; NULL: not given
+    const char *lock;          // the lock's name
+    double timeout_s, ttl_s;   // 0: not given
+    int64_t grace_ns;          // negative: not given
     const struct command *command;
-    int count; // number of entries in `arguments`, which follow the command name
+    const char *name; // of the command
+    int count;        // number of entries in `arguments`, which follow the command name
     char **arguments;
 };
 

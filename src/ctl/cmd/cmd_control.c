@@ -82,15 +82,42 @@ int cmd_value(const struct agent *agent, const struct args *args)
     return send_to(agent, args, "PUT", "/value", read_json(args->arguments[0]));
 }
 
-int cmd_enable(const struct agent *agent, const struct args *args)
+static int set_enabled(const struct agent *agent, const struct args *args)
 {
-    return send_to(agent, args, "PUT", "/enabled", json_true());
+    if (args->node != NULL) {
+        return cmd_order(agent, args);
+    }
+    return send_to(agent, args, "PUT", "/enabled",
+                   args->drains ? json_string("drain")
+                                : json_boolean(strcmp(args->name, "enable") == 0));
 }
 
-int cmd_disable(const struct agent *agent, const struct args *args)
+int cmd_set_enabled(const struct agent *agent, const struct args *args)
 {
-    return send_to(agent, args, "PUT", "/enabled",
-                   args->drains ? json_string("drain") : json_false());
+    if (args->node != NULL && args->drains) {
+        return fail(STATUS_USAGE,
+                    "run --drain on the node itself, because it then receives no orders");
+    }
+    if (!args->is_for_all) {
+        return set_enabled(agent, args);
+    }
+    if (args->group != NULL) {
+        return fail(STATUS_USAGE, "--all means all groups, so it excludes --group");
+    }
+    int status = STATUS_REFUSED;
+    json_t *state = rest_call(agent, "GET", "/v1/groups", NULL, &status);
+    const json_t *groups = json_object_get(state, "groups");
+    status = state != NULL ? STATUS_OK : status;
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        struct args one = *args;
+        one.group = json_string_value(json_object_get(json_array_get(groups, i), "group"));
+        int result = set_enabled(agent, &one);
+        if (result != STATUS_OK) {
+            status = fail(result, "that concerns the group %s", one.group);
+        }
+    }
+    json_decref(state);
+    return status;
 }
 
 int cmd_drain(const struct agent *agent, const struct args *args)

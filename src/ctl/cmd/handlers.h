@@ -14,8 +14,10 @@ command_fn cmd_status, cmd_members, cmd_watch;
 // Defined in cmd_check.c.
 command_fn cmd_check;
 // Defined in cmd_control.c.
-command_fn cmd_value, cmd_enable, cmd_disable, cmd_drain, cmd_handover, cmd_epoch, cmd_away,
-    cmd_set, cmd_tell, cmd_solo;
+command_fn cmd_value, cmd_set_enabled, cmd_drain, cmd_handover, cmd_epoch, cmd_away, cmd_set,
+    cmd_tell, cmd_solo;
+// Defined in cmd_order.c.
+command_fn cmd_order;
 // Defined in cmd_debug.c.
 command_fn cmd_why, cmd_record, cmd_decode;
 // Defined in cmd_history.c.

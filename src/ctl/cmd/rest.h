@@ -13,7 +13,8 @@ enum {
     STATUS_OK = 0,
     STATUS_REFUSED = 1, // the agent rejected the request
     STATUS_USAGE = 2,
-    STATUS_NO_AGENT = 3 // no agent was found, or the agent is unreachable
+    STATUS_NO_AGENT = 3,    // no agent was found, or the agent is unreachable
+    STATUS_IN_PROGRESS = 75 // an order has outlasted --timeout (EX_TEMPFAIL)
 };
 
 // Prints an error message and returns `status`.
