@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "ocf_metadata.h"
 
+#include "daemon/base/program_output.h"
 #include "format/duration.h"
-#include "program_output.h"
 
 #include <expat.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "services.h"
 
+#include "daemon/base/program_output.h"
 #include "daemon/config/raw_values.h"
 #include "ocf_metadata.h"
 #include "os/ip_prefix.h"
 #include "os/path.h"
-#include "program_output.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
