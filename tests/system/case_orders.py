@@ -1,0 +1,310 @@
+# SPDX-License-Identifier: MIT
+"""Orders from any host: stop, start, pause, resume, restart, move, drill, and `wait-for-all`."""
+
+import json
+import os
+import re
+import subprocess
+
+from cases import case
+from clock import check, deadline
+from ctl import ACTORCTL, ask, ctl, start_agent
+from site_of_hosts import Site, kill_family, verdict_of
+from world import STEADY, World
+
+# Logs "HOST ACTION". The file HOST.ACTION makes that action fail, and HOST.ACTION.hangs makes it wait.
+AGENT = """#!/bin/sh
+[ ! -e "$DIR/$HOST.$1" ] || exit 1
+while [ -e "$DIR/$HOST.$1.hangs" ]; do sleep 0.1; done
+case $1 in
+start) touch "$DIR/$HOST.runs"; echo "$HOST start" >>"$DIR/log";;
+stop) ! rm "$DIR/$HOST.runs" 2>/dev/null || echo "$HOST stop" >>"$DIR/log";;
+monitor) echo >>"$DIR/$HOST.monitors"; [ -e "$DIR/$HOST.runs" ] || exit 7;;
+esac
+"""
+COMMAND = 'trap \'"$0" stop; exit\' TERM; "$0" start; sleep 600 & wait'
+REASON = "new \"schema\" <b>&amp;</b> $(id) '%s'\nsecond line \x1b[2J ü"
+
+
+class Group(Site):
+    """Hosts with a key, a state directory and one OCF resource, or with `run` and a command that logs alike."""
+
+    def __init__(self, world, names="ab", *, service="", options=(), has_key=True, runs=False):
+        super().__init__(world)
+        self.options = (*options, *(self.key("7") if has_key else ()))
+        self.service, self.runs, self.runners = service, runs, {}
+        self.script = self.dir / "resource.d/test/Agent"
+        subprocess.run(["install", "-D", "/dev/stdin", self.script], input=AGENT.encode(), check=True)
+        (self.dir / "log").touch()
+        for name in names:
+            self.boot(name)
+        self.first = world.wait("the first start", 20, self.log)[0].split()[0]
+        self.second = names.replace(self.first, "")[0]
+        self.await_ok(names)
+        self.expect(f"{self.first} start")
+
+    def boot(self, name, *options):
+        file, state = self.dir / f"{name}.conf", self.dir / f"{name}.state"
+        state.mkdir(exist_ok=True)
+        service = f'ocf disk {{ agent = "test:Agent" interval = 0.5 }}\n{self.service}'
+        file.write_text("" if self.runs else f"group g {{ service {{\n{service}\n}} }}\n")
+        file.chmod(0o644)
+        prefix = ["env", f"HOST={name}", f"DIR={self.dir}", f"OCF_ROOT={self.dir}", f"STATE_DIRECTORY={state}"]
+        options = [option.replace("STATE", str(state)) for option in (*self.options, *options)]
+        self.agents[name] = start_agent(self.world, name, "-c", str(file), *options, prefix=prefix)
+        words = ["run", "--", "sh", "-c", COMMAND, str(self.script)] if self.runs else ["serve", "-c", str(file)]
+        command = [*prefix, f"RUNTIME_DIRECTORY={state}", str(ACTORCTL), "-s", str(self.agents[name].socket), *words]
+        self.runners[name] = self.world.spawn(f"{name}-runner", command)
+        self.world.stack.callback(kill_family, self.runners[name])
+
+    def cut_power(self, name):
+        """The resource vanishes without a stop."""
+        (self.dir / f"{name}.runs").unlink(missing_ok=True)
+        self.agents[name].kill()
+        kill_family(self.runners[name])
+        self.runners[name].kill()
+
+    def command(self, name, *words):
+        return [ACTORCTL, "-s", self.agents[name].socket, *words]
+
+    def order(self, name, *words, status=0, says=""):
+        done = subprocess.run(
+            self.command(name, *words), capture_output=True, text=True, timeout=deadline(25), check=False
+        )
+        output = done.stdout + done.stderr
+        self.world.trace.append(f"actorctl {' '.join(words)} on {name}:\n{output}")
+        check(done.returncode == status and re.search(says, output), f"{words} ends with {done.returncode}: {output}")
+
+    def log(self):
+        return (self.dir / "log").read_text().splitlines()
+
+    def expect(self, *lines):
+        """Does not wait, since a command returns only when its work is done. Clears the log."""
+        check(self.log() == list(lines), f"the actions are {self.log()}, not {lines}")
+        (self.dir / "log").write_text("")
+
+    def verdict(self, name):
+        return ask(self.agents[name], "status")["groups"][0]["verdict"]
+
+    def await_cause(self, name, code, words=""):
+        def has_cause():
+            return any(c["code"] == code and words in c["sentence"] for c in verdict_of(self.agents[name])["causes"])
+
+        self.world.wait(f"{code} on {name}", 20, has_cause)
+
+    def await_monitors(self, name, count):
+        """A standby probes every 2 s, so this also shows that time has passed without an action."""
+        file = self.dir / f"{name}.monitors"
+        file.write_text("")
+        self.world.wait(f"{count} monitors on {name}", 2 * count + 2, lambda: file.stat().st_size >= count)
+
+
+@case(seconds=30, timing=STEADY)
+def stop_outlasts_reboots(world: World) -> None:
+    """A stop from the standby starts nothing there, raises no alarm, and holds on a host that boots alone."""
+    group = Group(world)
+    first, second = group.first, group.second
+    group.order(second, "stop", "--reason", REASON)
+    group.expect(f"{first} stop")
+    group.order(first, "move", status=1, says="stopped; run `actorctl start`")
+    group.await_monitors(first, 5)
+    for name in "ab":
+        verdict = group.verdict(name)
+        check(verdict["state"] == "ok" and verdict["summary"].startswith("stopped"), f"{name}: {verdict}")
+        check((verdict["mode"]["reason"], verdict["mode"]["issuer"]) == (REASON, second), f"{name}: {verdict}")
+        for words in ("status", "check", "history"):
+            output = ctl(group.agents[name], words).stdout
+            check("<b>&amp;</b> $(id) '%s'" in output and not re.search("\x1b|\nsecond", output), output)
+    group.cut_power(first)
+    group.cut_power(second)
+    group.boot(first)
+    group.order(first, "start", status=1, says=f"{second} does not respond")
+    group.await_monitors(first, 3)
+    group.expect()
+    group.order(first, "start", "--force", says=f"runs on {first}")
+    group.expect(f"{first} start")
+    group.boot(second)
+    world.wait("the missed order", 5, lambda: group.verdict(second)["mode"]["name"] == "running")
+
+
+@case(seconds=20, timing=STEADY)
+def forced_stop_reaches_returning_host(world: World) -> None:
+    """A host that was absent learns of the stop before it can lead. One that cannot store an order is named."""
+    group = Group(world)
+    first, second = group.first, group.second
+    group.cut_power(second)
+    group.order(first, "stop", status=1, says=f"{second} does not respond")
+    group.expect()
+    group.order(first, "stop", "--force")
+    group.boot(second)
+    group.await_monitors(second, 5)
+    group.expect(f"{first} stop")
+    record = world.dir / f"{second}.state/g+{second}.orders"
+    record.unlink()
+    record.mkdir()
+    group.order(first, "stop", status=1, says=f"{second} cannot store.*stays in force")
+    group.await_cause(first, "mode-differs", second)
+
+
+@case(seconds=25, timing=STEADY)
+def pause_allows_work_by_hand(world: World) -> None:
+    """Nothing reacts to a stop or start by hand, or to a failing check. `resume` adopts or starts the resource."""
+    group = Group(world, options=("--health", f"/usr/bin/test ! -e {world.dir}/sick"))
+    first, second = group.first, group.second
+    group.order(second, "pause", says=f"paused on {first}.*lost lease")
+    group.order(first, "handover", "--steady", status=1, says="paused")
+    (world.dir / "sick").touch()
+    (world.dir / f"{first}.runs").rename(world.dir / f"{second}.runs")
+    group.await_monitors(first, 18)
+    check(all(group.verdict(name)["state"] == "ok" for name in "ab"), f"a pause alarms: {group.verdict(first)}")
+    (world.dir / f"{second}.runs").rename(world.dir / f"{first}.runs")
+    (world.dir / "sick").unlink()
+    group.order(second, "resume", says=f"runs on {first}")
+    group.expect()
+
+    group.order(first, "pause")
+    (world.dir / f"{first}.runs").unlink()
+    group.order(first, "resume")
+    group.expect(f"{first} start")
+
+    group.order(first, "pause")
+    (world.dir / f"{first}.runs").unlink()
+    group.order(second, "stop")
+    group.order(second, "pause", says=f"paused on {second}")
+    (world.dir / f"{second}.runs").touch()
+    group.await_monitors(second, 2)
+    group.expect()
+    group.order(first, "stop")
+    group.expect(f"{second} stop")
+
+
+@case(seconds=25, timing=STEADY)
+def pause_keeps_the_lease(world: World) -> None:
+    """The death of the paused host's agent stops the service, raises an alarm, and starts it nowhere."""
+    group = Group(world)
+    first, second = group.first, group.second
+    group.order(first, "pause")
+    group.agents[first].kill()
+    group.await_cause(second, "no-leader", "resume --force")
+    group.expect(f"{first} stop")
+    group.order(second, "resume", "--force")
+    group.expect(f"{second} start")
+
+
+@case(seconds=25, timing=STEADY)
+def move_reports_its_outcome(world: World) -> None:
+    """Without a key, `restart` and `move` work from the standby, wait for a slow stop, and report a failed start."""
+    group = Group(world, has_key=False)
+    first, second = group.first, group.second
+    group.order(second, "stop", status=1, says="key-file")
+    group.order(second, "disable", "--node", first, status=1, says="key-file")
+    group.order(second, "move", "nobody", status=1, says="nobody does not respond")
+    group.order(second, "restart", says=f"runs on {first}")
+    group.expect(f"{first} stop", f"{first} start")
+
+    hang = world.dir / f"{first}.stop.hangs"
+    hang.touch()
+    with subprocess.Popen(group.command(second, "move", "--timeout", "60"), stdout=subprocess.PIPE, text=True) as move:
+        check(any("ocf disk is stopping" in line for line in move.stdout), "the slow stop is not shown")
+        group.order(second, "restart", status=1, says="`actorctl move` is still in progress")
+        hang.unlink()
+        check(f"runs on {second}" in move.stdout.read() and move.wait() == 0, "the move has failed")
+    group.expect(f"{first} stop", f"{second} start")
+
+    (world.dir / f"{first}.start").touch()
+    group.order(first, "move", first, status=1, says=f"has failed on {first}")
+    world.wait("the return", 10, lambda: group.log() == [f"{second} stop", f"{second} start"])
+
+
+@case(seconds=20, timing=STEADY)
+def handover_waits_for_slow_stop(world: World) -> None:
+    """`handover --steady` succeeds although the stop outlasts the default timeout of 10 s."""
+    group = Group(world)
+    hang = world.dir / f"{group.first}.stop.hangs"
+    hang.touch()
+    with subprocess.Popen(group.command(group.first, "handover", "--steady"), stderr=subprocess.PIPE) as handover:
+        try:
+            group.await_monitors(group.second, 7)
+        finally:
+            hang.unlink()
+        check(b"still stopping" in handover.stderr.read() and handover.wait() == 0, "the hand-over has failed")
+
+
+@case(seconds=35, timing=STEADY)
+def drill_proves_each_standby(world: World) -> None:
+    """A drill visits each standby despite `preempt`. Its result outlasts a reboot, but not a changed file."""
+    compared = world.dir / "compared"
+    compared.write_text("one")
+    group = Group(world, service=f'compare = {{ "{compared}" }}')
+    group.boot("c", "--prefer", "50", "--preempt")
+    world.wait("the preemption", 15, lambda: "c start" in group.log())
+    group.expect(f"{group.first} stop", "c start")
+    group.order("a", "move", "a", status=1, says="c has `preempt`")
+    group.order("a", "drill", says=r"(?s)proved on a, after an outage of \d.*proved on b.*runs on c")
+    group.expect(*(line for name in "ab" for line in ("c stop", f"{name} start", f"{name} stop", "c start")))
+    group.cut_power("b")
+    group.boot("b")
+    world.wait("the results", 10, lambda: {proof["node"] for proof in group.verdict("b")["proved"]} == set("abc"))
+    world.wait("the summary", 10, lambda: "last proved on b just now" in group.verdict("c")["summary"])
+    compared.write_text("two")
+    group.order("c", "reload")
+    world.wait("the withdrawal", 10, lambda: not group.verdict("c")["proved"])
+
+
+@case(seconds=25, timing=STEADY)
+def orders_in_strict_group(world: World) -> None:
+    """All orders but `pause` work for `run`. Raft keeps one leader while the service is stopped."""
+    key = world.dir / "strict.key"
+    key.touch(0o600)
+    key.write_text(os.urandom(32).hex())
+    options = ("--strict", "STATE/store", "--strict-expect", "3", "--strict-key", str(key))
+    group = Group(world, "abc", options=(*options, "--strict-listen", "127.0.0.1:0"), runs=True)
+    first, second = group.first, group.second
+    group.order(second, "pause", status=1, says="needs `actorctl serve`")
+    group.order(second, "restart")
+    group.expect(f"{first} stop", f"{first} start")
+    group.order(second, "move", second)
+    group.expect(f"{first} stop", f"{second} start")
+    group.order(first, "stop")
+    group.expect(f"{second} stop")
+    group.order(first, "call", "counter/n", "add", "1")
+    term = ask(group.agents[first], "strict", "status")["term"]
+    group.order(first, "lock", "work", "--", "sleep", "3")
+    check(ask(group.agents[first], "strict", "status")["term"] <= term + 1, "the leadership circles")
+    for name in "abc".replace(first, ""):
+        group.order(first, "disable", "--all", "--node", name)
+    group.order(second, "start", says=f"runs on {first}")
+    group.expect(f"{first} start")
+    group.order(first, "enable", "--node", second)
+    check(ask(group.agents[second], "status")["groups"][0]["enabled"], "the node stays disabled")
+
+
+@case(seconds=55, timing=STEADY)
+def wait_for_all_protects_data(world: World) -> None:
+    """A failover needs only a majority. After a total stop, the host that ran the service last starts it."""
+    voters = ("--voters", "a", "--voters", "b", "--voters", "c")
+    group = Group(world, "abc", service="wait-for-all = true", options=voters, has_key=False)
+    stale = group.first
+    group.cut_power(stale)
+    last = world.wait("the failover", 10, group.log)[0].split()[0]
+    other = "abc".replace(stale, "").replace(last, "")
+    record = world.dir / f"{last}.state/g+{last}.orders"
+    world.wait("the stored epoch", 5, lambda: json.loads(record.read_text())["record"]["report"][1])
+    for name in (other, last):
+        group.cut_power(name)
+    group.expect(f"{last} start")
+    group.boot(stale, "--prefer", "90")
+    group.boot(other)
+    group.await_cause(stale, "waiting-for-all", f"waits for {last}")
+    group.await_monitors(stale, 3)
+    group.expect()
+    group.boot(last)
+    world.wait("the start", 15, group.log)
+    group.expect(f"{last} start")
+
+    for name in (stale, other, last):
+        group.cut_power(name)
+    group.boot(stale)
+    group.boot(other)
+    group.order(other, "start", "--force")
+    group.expect(f"{other} start")
