@@ -160,8 +160,9 @@ void runner_table_probe(struct runner_entry *runner, const struct group_view *gr
         runner->unread_ns = group->now_ns;
     }
     runner->is_inert = has_unread && runner->is_stalled && is_inert;
+    // The role leaves a confined runner a lease later, which must be within the silent bound.
     runner->is_stalled =
-        has_unread && group->now_ns - runner->unread_ns >= response_ns(group, false);
+        has_unread && group->now_ns - runner->unread_ns >= response_ns(group, runner->is_confined);
     if (runner->is_inert && retained_ns != 0) {
         runner->stop_by_ns = MIN(runner->stop_by_ns, retained_ns);
     }
