@@ -29,7 +29,7 @@ void check_voting_print(const struct settings *settings, const struct group_sett
                count + (witness != NULL));
     }
     actor_config_redundancy(group->config, settings->link, print_weakness, NULL);
-    printf("  the bounds need full redundancy, which takes about 12 s after an agent's start; a "
+    printf("  the bounds need full redundancy, which takes about 13 s after an agent's start; a "
            "leader that only stops receiving adds a lease\n");
 }
 

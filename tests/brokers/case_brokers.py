@@ -355,7 +355,7 @@ def add_case(name: str, program: str, command: Callable[[Foreign], Sequence[str]
 
 
 def serve_as_witness(world: World, broker: Foreign) -> None:
-    """A broker that does not evict must fail the self-check. Any other supports a pair through both deaths."""
+    """A broker that does not evict must fail the take-over test. Any other supports a pair through both deaths."""
     broker.start()
     nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name in "ab"]
     if broker.name == "rumqttd" and broker.version == "5":  # that port refuses the witness's MQTT 3.1.1
@@ -363,12 +363,12 @@ def serve_as_witness(world: World, broker: Foreign) -> None:
         await_causes(world, [node for node in nodes if node is not leader], "witness-down")
         world.note("is reported as down")
         return
+    if broker.name in NO_WITNESS:
+        await_causes(world, nodes, "witness-shared", seconds=6 * WAIT)
+        world.note("fails the take-over test")
+        return
     leader, peer = await_roles(world, nodes)
     world.await_event("steady", 5 * WAIT, after=now() + 4.5 * WAIT)
-    if broker.name in NO_WITNESS:
-        await_causes(world, nodes, "witness-shared")
-        world.note("fails the self-check")
-        return
     check(not causes(leader), f"the redundancy is not full: {causes(leader)}")
     await_renewal_beyond_lease(world, leader, peer.kill())
     peer = start_agent(world, peer.name, *PAIR, "--witness", broker.url)

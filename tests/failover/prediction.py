@@ -16,9 +16,10 @@ import time
 from collections.abc import Callable, Iterator
 
 import causes
+import voting
 from clock import Failure, now
-from faults import Outcome, failover, kill_agent, silence_host
-from fleet import FORMING, Fleet, Member
+from faults import Outcome, failover, kill_agent, measure, silence_host
+from fleet import FORMING, Fleet, Member, program
 
 FIRST_SEED = int(os.environ.get("FIRST_SEED", "0"))
 ADDRESS = "10.77.0.99"
@@ -136,6 +137,31 @@ def undone(episode: Episode, member: Member) -> None:
     episode.redeclare(member, ADDRESS)
 
 
+def filter_witness(member: Member, kind: str, action: str) -> None:
+    chain = f"type {kind} hook output priority 0; tcp dport 1883 {action};"
+    member.host.run("nft", "-f", "-", given=f"table ip witness {{ chain {kind}s {{ {chain} }}; }}\n")
+
+
+def second_broker(episode: Episode, member: Member) -> None:
+    """From the witness's next restart on, its address leads this host to another broker."""
+    fleet, config = episode.fleet, episode.fleet.directory / "second.conf"
+    host = fleet.broker_hosts["mqtt"]
+    config.write_text("user root\nlistener 1884\nallow_anonymous true\n")
+    fleet.spawn(host, [program("mosquitto"), "-c", str(config)], fleet.directory / "second.log")
+    filter_witness(member, "nat", f"dnat to {host.address}:1884")
+    voting.kill_broker(fleet)
+    fleet.start_broker()
+
+
+def misname(episode: Episode, member: Member) -> None:
+    """The host returns under a name that `voters` lacks."""
+    fleet = episode.fleet
+    voting.stop_agent(fleet, member)
+    command = fleet.agent_command(member, fleet.setup.build)
+    command[command.index("-n") + 1] += ".example"
+    member.agent = fleet.spawn(member.host, ["env", *member.variables, *command], member.log, member.event_file)
+
+
 @dataclasses.dataclass(frozen=True)
 class Defect:
     name: str
@@ -143,6 +169,15 @@ class Defect:
     seconds: float  # until the verdict must show it, and any backoff has expired
     needs_ocf: bool | None = None  # None: either will do
 
+
+WITNESS_DEFECTS = (
+    Defect("leader-lacks-witness", lambda episode, _: filter_witness(episode.fleet.leader(), "filter", "drop"), 10),
+    Defect("standby-lacks-witness", lambda _, member: filter_witness(member, "filter", "drop"), 10),
+    Defect("second-broker", second_broker, 30),
+    Defect("hung-witness", lambda episode, _: episode.fleet.broker.send_signal(signal.SIGSTOP), 10),
+    Defect("dead-witness", lambda episode, _: voting.kill_broker(episode.fleet), 10),
+    Defect("no-voter", misname, 20),
+)
 
 # In the order of planting: an attempt needs a host that is otherwise sound.
 DEFECTS = (
@@ -195,6 +230,16 @@ FAULTS: dict[str, Callable[[Episode, Member], Outcome]] = {
 }
 
 
+def partition(episode: Episode, leader: Member) -> Outcome:
+    start = now()
+    voting.cut_peer(episode.fleet, voting.peer_of(episode.fleet, leader))
+    time.sleep(3 * voting.WAIT)
+    return measure(episode.fleet, start, 0.0)
+
+
+WITNESS_FAULTS = {"partition": partition}
+
+
 # --- Episodes ---
 
 
@@ -203,13 +248,15 @@ def judge(episode: Episode, planted: set[str], fault: str) -> Outcome:
     fleet, verdicts = episode.fleet, episode.verdicts()
     if planted <= {"undone"} and not are_ok(verdicts):
         raise Failure(f"a false alarm: {list(verdicts.values())}")
+    if planted & {defect.name for defect in WITNESS_DEFECTS} and are_ok(verdicts):
+        raise Failure("no verdict warns")
     running = fleet.running()
     is_promised = len(running) == 1 and verdicts[running[0]].startswith("OK")
     if not are_ok(verdicts) and (not is_promised or planted & {"deaf", "mute"}):
         return Outcome(0.0, 0.0, math.inf, now(), WARNED)
     leader = fleet.leader()
     epoch = leader.last("steady")["epoch"]
-    outcome = FAULTS[fault](episode, leader)
+    outcome = (FAULTS | WITNESS_FAULTS)[fault](episode, leader)
     outcome.bound += START + (0 if are_ok(verdicts) else DETOUR)
     if not any(f" {ADDRESS}/" in member.host.run("ip", "-o", "address") for member in fleet.wait(1, fleet.running)):
         outcome.outage = math.inf
@@ -223,10 +270,12 @@ def play(fleet: Fleet, seed: int, names: tuple[str, ...] | None = None) -> Outco
     chance = random.Random(f"{fleet.row.name} {len(fleet.members)} {FIRST_SEED + seed}")
     episode = Episode(fleet, has_ocf=chance.random() < 0.5)
     defects = [defect for defect in DEFECTS if defect.needs_ocf in (None, episode.has_ocf)]
+    defects += WITNESS_DEFECTS if fleet.row.witness else ()
     if names is None:
         names = tuple(defect.name for defect in chance.sample(defects, chance.choice((0, 1, 1, 2))))
     defects = [defect for defect in defects if defect.name in names]
-    fault = chance.choice([name for name in FAULTS if name != "frozen-runner" or not episode.has_ocf])
+    faults = FAULTS | WITNESS_FAULTS if fleet.row.witness else FAULTS
+    fault = chance.choice([name for name in faults if name != "frozen-runner" or not episode.has_ocf])
     story = f"seed {FIRST_SEED + seed}, defects {' '.join(names) or 'none'}, fault {fault}"
     try:
         fleet.start()

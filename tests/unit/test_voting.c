@@ -513,6 +513,216 @@ START_TEST(release_is_reported_after_the_vote_for_the_successor)
 }
 END_TEST
 
+// --- U7: the take-over test --------------------------------------------------------------------
+
+static double clock_s;
+
+static struct voting_status status(void)
+{
+    return engine_voting_status(script_engine(s), llround(clock_s * 1e9));
+}
+
+static void probe(enum probe_result result)
+{
+    take_input(s, (struct input){INPUT_WITNESS_PROBE, .number = result});
+}
+
+static struct message vote_with(uint32_t connection)
+{
+    struct message vote = vote_of("a", sent_seq(s));
+    vote.lease.proof = PROOF_SUPPORTED;
+    vote.lease.connection = connection;
+    return vote;
+}
+
+// For that long, a votes with this connection, and the witness answers m.
+static void deputy_has(uint32_t connection, double seconds)
+{
+    for (long steps = lround(seconds * 5); steps > 0; steps--) {
+        at(s, clock_s += 0.2);
+        answer(clock_s);
+        hear(vote_with(connection));
+    }
+}
+
+static void begin_test(void)
+{
+    leads("ma");
+    clock_s = 6;
+    deputy_has(1, 0.6);
+    expect_line(s, "witness connect");
+    witness(INPUT_WITNESS_UP);
+}
+
+static void finish_test(uint32_t connection)
+{
+    deputy_has(0, 0.4);
+    witness(INPUT_WITNESS_DOWN);
+    deputy_has(connection, 0.2);
+}
+
+static void pass_test(void)
+{
+    begin_test();
+    finish_test(2);
+    ck_assert(!status().is_unproved);
+    forget(s);
+}
+
+START_TEST(test_is_repeated_only_after_an_hour)
+{
+    pass_test();
+    for (int i = 0; i < 3599; i++) {
+        deputy_has(2, 1);
+        ck_assert(!happened("witness connect"));
+        forget(s);
+    }
+    deputy_has(2, 2);
+    expect_line(s, "witness connect");
+}
+END_TEST
+
+START_TEST(new_connection_process_or_address_ends_the_proof)
+{
+    pass_test();
+    struct message vote = vote_with(_i == 0 ? 3 : 2);
+    vote.nonce += _i == 1;
+    if (_i == 2) {
+        probe(WITNESS_MOVED);
+    }
+    hear(vote);
+    ck_assert(status().is_unproved);
+}
+END_TEST
+
+START_TEST(delayed_vote_and_other_node_do_not_end_the_proof)
+{
+    begin_test();
+    const struct message delayed = vote_with(1);
+    finish_test(2);
+    hear(delayed);
+    struct message other = vote_with(0);
+    other.node = name_of("b");
+    hear(other);
+    ck_assert(!status().is_unproved);
+}
+END_TEST
+
+START_TEST(late_loss_proves_nothing)
+{
+    begin_test();
+    deputy_has(1, 1.6);
+    finish_test(2);
+    ck_assert(status().is_unproved);
+}
+END_TEST
+
+START_TEST(loss_of_both_connections_proves_nothing)
+{
+    begin_test();
+    at(s, clock_s += 0.2);
+    hear(vote_with(0));
+    witness(INPUT_WITNESS_DOWN);
+    deputy_has(2, 0.2);
+    ck_assert(status().is_unproved);
+}
+END_TEST
+
+START_TEST(leader_must_lose_its_connection_in_time)
+{
+    begin_test();
+    deputy_has(0, 0.4);
+    deputy_has(2, 3.2);
+    witness(INPUT_WITNESS_DOWN);
+    ck_assert(status().is_unproved);
+}
+END_TEST
+
+START_TEST(deputy_must_return_at_its_first_attempt)
+{
+    begin_test();
+    finish_test(3);
+    ck_assert(status().is_unproved);
+}
+END_TEST
+
+START_TEST(refused_tests_become_rarer)
+{
+    begin_test();
+    int tests = 0;
+    for (int i = 0; i < 100; i++) {
+        forget(s);
+        witness(INPUT_WITNESS_DOWN);
+        deputy_has(1, 1);
+        tests += happened("witness connect");
+    }
+    ck_assert_int_eq(tests, 6);
+}
+END_TEST
+
+START_TEST(test_without_result_is_repeated)
+{
+    begin_test();
+    forget(s);
+    deputy_has(1, 26);
+    expect_line(s, "witness connect");
+}
+END_TEST
+
+START_TEST(test_spares_a_connection_that_the_leader_needs)
+{
+    begin_test();
+    witness(INPUT_WITNESS_DOWN);
+    at(s, 8);
+    witness(INPUT_WITNESS_UP);
+    answer_between(8, 12);
+    ck_assert(!happened("witness disconnect"));
+}
+END_TEST
+
+START_TEST(previous_release_is_not_tested)
+{
+    leads("ma");
+    ck_assert(!status().is_unproved);
+}
+END_TEST
+
+START_TEST(either_voter_reports_an_unreachable_witness)
+{
+    pass_test();
+    ck_assert_uint_eq(status().cut_off, 0);
+    struct message vote = vote_with(2);
+    vote.lease.proof |= PROOF_UNREACHABLE;
+    hear(vote);
+    probe(WITNESS_UNREACHABLE);
+    ck_assert_uint_eq(status().cut_off, 3);
+}
+END_TEST
+
+START_TEST(witness_that_hangs_is_unreachable)
+{
+    start("ma");
+    at(s, 4.6);
+    witness(INPUT_WITNESS_UP);
+    at(s, 7.6);
+    ck_assert_uint_eq(status().cut_off, 1);
+}
+END_TEST
+
+START_TEST(redundancy_falls_with_the_first_message_that_shows_it)
+{
+    pass_test();
+    struct message vote = vote_with(2);
+    vote.lease.witness = true;
+    hear(vote);
+    ck_assert(!status().lacks_witness && status().silent == 0);
+    hear(vote_with(0));
+    ck_assert(status().lacks_witness);
+    hear((struct message){.type = MESSAGE_INIT, .node = name_of("a")});
+    ck_assert_uint_eq(status().silent, 2);
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tcase = tcase_create(name);
@@ -555,8 +765,23 @@ int main(void)
     c = add_case(suite, "U6: one-way loss");
     tcase_add_test(c, leader_without_input_claims_again_only_after_input);
     tcase_add_test(c, sole_voter_claims_again_without_input);
-    c = add_case(suite, "U7: self-check");
+    c = add_case(suite, "U7: shared witness");
     tcase_add_loop_test(c, witness_that_serves_both_voters_is_reported, 0, 2);
+    c = add_case(suite, "U7: take-over test");
+    tcase_add_test(c, test_is_repeated_only_after_an_hour);
+    tcase_add_loop_test(c, new_connection_process_or_address_ends_the_proof, 0, 3);
+    tcase_add_test(c, delayed_vote_and_other_node_do_not_end_the_proof);
+    tcase_add_test(c, late_loss_proves_nothing);
+    tcase_add_test(c, loss_of_both_connections_proves_nothing);
+    tcase_add_test(c, leader_must_lose_its_connection_in_time);
+    tcase_add_test(c, deputy_must_return_at_its_first_attempt);
+    tcase_add_test(c, refused_tests_become_rarer);
+    tcase_add_test(c, test_without_result_is_repeated);
+    tcase_add_test(c, test_spares_a_connection_that_the_leader_needs);
+    tcase_add_test(c, previous_release_is_not_tested);
+    tcase_add_test(c, either_voter_reports_an_unreachable_witness);
+    tcase_add_test(c, witness_that_hangs_is_unreachable);
+    tcase_add_test(c, redundancy_falls_with_the_first_message_that_shows_it);
     c = add_case(suite, "U8: override");
     tcase_add_test(c, override_leads_alone_and_yields_to_any_heartbeat);
     tcase_add_test(c, majority_ends_the_override);

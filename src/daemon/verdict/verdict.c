@@ -12,8 +12,8 @@
 // A cause ends when it has not held for this long, so that a service that keeps restarting stays
 // one cause.
 #define END_NS (2 * NS_PER_S)
-// A restarted voter takes about 12 s to restore the redundancy, which is this much above the delay.
-#define REDUNDANCY_NS (8 * NS_PER_S)
+// A restarted voter takes about 13 s to restore the redundancy, which is this much above the delay.
+#define REDUNDANCY_NS (9 * NS_PER_S)
 // Time for an operator to make the same change on every host.
 #define EDITING_NS (30 * NS_PER_S)
 // After a longer pause between updates the process has stalled, and its facts are out of date.
