@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Keeps the histories of a group's agents equal (PROTOCOL.md, "The history"). A quiet group sends
-// nothing.
+// Keeps the histories of a group's agents equal (AGENT-PROTOCOL.md, "The history"). A quiet group
+// sends nothing.
 #ifndef DAEMON_INCIDENTS_EXCHANGE_H
 #define DAEMON_INCIDENTS_EXCHANGE_H
 

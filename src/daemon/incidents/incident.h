@@ -89,7 +89,7 @@ struct incident *incident_merge(struct incident_table *table, const struct incid
 // Covers all that hosts must agree on. Texts do not count, because a small packet shortens them.
 uint32_t incident_hash(const struct incident *incident);
 
-// The form for packets and the disk (PROTOCOL.md, "The history").
+// The form for packets and the disk (AGENT-PROTOCOL.md, "The history").
 json_t *incident_encode(const struct incident *incident);
 bool incident_decode(json_t *json, struct incident *incident);
 

@@ -15,7 +15,8 @@ void incidents_note(struct agent_group *group, enum incident_cause cause, const 
 // Names the order for which this leader is about to hand over. INCIDENT_UNKNOWN withdraws it.
 void incidents_expect(struct agent_group *group, enum incident_cause cause, const char *detail);
 
-// Records that a runner exits. `report` is its last report (PROTOCOL.md, "The runner interface").
+// Records that a runner exits. `report` is its last report (AGENT-PROTOCOL.md, "The runner
+// interface").
 void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report);
 
 // Returns a new object with `incidents` and `receivers`.
