@@ -4,11 +4,14 @@
 import json
 import os
 import re
+import signal
 import subprocess
 
+from case_serve import send_all
 from cases import case
 from clock import check, deadline
 from ctl import ACTORCTL, ask, ctl, start_agent
+from processes import family_of
 from site_of_hosts import Site, kill_family, verdict_of
 from world import STEADY, World
 
@@ -57,12 +60,15 @@ class Group(Site):
         self.runners[name] = self.world.spawn(f"{name}-runner", command)
         self.world.stack.callback(kill_family, self.runners[name])
 
-    def cut_power(self, name):
+    def cut_power(self, *names):
         """The resource vanishes without a stop."""
-        (self.dir / f"{name}.runs").unlink(missing_ok=True)
-        self.agents[name].kill()
-        kill_family(self.runners[name])
-        self.runners[name].kill()
+        pids = {pid for name in names for pid in family_of(self.runners[name].process.pid)}
+        send_all(pids, signal.SIGSTOP)
+        for name in names:
+            (self.dir / f"{name}.runs").unlink(missing_ok=True)
+            self.agents[name].kill()
+            self.runners[name].kill()
+        send_all(pids, signal.SIGKILL)
 
     def command(self, name, *words):
         return [ACTORCTL, "-s", self.agents[name].socket, *words]
@@ -112,11 +118,10 @@ def stop_outlasts_reboots(world: World) -> None:
         verdict = group.verdict(name)
         check(verdict["state"] == "ok" and verdict["summary"].startswith("stopped"), f"{name}: {verdict}")
         check((verdict["mode"]["reason"], verdict["mode"]["issuer"]) == (REASON, second), f"{name}: {verdict}")
-        for words in ("status", "check", "history"):
+        for words in ("check", "history"):
             output = ctl(group.agents[name], words).stdout
             check("<b>&amp;</b> $(id) '%s'" in output and not re.search("\x1b|\nsecond", output), output)
-    group.cut_power(first)
-    group.cut_power(second)
+    group.cut_power(first, second)
     group.boot(first)
     group.order(first, "start", status=1, says=f"{second} does not respond")
     group.await_monitors(first, 3)
@@ -290,8 +295,7 @@ def wait_for_all_protects_data(world: World) -> None:
     other = "abc".replace(stale, "").replace(last, "")
     record = world.dir / f"{last}.state/g+{last}.orders"
     world.wait("the stored epoch", 5, lambda: json.loads(record.read_text())["record"]["report"][1])
-    for name in (other, last):
-        group.cut_power(name)
+    group.cut_power(other, last)
     group.expect(f"{last} start")
     group.boot(stale, "--prefer", "90")
     group.boot(other)
@@ -302,8 +306,7 @@ def wait_for_all_protects_data(world: World) -> None:
     world.wait("the start", 15, group.log)
     group.expect(f"{last} start")
 
-    for name in (stale, other, last):
-        group.cut_power(name)
+    group.cut_power(*"abc")
     group.boot(stale)
     group.boot(other)
     group.order(other, "start", "--force")

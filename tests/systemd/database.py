@@ -3,9 +3,11 @@
 
 from collections.abc import Callable
 
+import manual
 from clock import check
 from guest import Guest, wait
 from services import ADDRESS, CONFIG, TRANSPORT, Pair
+from tutorial import LISTENER
 
 PACKAGES = "postgresql, resource-agents, psmisc, kmod"
 SERVICE = f"""group db {{ service {{
@@ -109,4 +111,68 @@ def reboot(pair: Pair) -> None:
     check(verify(pair) is not old, "the database has not moved")
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (set_up, hand_over, reloads, upgrade_and_kill, reboot)
+def add_key_and_voters(pair: Pair) -> None:
+    """the pair gets a key, a witness and wait-for-all"""
+    pair.witness.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
+    pair.witness.run("systemctl restart mosquitto")
+    pair.guests[0].run("actorctl keygen /shared/key")
+    voting = 'voters = { h1, h2 } witness = "mqtt://192.0.2.3" & wait-for-all = true'
+    pair.everywhere(f"""systemctl stop actord; install -o actord -m 600 /shared/key /etc/actord
+        sed -i -e '1i key-file = "/etc/actord/key"' -e 's|service {{|{voting}|' {CONFIG}""")
+    pair.everywhere("systemctl start actord")
+    verify(pair)
+
+
+def stays_calm(pair: Pair, mode: str) -> None:
+    """Watches for longer than any cause needs to count."""
+    wait("ok", 60, lambda: all(guest.succeeds("actorctl check") for guest in pair.guests))
+    pair.everywhere(f"for i in {{1..15}}; do actorctl check; actorctl check | grep '{mode}'; sleep 1; done")
+
+
+def upgrade_under_pause(pair: Pair) -> None:
+    """pg_upgrade converts the database during a pause, which starts nothing and raises no alarm"""
+    leader = verify(pair)
+    before = len(lines(pair, "runs"))
+    pause, stop, resume = manual.block("operating-pause").replace("nginx", "postgresql 'postgresql@*'").splitlines()
+    standby = next(guest for guest in pair.guests if guest is not leader)
+    standby.run(pause)
+    leader.run(stop)
+    leader.run("""cd /var/lib/postgresql/[0-9]*; bin=$(echo /usr/lib/postgresql/*/bin)
+        runuser -u postgres -- $bin/initdb --no-sync new
+        runuser -u postgres -- $bin/pg_upgrade --no-sync -b $bin -B $bin -d /etc/postgresql/*/main -D new
+        mv main old; mv new main""", 600)
+    stays_calm(pair, "paused")
+    check(lines(pair, "runs")[before:] == [f"stop {leader.name}"], "the database was started")
+    standby.run(resume)
+    check(verify(pair) is leader, "the database has moved")
+
+
+def reboot_under_stop(pair: Pair) -> None:
+    """after a stop, both hosts reboot without starting the database; `start` then chooses its last host"""
+    leader = verify(pair)
+    before = len(lines(pair, "runs"))
+    standby = next(guest for guest in pair.guests if guest is not leader)
+    standby.run("actorctl stop --reason 'new kernel'")
+    for guest in pair.guests:
+        guest.shut_down()
+    for guest in (standby, leader):
+        guest.boot()
+    stays_calm(pair, "stopped.*new kernel")
+    check(lines(pair, "runs")[before:] == [f"stop {leader.name}"], "the database was started")
+    standby.run("actorctl start")
+    check(verify(pair) is leader, "the database has moved")
+
+
+def drill(pair: Pair) -> None:
+    """a drill runs the database on the standby, and loses no row"""
+    leader = verify(pair)
+    before = len(lines(pair, "runs"))
+    print("# " + leader.run(manual.block("operating-drill")).replace("\n", "\n# "), flush=True)
+    check(verify(pair) is leader and len(lines(pair, "runs")) == before + 4, f"{lines(pair, 'runs')[before:]}")
+    pair.everywhere("actorctl check | grep 'last proved on h1' | grep 'last proved on h2'")
+
+
+STEPS: tuple[Callable[[Pair], None], ...] = (
+    *(set_up, hand_over, reloads, upgrade_and_kill, reboot),
+    *(add_key_and_voters, upgrade_under_pause, reboot_under_stop, drill),
+)
