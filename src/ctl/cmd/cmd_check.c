@@ -92,10 +92,13 @@ static void print_group(const json_t *group, const char *before)
     const json_t *verdict = json_object_get(group, "verdict");
     const json_t *causes = json_object_get(verdict, "causes"), *cause;
     size_t i;
+    const char *mode = text_of(json_object_get(verdict, "mode"), "name");
     print_text(before, text_of(group, "group"));
     if (json_array_size(causes) == 0) {
         print_text(": ", verdict != NULL ? text_of(verdict, "summary")
                                          : "the agent is too old to give a verdict");
+    } else if (mode[0] != '\0' && strcmp(mode, "running") != 0) {
+        print_text(": ", mode);
     }
     json_array_foreach(causes, i, cause)
     {

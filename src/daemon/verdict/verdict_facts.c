@@ -277,17 +277,31 @@ static void collect_shards(struct facts *facts, const struct agent_group *group)
     facts->has_left_shards = !shard_holder_has_program(group);
 }
 
+// Only a standby that may lead holds the witness, and without a leader no voter votes.
+static bool is_explained(enum mode_kind mode, const char *weakness)
+{
+    if (strcmp(weakness, "witness-unready") == 0 || strcmp(weakness, "witness-unproved") == 0) {
+        return mode != MODE_RUNNING;
+    }
+    return strcmp(weakness, "voter-silent") == 0 && mode == MODE_STOPPED;
+}
+
 static void add_weakness(void *context, const struct actor_weakness *weakness)
 {
-    struct causes *causes = context;
+    struct collected_facts *collected = context;
+    struct causes *causes = &collected->facts.reported;
+    if (is_explained(agent_group_mode(collected->group), weakness->code)) {
+        return;
+    }
     causes->is_voting_broken |= strcmp(weakness->code, "witness-down") == 0;
     bool is_unsafe = weakness->redundancy == ACTOR_REDUNDANCY_UNSAFE;
     causes_add(causes, is_unsafe ? CAUSE_VOTING_UNSAFE : CAUSE_VOTING_REDUCED, "%s",
                weakness->text);
 }
 
-static void collect_voting(struct facts *facts, const struct agent_group *group)
+static void collect_voting(struct collected_facts *collected, const struct agent_group *group)
 {
+    struct facts *facts = &collected->facts;
     struct diagnostics mistakes = {0};
     voting_mistakes_find(group->agent->settings, group->settings, &mistakes);
     for (int i = 0; i < mistakes.count && mistakes.lines[i] != NULL; i++) {
@@ -295,7 +309,7 @@ static void collect_voting(struct facts *facts, const struct agent_group *group)
     }
     diagnostics_clear(&mistakes);
     facts->is_voting =
-        actor_redundancy(group->actor, add_weakness, &facts->reported) != ACTOR_REDUNDANCY_OFF;
+        actor_redundancy(group->actor, add_weakness, collected) != ACTOR_REDUNDANCY_OFF;
     facts->leads_by_votes = facts->is_voting && actor_steady_until(group->actor) != 0;
 }
 
@@ -340,7 +354,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_links(collected, group, past);
     collect_drops(facts, past);
     collect_self(collected, group);
-    collect_voting(facts, group);
+    collect_voting(collected, group);
     collect_others(collected, group);
     collect_shards(facts, group);
     if (group->strict != NULL) {
