@@ -274,7 +274,7 @@ static void receive_mode(struct orders *orders, const struct orders_view *view,
                          const struct mode *mode)
 {
     int order = compare_modes(mode, &orders->mode);
-    if (order > 0) {
+    if (order > 0 && mode->version != 0) {
         adopt(orders, view, mode);
     } else if (order < 0) {
         orders->send_ns = 0;

@@ -283,6 +283,30 @@ START_TEST(addresses_wait_only_while_the_lease_is_kept)
 }
 END_TEST
 
+START_TEST(pause_ignores_failures_and_resume_starts_only_what_is_down)
+{
+    sequence_pause(&sequence, true);
+    hosts[UNIT].status = hosts[CHECK].status = RESOURCE_FAILED;
+    run_for(60000);
+    expect("");
+    sequence_pause(&sequence, false);
+    run_for(20000); // the check has its allowance again
+    expect("start2 ");
+    ck_assert_int_eq(failure, FINDING_NONE);
+}
+END_TEST
+
+START_TEST(role_that_begins_in_a_pause_starts_nothing_but_stops_all)
+{
+    create(SEQUENCE_LEADING);
+    sequence_pause(&sequence, true);
+    run_for(60000);
+    sequence.mode = SEQUENCE_STOPPING;
+    run_for(100);
+    expect("stop2 stop1 ");
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("sequence");
@@ -304,6 +328,8 @@ int main(void)
     tcase_add_test(tests, addresses_outlast_other_runners);
     tcase_add_test(tests, other_runners_wait_for_addresses_for_two_seconds);
     tcase_add_test(tests, addresses_wait_only_while_the_lease_is_kept);
+    tcase_add_test(tests, pause_ignores_failures_and_resume_starts_only_what_is_down);
+    tcase_add_test(tests, role_that_begins_in_a_pause_starts_nothing_but_stops_all);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -22,6 +22,7 @@
 #include <uv.h>
 
 #define REWRITE_NS (10 * NS_PER_S) // after a failed write
+#define SLOW_NS NS_PER_S           // a step that lasts longer is shown in detail
 
 enum { STEPS_MAX = 1000, MESSAGE_MAX_BYTES = 2048 };
 
@@ -35,6 +36,7 @@ struct driver {
     struct agent_group *group;
     struct operation operation;
     json_t *steps;          // of the operation, as texts
+    int64_t step_ns;        // when its progress last changed
     struct host_report own; // its counters and the last drill
     int64_t digest;
     bool waits_for_all;
@@ -197,12 +199,12 @@ static void send_message(struct driver *driver, const struct orders_message *mes
 }
 
 // The last entry is replaced in a full list, so that the outcome is never lost.
-static void note_progress(struct driver *driver)
+static void note_progress(struct driver *driver, bool is_slow)
 {
     char text[SENTENCE_BYTES] = "";
     size_t count = json_array_size(driver->steps);
     const char *last = json_string_value(json_array_get(driver->steps, count - 1));
-    progress_text(driver->group, &driver->operation, text);
+    progress_text(driver->group, &driver->operation, is_slow, text);
     bool is_repeated = last != NULL && strncmp(last, text, strlen(text)) == 0;
     if (!is_repeated) {
         json_array_remove(driver->steps, STEPS_MAX - 1);
@@ -219,11 +221,13 @@ static void operate(struct driver *driver, const struct orders_view *view,
                                                  [VERB_RESUME] = INCIDENT_RESUME};
     struct operation *op = &driver->operation;
     int64_t version = op->version;
+    enum progress progress = op->progress;
     operation_step(op, &driver->orders, view, message);
     if (op->version != version) {
         incidents_note(driver->group, causes[op->verb], NULL, op->reason);
     }
-    note_progress(driver);
+    driver->step_ns = op->progress != progress ? view->now_ns : driver->step_ns;
+    note_progress(driver, view->now_ns - driver->step_ns >= SLOW_NS);
     orders_review(&driver->orders, view);
 }
 

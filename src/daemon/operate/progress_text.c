@@ -52,13 +52,13 @@ static const char *const texts[][2] = {
 };
 // NOLINTEND(bugprone-suspicious-missing-comma)
 
-static void add_detail(const struct agent_group *group, const struct operation *op,
+static void add_detail(const struct agent_group *group, const struct operation *op, bool is_slow,
                        char text[SENTENCE_BYTES])
 {
     const struct host_record host = runners_record(group, op->subject);
     enum progress progress = op->progress;
     bool is_changing = progress == PROGRESS_STOPPING || progress == PROGRESS_STARTING;
-    if (is_changing && host.condition.pending[0] != '\0') {
+    if (is_slow && is_changing && host.condition.pending[0] != '\0') {
         sentence_add(text, ": ", "%s", host.condition.pending);
     } else if (progress == PROGRESS_DRILLED || (progress == PROGRESS_RUNS && op->outage_ms > 0)) {
         sentence_add(text, ", ", "after an outage of %.1f s", (double)op->outage_ms / 1000);
@@ -80,7 +80,7 @@ static void add_detail(const struct agent_group *group, const struct operation *
     }
 }
 
-void progress_text(const struct agent_group *group, const struct operation *operation,
+void progress_text(const struct agent_group *group, const struct operation *operation, bool is_slow,
                    char text[SENTENCE_BYTES])
 {
     const char *const *parts = texts[operation->progress];
@@ -88,7 +88,7 @@ void progress_text(const struct agent_group *group, const struct operation *oper
     if (parts[1] != NULL) {
         sentence_add(text, "", "%s%s", operation->subject, parts[1]);
     }
-    add_detail(group, operation, text);
+    add_detail(group, operation, is_slow, text);
     bool has_failed = operation->progress > PROGRESS_DONE;
     if (has_failed && operation->version != 0 && operation->progress != PROGRESS_REPLACED) {
         sentence_add(text, ". ", "The order stays in force");

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: MIT
+// Tests the rules of the orders that random simulations rarely reach, and their encoding.
+#include "daemon/operate/orders_json.h"
+#include "util/time_units.h"
+
+#include <check.h>
+#include <string.h>
+
+static struct orders orders;
+static struct orders_view view;
+
+static enum bar pass(int seconds)
+{
+    orders_review(&orders, &view);
+    for (int i = 0; i < seconds; i++) {
+        view.now_ns += NS_PER_S;
+        orders_review(&orders, &view);
+    }
+    return orders.bar;
+}
+
+static bool receive(struct orders_message message)
+{
+    message.clock_ms = view.now_ns / NS_PER_MS;
+    return orders_receive(&orders, &view, "b", &message);
+}
+
+static void set_up(void)
+{
+    view = (struct orders_view){.now_ns = 100 * NS_PER_S,
+                                .gap_ns = NS_PER_S,
+                                .cycle_ns = 10 * NS_PER_S,
+                                .has_key = true,
+                                .report.flags = REPORT_SERVES | REPORT_STORED};
+    orders_init(&orders, "a", &(struct mode){0}, view.now_ns);
+    orders_add(&orders, "b", true)->is_voter = true;
+}
+
+START_TEST(stop_wins_at_equal_versions_and_needs_a_key)
+{
+    const struct mode stop = {MODE_STOPPED, .version = 1, .issuer = "b"};
+    view.has_key = false;
+    receive((struct orders_message){.mode = stop});
+    ck_assert_int_eq(pass(0), BAR_NONE);
+    view.has_key = true;
+    orders_issue(&orders, &view, (struct mode){MODE_PAUSED, .node = "a"});
+    receive((struct orders_message){.mode = stop});
+    receive((struct orders_message){.mode = {MODE_RUNNING, .version = 1, .issuer = "z"}});
+    ck_assert_int_eq(pass(0), BAR_STOPPED);
+}
+END_TEST
+
+START_TEST(leader_stops_after_the_standby_has_stored)
+{
+    view.report.flags |= REPORT_LEADS | REPORT_ACTIVE;
+    pass(0);
+    orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
+    orders.is_dirty = false;
+    receive((struct orders_message){.mode = orders.mode});
+    ck_assert_int_eq(pass(1), BAR_NONE);
+    receive((struct orders_message){.mode = orders.mode, .report.flags = REPORT_STORED});
+    ck_assert_int_eq(pass(0), BAR_STOPPED);
+}
+END_TEST
+
+START_TEST(request_is_carried_out_once_and_expires)
+{
+    struct orders_message message = {
+        .request = {1, VERB_RESTART, .clock_ms = view.now_ns / NS_PER_MS, .to = "a"}};
+    ck_assert(receive(message));
+    ck_assert(!receive(message));
+    pass(5);
+    message.request.id++;
+    ck_assert(!receive(message));
+}
+END_TEST
+
+START_TEST(strict_member_waits_for_the_mode_for_one_timeout)
+{
+    view.election_ns = 2 * NS_PER_S;
+    ck_assert_int_eq(pass(1), BAR_UNINFORMED);
+    ck_assert_int_eq(pass(1), BAR_NONE);
+}
+END_TEST
+
+START_TEST(standby_waits_for_all_after_losing_the_majority)
+{
+    view.waits_for_all = view.has_leader = true;
+    receive((struct orders_message){.report = {REPORT_LEADS, .run_epoch = 5}});
+    ck_assert_int_eq(pass(0), BAR_OUTDATED);
+    receive((struct orders_message){.report = {REPORT_LEADS | REPORT_UP, .run_epoch = 5}});
+    ck_assert_int_eq(pass(60), BAR_NONE);
+    view.has_leader = false;
+    ck_assert_int_eq(pass(14), BAR_NONE);
+    ck_assert_int_eq(pass(1), BAR_VOTER_UNSEEN);
+}
+END_TEST
+
+START_TEST(leader_waits_for_all_after_losing_its_lease)
+{
+    view.waits_for_all = true;
+    view.report.flags |= REPORT_LEADS;
+    ck_assert_int_eq(pass(60), BAR_NONE);
+    view.report.flags = REPORT_SERVES;
+    ck_assert_int_eq(pass(2), BAR_VOTER_UNSEEN);
+}
+END_TEST
+
+START_TEST(long_reason_is_shortened_to_whole_characters)
+{
+    struct orders_message sent = {.mode = {MODE_STOPPED, .version = 7, .reason = "\n"}}, received;
+    char text[200];
+    for (size_t i = 0; i < 66; i++) {
+        memcpy(sent.mode.reason + 1 + 3 * i, "€", 4);
+    }
+    size_t len = orders_json_encode(&sent, text, sizeof text);
+    ck_assert(orders_json_decode(text, len, &received) && received.mode.version == 7);
+    ck_assert_uint_gt(strlen(received.mode.reason), 100);
+    ck_assert_mem_eq(received.mode.reason, sent.mode.reason, strlen(received.mode.reason));
+}
+END_TEST
+
+START_TEST(invalid_fields_are_ignored)
+{
+    static const char unknown[] = "orders:[1,0,[3,1]]";
+    static const char odd[] = "orders:[-1,9,[2,9223372036854775807,{},\"\\n\",5,[]],0,[1,99],7]";
+    struct orders_message message;
+    ck_assert(!orders_json_decode(unknown, strlen(unknown), &message));
+    ck_assert(orders_json_decode(odd, strlen(odd), &message));
+    ck_assert(!receive(message));
+    ck_assert_int_eq(pass(0), BAR_NONE);
+}
+END_TEST
+
+START_TEST(record_of_format_1_is_restored)
+{
+    json_t *record = json_loads("{\"mode\":[1,9,8,\"b\",\"c\",\"why\"],\"report\":[0,5,0,0,7,400,3]"
+                                ",\"hosts\":[\"b\",\"c\"]}",
+                                0, NULL);
+    struct host_report own;
+    ck_assert(orders_json_restore(record, &orders, &own));
+    json_t *again = orders_json_record(&orders, &own);
+    ck_assert(json_equal(record, again) && own.run_epoch == 5 && own.drill.outage_ms == 400);
+    ck_assert_int_eq(pass(0), BAR_PAUSED);
+    json_decref(again);
+    json_decref(record);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("orders");
+    TCase *tests = tcase_create("orders");
+    tcase_add_checked_fixture(tests, set_up, NULL);
+    tcase_add_test(tests, stop_wins_at_equal_versions_and_needs_a_key);
+    tcase_add_test(tests, leader_stops_after_the_standby_has_stored);
+    tcase_add_test(tests, request_is_carried_out_once_and_expires);
+    tcase_add_test(tests, strict_member_waits_for_the_mode_for_one_timeout);
+    tcase_add_test(tests, standby_waits_for_all_after_losing_the_majority);
+    tcase_add_test(tests, leader_waits_for_all_after_losing_its_lease);
+    tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);
+    tcase_add_test(tests, invalid_fields_are_ignored);
+    tcase_add_test(tests, record_of_format_1_is_restored);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed != 0;
+}
