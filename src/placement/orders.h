@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The mode of a group's service, and the reports that its hosts exchange about it (PROTOCOL.md
-// G1 to G4). Decides whether this host must keep away from the steady role. It never grants that
-// role. Reads no clock and allocates nothing.
+// The mode of a group's service, and the reports that its hosts exchange about it
+// (AGENT-PROTOCOL.md G1 to G4). Decides whether this host must keep away from the steady role. It
+// never grants that role. Reads no clock and allocates nothing.
 #ifndef PLACEMENT_ORDERS_H
 #define PLACEMENT_ORDERS_H
 
