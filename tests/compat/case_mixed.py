@@ -9,7 +9,8 @@ import sys
 import api
 from cases import case
 from clock import check, now
-from ctl import ask, ctl, start_agent
+from ctl import Runner, ask, ctl, start_agent
+from operated_group import Group
 from processes import ROOT, Node, free_port
 from world import STEADY, World
 
@@ -81,6 +82,19 @@ def mixed_strict(world: World) -> None:
             check(answer.get("answer") == total, f"call {total} on {node.name}: {answer}")
 
 
+def mixed_orders(world: World) -> None:
+    """An order names a host of the previous release, and the verdict does so after --force."""
+    group = Group(world, runs=True)
+    old = start_agent(world, "old", *group.options, program=previous_actord())
+    Runner(world, old, "sleep", "600")
+    world.wait("its runner", 10, lambda: "old" in ask(group.agents["a"], "status")["groups"][0]["standbys"])
+    group.order("a", "stop", status=1, says="old does not respond.*release")
+    group.order("a", "move")
+    group.expect(f"{group.first} stop", f"{group.second} start")
+    group.order("a", "stop", "--force")
+    group.await_cause("a", "mode-differs", "old")
+
+
 if os.environ.get("MIXED") == "yes":
-    for function in (mixed_mqtt, mixed_unicast, mixed_strict):
+    for function in (mixed_mqtt, mixed_unicast, mixed_strict, mixed_orders):
         case(seconds=40, timing=STEADY)(function)
