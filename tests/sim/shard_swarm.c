@@ -10,19 +10,20 @@
 #include "campaign.h"
 #include "core/base/engine_state.h"
 #include "core/shards/shard_data.h"
+#include "ctl/shards/shard_job.h"
 #include "sim/shards/shard_fleet.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { WORLDS = 300, HOSTS_MAX = 7 };
+enum { WORLDS = 300, HOSTS_MAX = 7, COMMANDS_MAX = 8 };
 
 // A calm world has one fault at a time and short latencies, so that moves and pauses can be judged.
 // In a lossy one only the end is judged.
 static const struct kind {
     const char *name;
-    bool has_acks, is_calm, is_lossy;
+    bool has_acks, is_calm, is_lossy, has_commands;
     int links;
 } kinds[] = {
     {.name = "udp"},
@@ -31,6 +32,7 @@ static const struct kind {
     {.name = "lossy", .is_lossy = true},
     {.name = "calm-udp", .is_calm = true},
     {.name = "calm-broker", .has_acks = true, .is_calm = true},
+    {.name = "routine", .has_acks = true, .is_calm = true, .has_commands = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
@@ -55,6 +57,8 @@ struct game {
     bool is_link_down[HOSTS_MAX][2];
     enum repair repairs[HOSTS_MAX]; // a host gets no other fault while one is pending
     int64_t repair_ns[HOSTS_MAX];
+    struct shard_job jobs[HOSTS_MAX][COMMANDS_MAX];
+    uint32_t failing; // the shard whose command fails on every host
 };
 
 static bool chance(struct game *g, double share)
@@ -306,6 +310,82 @@ static void play_one_fault(struct game *g)
     }
 }
 
+// --- Routine work, with the runner's decisions ---------------------------------------------------
+
+static void run_command(struct game *g, int host, uint32_t shard)
+{
+    const struct engine *engine = world_engine(g->world, host);
+    struct shard_job *job = &g->jobs[host][shard];
+    int64_t now_ns = world_local_ns(g->world, host);
+    if (!shard_set_has(shards_working(engine), shard)) {
+        shard_job_revoke(job);
+    } else if (job->role.epoch != shards_epoch(engine, shard)) {
+        shard_job_grant(job, shards_epoch(engine, shard), shards_until_ns(engine), g->gap_ns);
+    }
+    shard_job_renew(job, now_ns, shards_until_ns(engine), g->gap_ns);
+    bool is_stopped = shard_job_next(job, true, now_ns).kind == ORDER_STOP;
+    if (job->control.is_running && (is_stopped || shard == g->failing)) {
+        shard_job_ended(job, is_stopped, now_ns);
+    }
+    if (job->control.is_running && now_ns >= deadline_term_ns(&job->control.deadline)) {
+        shard_referee_report(&g->fleet->referee, world_now_ns(g->world), SHARD_PAUSED,
+                             "the runner of host %d terminates shard %u", host, shard);
+    }
+}
+
+static void run_commands(struct game *g, int64_t span_ns)
+{
+    for (; span_ns > 0; span_ns -= g->gap_ns / 8) {
+        pass(g, MIN(span_ns, g->gap_ns / 8));
+        for (int host = 0; host < g->hosts; host++) {
+            struct shard_tally tally = {0};
+            if (!world_is_running(g->world, host)) {
+                memset(g->jobs[host], 0, sizeof g->jobs[host]);
+                continue;
+            }
+            for (uint32_t shard = 0; shard < g->fleet->config.count; shard++) {
+                run_command(g, host, shard);
+                shard_tally_add(&tally, &g->jobs[host][shard]);
+            }
+            if (shard_tally_blames_host(&tally)) {
+                shard_referee_report(&g->fleet->referee, world_now_ns(g->world), SHARD_EXTRA_MOVE,
+                                     "the runner of host %d exits for one failing shard", host);
+            }
+        }
+    }
+}
+
+// One shard fails everywhere. The broker stalls for 2 s, and then all hosts restart in turn, half
+// of them right after the one before.
+static void play_routine(struct game *g)
+{
+    struct shard_referee *referee = &g->fleet->referee;
+    g->failing = (uint32_t)prng_below(&g->prng, g->fleet->config.count);
+    run_commands(g, 7 * g->gap_ns + up_to_gaps(g, 1));
+    referee->faulty_host = g->hosts;
+    referee->longest_pause_ns = 0;
+    for (int host = 0; host < g->hosts; host++) {
+        g->fleet->hosts[host].stall_end_ns = world_now_ns(g->world) + 2 * NS_PER_S;
+    }
+    run_commands(g, 2 * NS_PER_S - 1);
+    run_commands(g, 3 * g->gap_ns);
+    for (int host = 0; host < g->hosts; host++) {
+        shard_fleet_leave(g->fleet, host);
+        for (int i = 0; i < 100 && (i == 0 || world_is_running(g->world, host)); i++) {
+            run_commands(g, g->gap_ns / 8);
+        }
+        run_commands(g, chance(g, 0.7) ? 0 : up_to_gaps(g, 4));
+        shard_fleet_start(g->fleet, host, 0);
+        run_commands(g, g->gap_ns / 16 + (chance(g, 0.5) ? 0 : up_to_gaps(g, 4)));
+    }
+    run_commands(g, 7 * g->gap_ns);
+    shard_fleet_check_balance(g->fleet);
+    if (referee->longest_pause_ns > NS_PER_S / 2) {
+        shard_referee_report(referee, world_now_ns(g->world), SHARD_SLOW, "a pause of %.3f s",
+                             (double)referee->longest_pause_ns / 1e9);
+    }
+}
+
 // --- Worlds --------------------------------------------------------------------------------------
 
 static struct shard_fleet_config draw_config(struct game *g, FILE *trace)
@@ -326,7 +406,11 @@ static struct shard_fleet_config draw_config(struct game *g, FILE *trace)
     config.world.acknowledging_links = chance(g, 0.7) ? 3 : 1;
     config.world.loss = kind->is_lossy && chance(g, 0.5) ? 0.2 : 0;
     config.stop_max_ns = chance(g, 0.5) ? 0 : (kind->is_calm ? 1 : 3) * g->gap_ns / 2;
-    if (kind->is_calm) {
+    if (kind->has_commands) {
+        config.hosts = g->hosts = 2 + g->hosts % 3;
+        config.count = 2 + config.count % (COMMANDS_MAX - 1);
+        config.stop_max_ns /= 4;
+    } else if (kind->is_calm) {
         config.clocks_off_ns = 100000 * NS_PER_S;
     } else {
         config.has_extremes = chance(g, 0.6);
@@ -352,7 +436,9 @@ static struct shard_fleet *play(const struct kind *kind, uint64_t seed, FILE *tr
         shard_fleet_start(g.fleet, i, 0);
         pass(&g, up_to_gaps(&g, 1) / 2);
     }
-    if (kind->is_calm) {
+    if (kind->has_commands) {
+        play_routine(&g);
+    } else if (kind->is_calm) {
         pass(&g, 10 * g.gap_ns);
         for (int i = 0; i < 6; i++) {
             play_one_fault(&g);

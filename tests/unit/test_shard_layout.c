@@ -130,21 +130,37 @@ START_TEST(expired_deadline_is_not_extended)
 }
 END_TEST
 
+static bool blames_host(int count, const struct shard_job *jobs)
+{
+    struct shard_tally tally = {0};
+    for (int i = 0; i < count; i++) {
+        shard_tally_add(&tally, &jobs[i]);
+    }
+    return shard_tally_blames_host(&tally);
+}
+
 START_TEST(failed_command_restarts_with_backoff)
 {
     struct shard_job job = running_job();
     int64_t now_ns = 10 * S;
     shard_job_renew(&job, now_ns, 100 * S, S);
     for (int64_t delay_ns = S / 2; delay_ns <= S; delay_ns *= 2) {
-        ck_assert(shard_job_ended(&job, false, now_ns) && !shard_job_keeps_failing(&job));
+        ck_assert(shard_job_ended(&job, false, now_ns) && !blames_host(1, &job));
         now_ns += delay_ns;
         ck_assert_int_eq(shard_job_next(&job, true, now_ns - 1).kind, ORDER_NONE);
         ck_assert_int_eq(shard_job_next(&job, true, now_ns).kind, ORDER_START);
     }
     struct shard_job stable = job;
-    ck_assert(shard_job_ended(&job, false, now_ns) && shard_job_keeps_failing(&job));
-    ck_assert(shard_job_ended(&stable, false, now_ns + 10 * S) &&
-              !shard_job_keeps_failing(&stable));
+    ck_assert(shard_job_ended(&job, false, now_ns) && blames_host(1, &job));
+    ck_assert(shard_job_ended(&stable, false, now_ns + 10 * S) && !blames_host(1, &stable));
+    struct shard_job jobs[3] = {job};
+    ck_assert(!blames_host(3, jobs));
+    jobs[1] = job;
+    ck_assert(blames_host(3, jobs));
+    jobs[2] = running_job();
+    shard_job_revoke(&jobs[2]);
+    shard_job_ended(&jobs[2], true, now_ns);
+    ck_assert(!blames_host(3, jobs));
 }
 END_TEST
 

@@ -265,7 +265,7 @@ START_TEST(unacknowledged_messages_do_not_renew)
     own_all();
     acknowledges = false;
     go_to(9);
-    SEES("8.440 shards stop 0-3 lease");
+    SEES("8.890 shards stop 0-3 lease");
 }
 END_TEST
 
@@ -413,8 +413,8 @@ START_TEST(message_with_an_older_epoch_is_only_answered)
 {
     own_all();
     HEAR(.owns = 15, .epoch = 1);
-    go_to(6.1);
-    SEES("6.000 > shards owns 0-3");
+    go_to(6.2);
+    SEES("6.138 > shards owns 0-3");
     LACKS("stop");
 }
 END_TEST
@@ -461,12 +461,12 @@ START_TEST(plan_moves_the_minimum)
 }
 END_TEST
 
-START_TEST(idle_owner_sends_every_045_lease)
+START_TEST(idle_owner_sends_every_015_lease)
 {
     own_all();
-    go_to(8.3);
-    ck_assert_str_eq(seen, "6.850 > shards owns 0-3\n6.850 shards until=9.790\n"
-                           "8.200 > shards owns 0-3\n8.200 shards until=11.140\n");
+    go_to(7);
+    ck_assert_str_eq(seen, "6.400 > shards owns 0-3\n6.400 shards until=9.340\n"
+                           "6.850 > shards owns 0-3\n6.850 shards until=9.790\n");
 }
 END_TEST
 
@@ -475,11 +475,11 @@ START_TEST(want_is_answered_and_repeated_for_overdue_owner)
     go_to(3);
     HEAR(.owns = 1, .unready = true);
     go_to(6.4);
-    SEES("6.000 > shards owns 1-3 wants 0");
-    SEES("6.188 > shards owns 1-3 wants 0");
-    go_to(8);
+    SEES("6.138 > shards owns 1-3 wants 0");
+    SEES("6.325 > shards owns 1-3 wants 0");
+    go_to(8.2);
     HEAR(.wants = 1);
-    SEES("8.000 > shards owns 0-3");
+    SEES("8.200 > shards owns 0-3");
 }
 END_TEST
 
@@ -532,7 +532,7 @@ int main(void)
     tests = add_case(suite, "N7: plan");
     tcase_add_test(tests, plan_moves_the_minimum);
     tests = add_case(suite, "N8: sending");
-    tcase_add_test(tests, idle_owner_sends_every_045_lease);
+    tcase_add_test(tests, idle_owner_sends_every_015_lease);
     tcase_add_test(tests, want_is_answered_and_repeated_for_overdue_owner);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -39,6 +39,18 @@ struct name shards_owner(const struct engine *e, uint32_t shard, int64_t now_ns)
     return NAME_NONE;
 }
 
+uint32_t shards_members(const struct engine *e, int64_t now_ns)
+{
+    const struct shards *s = e->shards;
+    uint32_t count = s->is_ready;
+    for (uint32_t i = 0; i < s->records.count; i++) {
+        const struct shard_record *record = &s->records.items[i];
+        count +=
+            record->is_ready && record->layout == s->setup.layout && now_ns < record->overdue_ns;
+    }
+    return count;
+}
+
 struct name shards_other_layout(const struct engine *e, int64_t now_ns)
 {
     const struct shards *s = e->shards;

@@ -8,6 +8,8 @@
 #include "shard_plan.h"
 #include "shard_records.h"
 
+enum { SHARD_NEWCOMERS_MAX = 8 }; // a larger group has other takers
+
 static const struct shard_set none;
 
 size_t shards_bytes(void)
@@ -183,6 +185,18 @@ static void send_state(const struct engine *e, struct effects *fx)
     }
 }
 
+// An owner renews as often as the steady leader, so that its work outlasts the same stall. Every
+// node reads every message, so the interval grows with the group.
+static int64_t renewal_ns(const struct shards *s)
+{
+    int64_t shortest_ns = lease_ns(s) * 15 / 100, longest_ns = lease_ns(s) * 45 / 100;
+    int64_t per_member_ns = lease_ns(s) / 100;
+    if (shard_set_is_empty(&s->owns)) {
+        return longest_ns;
+    }
+    return earlier(later(s->records.count * per_member_ns, shortest_ns), longest_ns);
+}
+
 // `repeats`: this node wants a shard of an overdue record. `is_excluded`: another layout keeps it
 // from becoming ready, which the other nodes should be able to report.
 static int64_t send_due_ns(const struct shards *s, bool repeats, bool is_excluded)
@@ -193,7 +207,7 @@ static int64_t send_due_ns(const struct shards *s, bool repeats, bool is_exclude
     } else if (s->has_news || repeats) {
         at_ns = s->sent_ns + s->gap_ns / 8;
     } else if (s->is_ready || is_excluded || !shard_set_is_empty(&s->owns)) {
-        at_ns = s->sent_ns + lease_ns(s) * 45 / 100;
+        at_ns = s->sent_ns + renewal_ns(s);
     }
     return later(at_ns, s->silence_end_ns);
 }
@@ -338,12 +352,27 @@ static void on_message(const struct engine *e, const struct message *m, struct e
     resolve_conflicts(e, record, m->epoch, fx);
 }
 
+// A node that joins sends no `shards` for a lease. Meanwhile an empty record stands for it (rule
+// N5), which must not displace a real one.
+static void expect_newcomer(const struct engine *e, struct name node)
+{
+    struct shards *s = e->shards;
+    int64_t evicted_ns = LONG_AGO_NS;
+    if (s->records.count < SHARD_NEWCOMERS_MAX && !name_equal(node, e->config.name)) {
+        struct shard_record *record = shard_records_get(&s->records, node, 0, &evicted_ns);
+        record->end_ns = later(record->end_ns, e->now_ns + lease_ns(s) + s->gap_ns);
+        s->due_ns = earlier(s->due_ns, record->end_ns);
+    }
+}
+
 static void handle(const struct engine *e, const struct input *input, struct effects *fx)
 {
     struct shards *s = e->shards;
     enum input_type type = input->type;
     if (type == INPUT_MESSAGE && input->message->type == MESSAGE_SHARDS) {
         on_message(e, input->message, fx);
+    } else if (type == INPUT_MESSAGE && input->message->type == MESSAGE_INIT) {
+        expect_newcomer(e, input->message->node);
     } else if (type == INPUT_SHARDS_SENT || (type == INPUT_ACK && e->config.lease_ns > 0)) {
         count_messages(e, input->sent_ns);
     } else if (type == INPUT_SHARDS_MISSED) {
@@ -368,6 +397,8 @@ struct survey {
     struct shard_set blocked, overdue;
     const struct shard_record *rival; // a ready process with another layout, or NULL
     bool is_outranked;                // such a process owns shards, or has the lower layout
+    bool has_move;       // a process wants a shard, and this is not the group's first start
+    bool expects_member; // a node has just joined, or has just left and may be restarting
     uint32_t count;
     const struct shard_record *members[SHARD_MEMBERS_MAX]; // NULL stands for this node
     uint16_t targets[SHARDS_MAX];                          // unset if there is no member
@@ -378,11 +409,19 @@ static void survey_records(const struct engine *e, struct survey *survey)
     struct shards *s = e->shards;
     survey->blocked = survey->overdue = none;
     survey->rival = NULL;
-    survey->is_outranked = false;
+    survey->is_outranked = survey->expects_member = false;
+    struct shard_set wanted = none;
+    bool has_owner = false;
     shard_records_expire(&s->records, e->now_ns);
     for (uint32_t i = 0; i < s->records.count; i++) {
         const struct shard_record *record = &s->records.items[i];
         shard_record_block(record, s->setup.layout, &survey->blocked);
+        shard_set_merge(&wanted, &record->wants);
+        has_owner |=
+            record->nonce != 0 && (!record->is_ready || !shard_set_is_empty(&record->owns));
+        if (!record->is_ready && shard_set_is_empty(&record->owns)) {
+            survey->expects_member |= record->nonce == 0 || record->layout == s->setup.layout;
+        }
         if (is_due(e, record->overdue_ns)) {
             shard_record_block(record, s->setup.layout, &survey->overdue);
             is_due(e, record->end_ns);
@@ -392,11 +431,21 @@ static void survey_records(const struct engine *e, struct survey *survey)
                 record->layout < s->setup.layout || !shard_set_is_empty(&record->owns);
         }
     }
+    survey->has_move = has_owner && !shard_set_is_empty(&wanted);
 }
 
 static bool is_able(const struct engine *e)
 {
     return e->self.enabled && !e->self.is_unhealthy && e->shards->setup.has_program;
+}
+
+// A new plan could take a shard from its taker just after the giver has stopped it. A node that
+// could change its readiness from `since_ns` on therefore lets the other nodes' moves end first.
+static bool awaits_moves(const struct engine *e, const struct survey *survey, int64_t since_ns)
+{
+    int64_t move_ns = e->shards->gap_ns * 3 / 2;
+    return survey->has_move && shard_set_is_empty(&e->shards->wants) &&
+           !is_due(e, since_ns + move_ns);
 }
 
 // Rule N2.
@@ -405,16 +454,18 @@ static void update_readiness(const struct engine *e, const struct survey *survey
 {
     struct shards *s = e->shards;
     bool was_ready = s->is_ready;
-    if (s->is_ready && (!is_able(e) || (survey->is_outranked && shard_set_is_empty(&s->owns)))) {
+    int64_t notice_ns = 4 * s->gap_ns;
+    int64_t quit_ns = earlier(s->quit_ns, e->now_ns + notice_ns);
+    bool leaves =
+        !is_able(e) && (e->self.is_unhealthy || !awaits_moves(e, survey, quit_ns - notice_ns));
+    if (s->is_ready && (leaves || (survey->is_outranked && shard_set_is_empty(&s->owns)))) {
         s->is_ready = false;
         s->listen_end_ns = later(s->listen_end_ns, e->now_ns + lease_ns(s));
     } else if (!s->is_ready && is_able(e) && survey->rival == NULL) {
-        s->is_ready = is_due(e, s->listen_end_ns);
+        s->is_ready = is_due(e, s->listen_end_ns) && !awaits_moves(e, survey, s->listen_end_ns);
     }
     s->has_news |= s->is_ready != was_ready;
-    s->quit_ns = s->is_ready            ? NEVER
-                 : e->self.is_unhealthy ? e->now_ns
-                                        : earlier(s->quit_ns, e->now_ns + 4 * s->gap_ns);
+    s->quit_ns = s->is_ready && is_able(e) ? NEVER : e->self.is_unhealthy ? e->now_ns : quit_ns;
     if (survey->rival != NULL && !s->has_logged_layout) {
         emit_note(fx, NOTE_SHARD_LAYOUT, shard_record_name(survey->rival));
     }
@@ -460,7 +511,7 @@ static void give(const struct engine *e, const struct survey *survey)
         }
         if (taker != 0 && is_due(e, item->asked_ns + s->gap_ns)) {
             stop_shard(s, shard, SHARD_HANDOVER);
-        } else if (survey->count == 0 || is_due(e, s->quit_ns)) {
+        } else if ((survey->count == 0 && !survey->expects_member) || is_due(e, s->quit_ns)) {
             stop_shard(s, shard, SHARD_DISABLED);
         }
         if (shard_set_has(&s->stopping, shard) && !shard_set_has(&s->busy, shard) &&
@@ -476,7 +527,7 @@ static void update_wants(const struct engine *e, const struct survey *survey)
 {
     struct shards *s = e->shards;
     struct shard_set wants = none;
-    bool may_want = s->is_ready && is_due(e, s->listen_end_ns);
+    bool may_want = s->is_ready && is_able(e) && is_due(e, s->listen_end_ns);
     for (uint32_t shard = 0; may_want && shard < s->setup.count; shard++) {
         if (survey->members[survey->targets[shard]] == NULL && !shard_set_has(&s->owns, shard)) {
             shard_set_add(&wants, shard);

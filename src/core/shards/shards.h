@@ -51,6 +51,9 @@ bool shards_are_released(const struct engine *e);
 // Returns the node that lists the shard as its own and is not overdue, or NAME_NONE.
 struct name shards_owner(const struct engine *e, uint32_t shard, int64_t now_ns);
 
+// Returns the number of members (rule N7), including this node if it is ready.
+uint32_t shards_members(const struct engine *e, int64_t now_ns);
+
 // Returns a node that uses another layout and is not overdue, or NAME_NONE.
 struct name shards_other_layout(const struct engine *e, int64_t now_ns);
 

@@ -61,13 +61,31 @@ bool shard_job_ended(struct shard_job *job, bool was_terminated, int64_t now_ns)
     if (has_failed) {
         job->failures = now_ns - job->started_ns < STABLE_NS ? job->failures + 1 : 1;
         job->retry_ns = now_ns + (RETRY_MIN_NS << MIN(job->failures - 1, DOUBLINGS_MAX));
+        job->failing_ns = job->failures == 1 ? now_ns : job->failing_ns;
+    } else if (job->failures == 0 || now_ns - job->started_ns >= STABLE_NS) {
+        job->sound_ns = now_ns;
     }
     return has_failed;
 }
 
-bool shard_job_keeps_failing(const struct shard_job *job)
+void shard_tally_add(struct shard_tally *tally, const struct shard_job *job)
 {
-    return job->failures >= FAILURES_TO_GIVE_UP && !job->control.is_running;
+    tally->count++;
+    tally->sound_ns = MAX(tally->sound_ns, job->sound_ns);
+    if (job->role.is_held) {
+        tally->held++;
+        tally->hopeless += job->failures >= FAILURES_TO_GIVE_UP && !job->control.is_running;
+        tally->failing_ns = MAX(tally->failing_ns, job->failing_ns);
+    }
+}
+
+// One shard among several says nothing about its host. Nor do shards beside which another has run.
+bool shard_tally_blames_host(const struct shard_tally *tally)
+{
+    if (tally->held < MIN(tally->count, 2) || tally->sound_ns > tally->failing_ns) {
+        return false;
+    }
+    return tally->hopeless == tally->held;
 }
 
 bool shard_job_is_in_crash_loop(const struct shard_job *job, int64_t now_ns)

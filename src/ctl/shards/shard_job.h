@@ -12,7 +12,8 @@ struct shard_job {
     struct role_control control;
     int64_t ended_epoch; // the agent awaits a report that this epoch's command has stopped; or 0
     int64_t started_ns, retry_ns;
-    int failures; // how often in a row the command has soon exited by itself
+    int64_t sound_ns, failing_ns; // when it was last stopped without a failure, and began to fail
+    int failures;                 // how often in a row the command has soon exited by itself
 };
 
 // Handle the agent's events `shard`, `shards` (sent at `sent_ns`) and `unshard`.
@@ -29,8 +30,14 @@ struct order shard_job_next(struct shard_job *job, bool may_start, int64_t now_n
 // which the command restarts at `retry_ns`.
 bool shard_job_ended(struct shard_job *job, bool was_terminated, int64_t now_ns);
 
-// Whether the command has failed so often that this host seems unable to run it.
-bool shard_job_keeps_failing(const struct shard_job *job);
+// Tells a host that cannot run the command from shards that would fail anywhere.
+struct shard_tally {
+    int count, held, hopeless; // add every job to a zeroed tally
+    int64_t sound_ns;   // the last time at which a shard left this host without having failed
+    int64_t failing_ns; // the latest begin of a held shard's failures
+};
+void shard_tally_add(struct shard_tally *tally, const struct shard_job *job);
+bool shard_tally_blames_host(const struct shard_tally *tally);
 
 // Whether the command of an owned shard has failed that often, and has not run stably since.
 bool shard_job_is_in_crash_loop(const struct shard_job *job, int64_t now_ns);

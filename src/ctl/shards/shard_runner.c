@@ -138,7 +138,7 @@ static void note_failure(struct shard_runner *runner, const struct slot *failed,
 {
     int status =
         WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : SIGNALED + WTERMSIG(wait_status);
-    bool is_hopeless = failed->job.role.is_held;
+    struct shard_tally tally = {0};
     if (runner->is_leaving) {
         return;
     }
@@ -147,9 +147,9 @@ static void note_failure(struct shard_runner *runner, const struct slot *failed,
             shard_layout_name(runner->layout, number_of(failed)), status,
             (double)(failed->job.retry_ns - clock_boottime_ns()) / 1e9);
     FOR_EACH_SLOT (slot, runner) {
-        is_hopeless &= !slot->job.role.is_held || shard_job_keeps_failing(&slot->job);
+        shard_tally_add(&tally, &slot->job);
     }
-    if (is_hopeless) {
+    if (shard_tally_blames_host(&tally)) {
         leave(runner, status != 0 ? status : EXIT_FAILURE,
               "the commands of all shards keep exiting, so the shards move to other nodes");
     }
