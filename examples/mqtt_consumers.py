@@ -46,7 +46,7 @@ def main() -> None:
     host, port, devices = sys.argv[1], int(sys.argv[2]), pathlib.Path(sys.argv[3]).read_text().split()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # hands the shards over, as Ctrl-C does
     with Actor(f"mqtt://{host}:{port}", "consumers") as actor:
-        actor.run_shards(SHARDS, lambda shard: consume(shard, host, port, devices))
+        actor.serve_shards(SHARDS, lambda shard: consume(shard, host, port, devices))
 
 
 if __name__ == "__main__":

@@ -67,6 +67,23 @@ def shards_worker_fails(world: World) -> None:
             one.expect(f"[shard_of({key.lstrip('-')!r}, count) for count in (3, 64, 1024)]", list(map(int, shards)))
 
 
+@case(seconds=8)
+def shards_served(world: World) -> None:
+    """serve_shards() restarts a worker that raises or returns, with backoff and a log line, and stops no other."""
+    one = program(world, "one", f"import time; NAME = 'one'\n{WORKERS}")
+    one.do("""
+        import logging.handlers
+        logging.getLogger('libasyncactor').addHandler(log := logging.handlers.BufferingHandler(1000))
+        starts = [[], [], []]
+        def work(shard):
+            starts[shard.number].append(time.monotonic())
+            return 1 / shard.number == 1 and shard.sleep()
+        threading.Thread(target=actor.serve_shards, args=(3, work), daemon=True).start()""")
+    one.until("len(starts[0]) >= 3 and len(starts[2]) >= 3")
+    one.expect("len(starts[1]), starts[0][2] - starts[0][1] >= 1", [1, True])
+    one.expect("any('shard 0' in r.getMessage() and bool(r.exc_info) for r in log.buffer)", True)
+
+
 @case(seconds=20)
 def shards_mqtt_example(world: World) -> None:
     """The consumers of examples/mqtt_consumers.py lose no message through a join and a leave, and keep their order."""

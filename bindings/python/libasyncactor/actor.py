@@ -211,7 +211,21 @@ class Actor:
         A worker that returns because may_act() was false runs again if the shard stays on this node.
         The call lasts until the actor is closed. An exception, also of a worker, first hands the shards over.
         """
-        return (run_in_tasks if inspect.iscoroutinefunction(work) else run_in_threads)(self, shards, work)
+        return (run_in_tasks if inspect.iscoroutinefunction(work) else run_in_threads)(self, shards, work, False)
+
+    @overload
+    def serve_shards(self, shards: Layout,  # type: ignore[overload-overlap]
+                     work: Callable[[Shard], Coroutine[Any, Any, object]]) -> Coroutine[Any, Any, None]: ...
+
+    @overload
+    def serve_shards(self, shards: Layout, work: Callable[[Shard], object]) -> None: ...
+
+    def serve_shards(self, shards: Layout, work: Callable[[Shard], Any]) -> Any:
+        """Like run_shards(), but keeps a worker running for each shard, and one that fails stops no other.
+
+        A worker that raises an Exception or returns early is logged, and restarted after 0.5 to 32 s.
+        """
+        return (run_in_tasks if inspect.iscoroutinefunction(work) else run_in_threads)(self, shards, work, True)
 
     def _ask_roles(self, function: Any, *arguments: int) -> int:
         """An actor that is not started, is closed, or was inherited through fork() has no roles."""

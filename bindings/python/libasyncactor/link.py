@@ -179,6 +179,8 @@ class Link:
         if link is not None:
             actors = [actor._handle.take("the actor is closed") for actor in self._actors]
             if self._is_started:
+                for pointer in actors:  # their workers end now, so there is no hand-over to wait for
+                    lib.actor_set_shards(pointer or ffi.NULL, ffi.NULL)
                 lib.actor_link_shutdown(link)
                 lib.actor_link_run(link)
             for pointer in actors:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import logging
 import threading
 import time
 from concurrent.futures import Future
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 Layout = Union[int, Sequence[str]]
 
 POLL_S = 0.005  # a move waits for this on both nodes
+RETRY_MIN_S, RETRY_MAX_S, STABLE_S = 0.5, 32.0, 10.0  # as in `actorctl run --shards`
 
 
 def _parse(layout: Layout) -> tuple[bytes, list[str]]:
@@ -56,6 +58,7 @@ class Shard:
         self._actor = actor
         self._has_ended = threading.Event()
         self._refused_s: float | None = None  # the argument of the last may_act(), if that was false
+        self._start_at = self._delay_s = 0.0  # the last or next start of its worker, and the backoff
 
     def has(self, key: Text) -> bool:
         """Returns whether the key belongs to this shard."""
@@ -79,11 +82,12 @@ class Shard:
 class _Crew:
     """Starts and ends the workers, and releases each shard when its worker has returned."""
 
-    def __init__(self, actor: Actor, layout: Layout, start: Callable[[Shard], Any]) -> None:
+    def __init__(self, actor: Actor, layout: Layout, start: Callable[[Shard], Any], restarts: bool) -> None:
         """`start` returns the worker's future or task."""
         encoded, self._names = _parse(layout)
         self._actor = actor
         self._start = start
+        self._restarts = restarts
         self._workers: dict[int, tuple[Shard, Any]] = {}
         self._handled = [0] * len(self._names)  # the last state of each shard that has been acted on
         self._paused: dict[int, Shard] = {}  # their workers start when enough of the lease remains
@@ -141,11 +145,30 @@ class _Crew:
 
     def _resume(self) -> None:
         for number, shard in list(self._paused.items()):
-            if shard._lasts(shard._refused_s or 0):
+            if time.monotonic() >= shard._start_at and shard._lasts(shard._refused_s or 0):
+                shard._start_at = time.monotonic()
                 del self._paused[number]
                 shard._refused_s = None
                 self._workers[number] = shard, self._start(shard)
                 self._workers[number][1].add_done_callback(self._wake)
+
+    def _reap(self, shard: Shard, error: BaseException | None) -> None:
+        log = logging.getLogger("libasyncactor")
+        if error is not None and not (self._restarts and isinstance(error, Exception)):
+            self.error = error if self.error is None else self.error
+            self.leave()
+        elif shard._has_ended.is_set():
+            if error is not None:
+                log.error("shard %s: the worker has failed while stopping", shard.name, exc_info=error)
+        elif shard._refused_s is not None and error is None:
+            self._paused[shard.number] = shard
+        elif self._restarts:
+            was_stable = time.monotonic() - shard._start_at >= STABLE_S
+            shard._delay_s = RETRY_MIN_S if was_stable else min(2 * shard._delay_s or RETRY_MIN_S, RETRY_MAX_S)
+            shard._start_at = time.monotonic() + shard._delay_s
+            self._paused[shard.number] = shard
+            log.error("shard %s: the worker has ended; restarting it in %g s", shard.name, shard._delay_s,
+                      exc_info=error)
 
     def _wake(self, _worker: Any) -> None:
         self._changes = -1
@@ -159,11 +182,7 @@ class _Crew:
             for number, (shard, worker) in list(self._workers.items()):
                 if worker.done():
                     del self._workers[number]
-                    if shard._refused_s is not None and not shard._has_ended.is_set():
-                        self._paused[number] = shard
-                    if not worker.cancelled() and worker.exception() is not None and self.error is None:
-                        self.error = worker.exception()
-                        self.leave()
+                    self._reap(shard, None if worker.cancelled() else worker.exception())
             for number in range(len(self._names)):
                 self._update(number)
         if not self._is_leaving:
@@ -171,7 +190,7 @@ class _Crew:
         return bool(self._workers) or not self._is_leaving
 
 
-def run_in_threads(actor: Actor, layout: Layout, work: Callable[[Shard], object]) -> None:
+def run_in_threads(actor: Actor, layout: Layout, work: Callable[[Shard], object], restarts: bool) -> None:
     def run(shard: Shard, future: Future[object]) -> None:
         try:
             result = work(shard)
@@ -188,7 +207,7 @@ def run_in_threads(actor: Actor, layout: Layout, work: Callable[[Shard], object]
         threading.Thread(target=run, args=(shard, future), name=f"shard {shard.name}", daemon=True).start()
         return future
 
-    with contextlib.closing(_Crew(actor, layout, start)) as crew:
+    with contextlib.closing(_Crew(actor, layout, start, restarts)) as crew:
         try:
             while crew.step():
                 time.sleep(POLL_S)
@@ -200,9 +219,10 @@ def run_in_threads(actor: Actor, layout: Layout, work: Callable[[Shard], object]
         raise crew.error
 
 
-async def run_in_tasks(actor: Actor, layout: Layout, work: Callable[[Shard], Coroutine[Any, Any, object]]) -> None:
+async def run_in_tasks(actor: Actor, layout: Layout, work: Callable[[Shard], Coroutine[Any, Any, object]],
+                       restarts: bool) -> None:
     loop = asyncio.get_running_loop()
-    with contextlib.closing(_Crew(actor, layout, lambda shard: loop.create_task(work(shard)))) as crew:
+    with contextlib.closing(_Crew(actor, layout, lambda shard: loop.create_task(work(shard)), restarts)) as crew:
         try:
             while crew.step():
                 await asyncio.sleep(POLL_S)
