@@ -166,6 +166,15 @@ uint32_t actor_shard_owners(const struct actor *actor, actor_shard_fn *tell, voi
     return count;
 }
 
+uint32_t actor_shard_members(const struct actor *actor)
+{
+    if (actor == NULL) {
+        return 0;
+    }
+    LINK_LOCK_SCOPE(actor->link);
+    return actor->shards != NULL ? shards_members(actor->engine, clock_boottime_ns()) : 0;
+}
+
 int actor_other_layout(const struct actor *actor, char *name, size_t size)
 {
     if (actor == NULL || name == NULL || size <= NAME_MAX_BYTES) {

@@ -189,9 +189,30 @@ static int64_t gap_ns(const struct link_group *handle)
     return engine_params(((const struct actor *)handle)->engine)->gap_ns;
 }
 
+static bool hand_over(struct link_group *handle)
+{
+    struct actor *actor = (struct actor *)handle;
+    if (actor->shards == NULL || shards_are_released(actor->engine)) {
+        return false;
+    }
+    // With a program, this node is one of the members.
+    if (shards_members(actor->engine, clock_boottime_ns()) <= actor->shards->has_program) {
+        return false;
+    }
+    if (actor->shards->has_program) {
+        actor->shards->has_program = false;
+        actor->shards->is_handing_over = true;
+        driver_step(actor, &(struct input){.type = INPUT_SHARDS,
+                                           .now_ns = clock_boottime_ns(),
+                                           .shards = shard_setup_of(actor)});
+    }
+    return actor->shards->is_handing_over;
+}
+
 static const struct link_group_ops group_ops = {
     .deadline_ns = sealed_deadline_ns,
     .gap_ns = gap_ns,
+    .hand_over = hand_over,
     .step = sealed_on_input,
     .packet = receive_packet,
     .overrun = receive_overrun,

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 
 // --- Deadlines ---------------------------------------------------------------------------------
@@ -16,7 +17,11 @@
 static void arm_timer(struct actor_link *link)
 {
     const struct link_group *next = group_table_earliest(&link->group_table);
-    link_timer_set(&link->timer, next != NULL ? next->due_ns : NEVER);
+    int64_t due_ns = next != NULL ? next->due_ns : NEVER;
+    if (link->hand_over_end_ns != 0 && link_is_open(link)) {
+        due_ns = MIN(due_ns, link->hand_over_end_ns);
+    }
+    link_timer_set(&link->timer, due_ns);
 }
 
 // Re-reads a group's deadline into the heap. Call after anything that may have changed it.
@@ -61,6 +66,21 @@ static void close_transport(struct actor_link *link, bool orderly)
     link->ops->close(link->transport, orderly);
 }
 
+#define HAND_OVER_NS (1900 * NS_PER_MS) // a move of shards takes one gap, by default 1.5 s
+
+static bool awaits_hand_over(struct actor_link *link, int64_t now_ns)
+{
+    int64_t end_ns = link->hand_over_end_ns != 0 ? link->hand_over_end_ns : now_ns + HAND_OVER_NS;
+    bool is_moving = false;
+    for (struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        is_moving |= handle->ops->hand_over(handle);
+        update_deadline(link, handle);
+    }
+    link->hand_over_end_ns = is_moving && now_ns < end_ns ? end_ns : 0;
+    return link->hand_over_end_ns != 0;
+}
+
 static void shut_down(struct actor_link *link)
 {
     int64_t now_ns = clock_boottime_ns();
@@ -102,7 +122,7 @@ void link_run_deferred(struct actor_link *link)
     if (link->busy) {
         return;
     }
-    if (link->shutdown && link_is_open(link)) {
+    if (link->shutdown && link_is_open(link) && !awaits_hand_over(link, clock_boottime_ns())) {
         shut_down(link);
     }
     do {
