@@ -296,6 +296,16 @@ START_TEST(pause_ignores_failures_and_resume_starts_only_what_is_down)
 }
 END_TEST
 
+START_TEST(broken_resource_is_stopped_if_resume_fails_before_it)
+{
+    sequence_pause(&sequence, true);
+    hosts[MOUNT].status = hosts[MOUNT].start = hosts[UNIT].status = RESOURCE_FAILED;
+    sequence_pause(&sequence, false);
+    run_for(1000);
+    expect("start1 stop3 stop2 stop1 stop0 ");
+}
+END_TEST
+
 START_TEST(role_that_begins_in_a_pause_starts_nothing_but_stops_all)
 {
     create(SEQUENCE_LEADING);
@@ -330,6 +340,7 @@ int main(void)
     tcase_add_test(tests, addresses_wait_only_while_the_lease_is_kept);
     tcase_add_test(tests, pause_ignores_failures_and_resume_starts_only_what_is_down);
     tcase_add_test(tests, role_that_begins_in_a_pause_starts_nothing_but_stops_all);
+    tcase_add_test(tests, broken_resource_is_stopped_if_resume_fails_before_it);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -60,7 +60,7 @@ static void update_state(struct executor *executor, int index)
     bool is_up = item->phase == PHASE_ACTIVE && (item->type != ITEM_CHECK || item->has_passed);
     bool has_failed_check = item->type == ITEM_CHECK && item->status == RESOURCE_FAILED;
     executor->resources[index].rank = item->rank;
-    if (must_run && item->is_unmanaged) {
+    if (must_run && (item->is_unmanaged || item->needs_start)) {
         bool is_running = item->status == RESOURCE_RUNNING;
         executor->resources[index].state = is_running ? "running" : "stopped";
         return;
@@ -291,7 +291,8 @@ static void finish(struct executor *executor, int index, enum resource_status st
     item->interval_ns = MAX(resource->interval_ns, is_standby(executor) ? PROBE_MIN_NS : 0);
     enum finding finding = sequence_result(&executor->sequence, index, status, resource->restarts,
                                            clock_boottime_ns());
-    resource->has_run |= finding == FINDING_STARTED;
+    resource->has_run |=
+        finding == FINDING_STARTED || (resource->may_run && status == RESOURCE_RUNNING);
     if (item->phase == PHASE_IDLE) {
         resource->may_run = false;
         guardian_dismiss(resource);

@@ -34,6 +34,7 @@ static int keep(const void *context)
         if (may_start) {
             executor_update(&executor);
             sequence_pause(&executor.sequence, service->view.is_paused);
+            executor_update(&executor); // applies a reload that the pause has deferred
             executor.sequence.keeps_addresses = service->view.keeps_addresses;
             next_ns = executor_run(&executor);
             service->is_paused = !sequence_is_managed(&executor.sequence);

@@ -129,6 +129,7 @@ void sequence_pause(struct sequence *sequence, bool is_paused)
     {
         if (is_resource(item) && (item->type != ITEM_ADDRESSES || item->phase != PHASE_IDLE)) {
             item->is_unmanaged = true;
+            item->needs_start = false;
             item->is_probed = item->action == ACTION_NONE;
             item->phase = PHASE_ACTIVE;
             item->monitor_ns = 0;
@@ -169,7 +170,7 @@ static struct item *first_to_start(struct sequence *sequence)
     struct item *item, *first = NULL;
     FOR_ITEMS(item, sequence)
     {
-        if (item->is_wanted && item->phase != PHASE_ACTIVE &&
+        if (item->is_wanted && (item->phase != PHASE_ACTIVE || item->needs_start) &&
             (first == NULL || item->rank < first->rank)) {
             first = item;
         }
@@ -210,7 +211,7 @@ static bool is_monitored(const struct sequence *sequence, const struct item *ite
     case SEQUENCE_STANDBY:
         return is_resource(item) && item->phase == PHASE_IDLE;
     case SEQUENCE_LEADING:
-        return item->is_wanted && item->phase != PHASE_IDLE &&
+        return item->is_wanted && item->phase != PHASE_IDLE && !item->needs_start &&
                (item->type != ITEM_CHECK ||
                 (is_serving(sequence) && sequence_is_managed(sequence)));
     case SEQUENCE_STOPPING:
@@ -225,6 +226,7 @@ static struct step take(struct sequence *sequence, struct item *item, enum actio
     item->action = action != ACTION_CANCEL ? action : ACTION_NONE;
     if (action == ACTION_START) {
         item->phase = PHASE_STARTING;
+        item->needs_start = false;
         item->restarts = -1;
     }
     return (struct step){.action = action, .index = (int)(item - sequence->items)};
@@ -237,7 +239,8 @@ struct step sequence_next(struct sequence *sequence, int64_t now_ns)
     if (item == NULL) {
         sequence->kill_ns = 0;
         item = sequence->mode == SEQUENCE_LEADING ? first_to_start(sequence) : NULL;
-        if (item != NULL && item->phase == PHASE_IDLE && sequence_is_managed(sequence)) {
+        if (item != NULL && (item->phase == PHASE_IDLE || item->needs_start) &&
+            sequence_is_managed(sequence)) {
             return take(sequence, item, ACTION_START);
         }
     } else if (sequence->mode != SEQUENCE_STANDBY || sequence_is_probed(sequence)) {
@@ -365,7 +368,7 @@ static void resume(struct sequence *sequence, struct item *item, int64_t now_ns)
         return;
     }
     item->is_unmanaged = false;
-    item->phase = item->status < RESOURCE_CRASHED ? PHASE_ACTIVE : PHASE_IDLE;
+    item->needs_start = item->status >= RESOURCE_CRASHED;
     item->changed_ns = now_ns;
     item->restarts = -1;
     note_start(sequence, now_ns);

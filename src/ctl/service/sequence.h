@@ -42,6 +42,7 @@ struct item {
     enum resource_status status; // the result of the last start or monitor
     bool is_probed;              // standby: `status` is current
     bool is_unmanaged;           // since a pause: the operator may have started or stopped it
+    bool needs_start;            // it does not run after a pause, but may be partly active
     bool has_passed;             // ITEM_CHECK: it has passed since the last start of any resource
     int failures;                // consecutive failed checks, or failed stops
     int64_t monitor_ns, stop_ns; // earliest times of the next monitor and the next stop
