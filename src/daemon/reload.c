@@ -133,11 +133,27 @@ static void check_settings(const struct settings *current, struct settings *next
     }
 }
 
+static void protect_pauses(struct reload *reload)
+{
+    for (struct agent_group *group = agent_next_group(reload->agent, NULL); group != NULL;
+         group = agent_next_group(reload->agent, group)) {
+        const char *name = group->settings->name;
+        bool stops =
+            reload->report.restart_cause != NULL || must_leave(reload->current, reload->next, name);
+        if (stops && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
+            diagnostics_add(
+                &reload->report.errors, name,
+                "this change would stop the paused service; run `actorctl resume` first");
+        }
+    }
+}
+
 static void validate(struct reload *reload)
 {
     struct reload_report *report = &reload->report;
     struct diagnostics *errors = &report->errors;
     check_settings(reload->current, reload->next, report);
+    protect_pauses(reload);
     if (errors->count == 0) {
         modules_prepare(reload->agent, reload->next, errors);
     }

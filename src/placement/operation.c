@@ -58,12 +58,11 @@ static bool is_required(const struct context *c, const struct order_host *host)
     return host->serves && (!c->op->is_forced || is_present(c, host));
 }
 
-// A voter that has never reported may have a service.
 static const struct order_host *find_absent(const struct context *c)
 {
     FOR_ORDER_HOSTS (host, c->orders) {
-        bool may_serve = host->serves || (host->is_voter && host->heard_ns == 0);
-        if (may_serve && !is_present(c, host)) {
+        bool is_unknown = host->heard_ns == 0 && (host->is_voter || host->may_serve);
+        if ((host->serves || is_unknown) && !is_present(c, host)) {
             return host;
         }
     }
@@ -80,13 +79,35 @@ static enum mode_kind mode_after(enum verb verb)
     return verb == VERB_PAUSE ? MODE_PAUSED : MODE_RUNNING;
 }
 
+// Returns the host on which to pause, or NULL. A stopped service may be taken up on this one.
+static const struct order_host *choose_paused(const struct context *c)
+{
+    const struct orders *orders = c->orders;
+    const struct order_host *leader = find_reporting(c, REPORT_LEADS);
+    if (orders->mode.kind == MODE_PAUSED) {
+        return orders_find(orders, orders->mode.node);
+    }
+    if (leader != NULL || orders->mode.kind == MODE_RUNNING) {
+        return leader;
+    }
+    const struct order_host *latest = orders->hosts;
+    FOR_ORDER_HOSTS (host, orders) {
+        if (c->view->waits_for_all && host->report.run_epoch > latest->report.run_epoch) {
+            latest = host;
+        }
+    }
+    return latest;
+}
+
 static enum progress issue(const struct context *c)
 {
     struct operation *op = c->op;
     struct mode mode = {.kind = mode_after(op->verb)};
     if (mode.kind == MODE_PAUSED) {
-        const struct order_host *host = find_reporting(c, REPORT_LEADS);
-        host = host != NULL ? host : c->orders->hosts;
+        const struct order_host *host = choose_paused(c);
+        if (host == NULL) {
+            return PROGRESS_NO_LEADER;
+        }
         if (!host_reports(host, REPORT_PAUSABLE)) {
             return about(c, host->name, PROGRESS_UNPAUSABLE);
         }
@@ -244,6 +265,9 @@ static enum progress ask_leader(const struct context *c)
     if (c->op->verb == VERB_RESTART) {
         return request(c, VERB_RESTART, leader->name, leader->name);
     }
+    if (host_reports(leader, REPORT_SHARDS_ONLY)) {
+        return PROGRESS_IMMOVABLE;
+    }
     return c->op->verb == VERB_MOVE ? move(c) : drill_next(c);
 }
 
@@ -296,7 +320,8 @@ static enum progress await_service(const struct context *c)
     const struct order_host *up = find_reporting(c, REPORT_UP);
     const struct order_host *leader = find_reporting(c, REPORT_LEADS);
     FOR_ORDER_HOSTS (host, c->orders) {
-        if (host->report.failures > op->failures[host - c->orders->hosts]) {
+        int64_t before = op->failures[host - c->orders->hosts];
+        if (before >= 0 && host->report.failures > before) {
             return about(c, host->name, PROGRESS_SERVICE_FAILED);
         }
     }
@@ -355,9 +380,6 @@ static enum progress poll(const struct context *c)
     if (lacks_service && absent == NULL && c->orders->mode.kind == MODE_RUNNING) {
         return PROGRESS_NO_SERVICE;
     }
-    FOR_ORDER_HOSTS (host, c->orders) {
-        op->failures[host - c->orders->hosts] = host->report.failures;
-    }
     return moves_service(op) ? ask_leader(c) : change_mode(c);
 }
 
@@ -405,6 +427,13 @@ void operation_step(struct operation *operation, struct orders *orders,
     }
     if (operation->progress == PROGRESS_IDLE) {
         operation->begun_ns = operation->active_ns = view->now_ns;
+        memset(operation->failures, -1, sizeof operation->failures);
+    }
+    for (int i = 0; i < orders->count; i++) {
+        bool is_first = operation->stage == STAGE_POLL || operation->failures[i] < 0;
+        if (is_first && is_present(&c, &orders->hosts[i])) {
+            operation->failures[i] = orders->hosts[i].report.failures;
+        }
     }
     if (operation->stage == STAGE_FOLLOW && find_reporting(&c, REPORT_BUSY) != NULL) {
         operation->active_ns = view->now_ns;

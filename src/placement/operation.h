@@ -32,6 +32,7 @@ enum progress {
     PROGRESS_NO_DISK,
     PROGRESS_WRONG_MODE,
     PROGRESS_UNPAUSABLE,
+    PROGRESS_IMMOVABLE,
     PROGRESS_NO_LEADER,
     PROGRESS_NO_STANDBY,
     PROGRESS_PREEMPTED,
@@ -60,9 +61,9 @@ struct operation {
     enum { STAGE_POLL, STAGE_STORE, STAGE_REQUEST, STAGE_FOLLOW } stage;
     struct host_request request;
     int requests;
-    char home[ORDERS_NAME_BYTES]; // where the service ran at first
-    int drilled;                  // the number of hosts that a drill has gone through
-    int64_t failures[ORDERS_HOSTS_MAX];
+    char home[ORDERS_NAME_BYTES];       // where the service ran at first
+    int drilled;                        // the number of hosts that a drill has gone through
+    int64_t failures[ORDERS_HOSTS_MAX]; // of each host at the beginning; -1: it has not reported
     int64_t begun_ns, inquire_ns;
     int64_t active_ns;      // when anything last happened
     int64_t down_ns, up_ns; // when the service went down and came up; 0: it has not

@@ -24,18 +24,19 @@ struct mode {
 
 // The values travel between hosts.
 enum report_flag {
-    REPORT_SERVES = 1 << 0,    // the host has a service, and is not configured never to lead
-    REPORT_ABLE = 1 << 1,      // it would accept a planned move
-    REPORT_LEADS = 1 << 2,     // it has the steady role, or retains it while the service stops
-    REPORT_ACTIVE = 1 << 3,    // it leads, or a part of the service may run there
-    REPORT_UP = 1 << 4,        // the service runs there, and its checks have passed
-    REPORT_BUSY = 1 << 5,      // it starts or stops the service, or waits for a successor's test
-    REPORT_PAUSABLE = 1 << 6,  // all its runners can pause
-    REPORT_PAUSED = 1 << 7,    // `actorctl serve` has confirmed the pause
-    REPORT_PREEMPTS = 1 << 8,  // it has the setting `preempt`
-    REPORT_STORED = 1 << 9,    // its mode is on disk
-    REPORT_NO_DISK = 1 << 10,  // it has no state directory, or the last write has failed
-    REPORT_DRILLING = 1 << 11, // it runs a drill, so no host may preempt
+    REPORT_SERVES = 1 << 0,       // the host has a service, and is not configured never to lead
+    REPORT_ABLE = 1 << 1,         // it would accept a planned move
+    REPORT_LEADS = 1 << 2,        // it has the steady role, or retains it while the service stops
+    REPORT_ACTIVE = 1 << 3,       // it leads, or a part of the service may run there
+    REPORT_UP = 1 << 4,           // the service runs there, and its checks have passed
+    REPORT_BUSY = 1 << 5,         // it starts or stops the service, or waits for a successor's test
+    REPORT_PAUSABLE = 1 << 6,     // all its runners can pause
+    REPORT_PAUSED = 1 << 7,       // `actorctl serve` has confirmed the pause
+    REPORT_PREEMPTS = 1 << 8,     // it has the setting `preempt`
+    REPORT_STORED = 1 << 9,       // its mode is on disk
+    REPORT_NO_DISK = 1 << 10,     // it has no state directory, or the last write has failed
+    REPORT_DRILLING = 1 << 11,    // it runs a drill, so no host may preempt
+    REPORT_SHARDS_ONLY = 1 << 12, // its service does not follow the steady role
 };
 
 // A drill has run the service on a host.
@@ -101,9 +102,10 @@ struct orders_message {
 
 struct order_host {
     char name[ORDERS_NAME_BYTES];
-    bool serves;   // it could start the service, so it must store each order
-    bool is_voter; // set by the caller
-    bool has_mode; // its last message had this host's mode
+    bool serves;    // it could start the service, so it must store each order
+    bool is_voter;  // set by the caller
+    bool may_serve; // set by the caller for a member that could have hooks
+    bool has_mode;  // its last message had this host's mode
     int64_t heard_ns, clock_ms;
     int64_t request_id; // of its last request that was carried out here
     struct host_report report;

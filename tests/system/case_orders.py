@@ -4,12 +4,14 @@
 import json
 import os
 import re
+import signal
 import subprocess
 
 from cases import case
 from clock import check
 from ctl import ask, ctl
-from operated_group import Group
+from operated_group import Group, send_all
+from processes import family_of
 from world import STEADY, World
 
 REASON = "new \"schema\" <b>&amp;</b> $(id) '%s'\nsecond line \x1b[2J ü"
@@ -68,6 +70,10 @@ def pause_allows_work_by_hand(world: World) -> None:
     first, second = group.first, group.second
     group.order(second, "pause", says=f"paused on {first}.*lost lease")
     group.order(first, "handover", "--steady", status=1, says="paused")
+    group.order(second, "disable", "--node", first, status=1, says="would stop the paused")
+    with open(world.dir / f"{first}.conf", "a", encoding="ascii") as file:
+        file.write("prefer = 7\n")
+    group.order(first, "reload", status=1, says="would stop the paused")
     (world.dir / "sick").touch()
     (world.dir / f"{first}.runs").rename(world.dir / f"{second}.runs")
     group.await_monitors(first, 18)
@@ -104,6 +110,16 @@ def pause_keeps_the_lease(world: World) -> None:
     group.expect(f"{first} stop")
     group.order(second, "resume", "--force")
     group.expect(f"{second} start")
+
+
+@case(seconds=25, timing=STEADY)
+def unconfirmed_stop_raises_alarm(world: World) -> None:
+    """A stop does not hide a resource that has outlived `actorctl serve`."""
+    group = Group(world)
+    group.cut_power(group.second)
+    send_all(family_of(group.runners[group.first].process.pid), signal.SIGSTOP)
+    group.order(group.first, "stop", "--force", "--timeout", "4", status=75, says="continues")
+    group.await_cause(group.first, "service-stuck", "not confirmed")
 
 
 @case(seconds=25, timing=STEADY)

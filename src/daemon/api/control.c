@@ -56,6 +56,9 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
         response_error(response, BAD_REQUEST, "the body must be true, false or \"drain\"");
     } else if (drained && serves_bloc(group)) {
         response_error(response, CONFLICT, "cannot drain: this group serves the --bloc listener");
+    } else if (!json_is_true(body) && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
+        response_error(response, CONFLICT,
+                       "that would stop the paused service; run actorctl resume or stop first");
     } else {
         if (json_is_true(body) && agent_group_participation(group) == PARTICIPATION_DISABLED) {
             runners_retest(group, true); // maintenance may have broken the service

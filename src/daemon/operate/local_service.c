@@ -51,7 +51,11 @@ static int64_t progress_flags(const struct agent_group *group, const struct host
     }
     bool is_active = has_role || group->held_shards > 0 || (is_reported && !service->is_down);
     bool is_busy = runners_tested_successor(group) != NULL || group->is_stopping;
-    is_busy |= is_leader ? is_whole && !is_up : is_active;
+    is_busy |=
+        is_leader ? is_whole && !is_up : is_active && agent_group_mode(group) == MODE_STOPPED;
+    if (service->is_active && !is_reported) {
+        is_busy = false; // nothing is left to finish the work
+    }
     return flag_if(has_role, REPORT_LEADS) | flag_if(is_active, REPORT_ACTIVE) |
            flag_if(is_up, REPORT_UP) |
            flag_if(is_busy && self->condition.stuck[0] == '\0', REPORT_BUSY) |
@@ -70,6 +74,7 @@ int64_t local_service_flags(const struct agent_group *group, int64_t *digest)
     return progress_flags(group, &self, &runners) |
            flag_if(serves || shard_holder_has_program(group), REPORT_SERVES) |
            flag_if(serves && is_able && self.condition.lacks == 0, REPORT_ABLE) |
+           flag_if(!serves && shard_holder_has_program(group), REPORT_SHARDS_ONLY) |
            flag_if(is_pausable, REPORT_PAUSABLE) |
            flag_if(group->settings->preempts, REPORT_PREEMPTS);
 }
@@ -98,7 +103,9 @@ const char *local_service_restart(const struct agent_group *group)
         return "a runner there is of an earlier release; restart that runner instead";
     }
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        if (!item->is_once) {
+        // The others need the address of `actorctl vip` to stop and to start.
+        bool is_address = item->order == RUNNER_ADDRESS && strcmp(item->name, "serve") != 0;
+        if (!item->is_once && !is_address) {
             item->is_restarting = true;
             runners_send(item, json_pack("{s:s, s:s}", "event", "restart", "group", item->group));
         }

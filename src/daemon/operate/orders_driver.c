@@ -276,7 +276,8 @@ void orders_driver_notify(struct agent_group *group, bool has_failed)
         return;
     }
     int64_t epoch = (int64_t)actor_epoch(group->actor);
-    if (driver->waits_for_all && agent_group_is_steady(group) && epoch > driver->own.run_epoch) {
+    bool has_started = agent_group_is_steady(group) && runners_service(group)->is_active;
+    if (driver->waits_for_all && has_started && epoch > driver->own.run_epoch) {
         driver->own.run_epoch = epoch;
         driver->orders.is_dirty = true;
     }
@@ -318,6 +319,28 @@ static const char *read_order(const json_t *body, struct operation *op)
     return NULL;
 }
 
+static void add_candidate(void *orders, const struct actor_other *other)
+{
+    struct order_host *host = orders_add(orders, other->name, false);
+    if (host != NULL) {
+        host->may_serve = true;
+    }
+}
+
+// Release 0.4.0 announces runners, but neither hooks nor shards. Where the service consists of
+// those, every member must respond.
+static void find_candidates(struct driver *driver)
+{
+    struct orders *orders = &driver->orders;
+    for (int i = 0; i < orders->count; i++) {
+        orders->hosts[i].may_serve = false;
+    }
+    if (orders->hosts[0].serves &&
+        !runners_record(driver->group, orders->hosts[0].name).wants_service) {
+        actor_others(driver->group->actor, add_candidate, orders);
+    }
+}
+
 static bool begin(struct driver *driver, const json_t *body, struct response *response)
 {
     // The identifier has the time, and leaves room for the requests of a drill.
@@ -335,6 +358,7 @@ static bool begin(struct driver *driver, const json_t *body, struct response *re
         return false;
     }
     driver->operation = next;
+    find_candidates(driver);
     json_array_clear(driver->steps);
     review_soon(driver);
     return true;

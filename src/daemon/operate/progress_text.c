@@ -37,6 +37,8 @@ static const char *const texts[][2] = {
     [PROGRESS_UNPAUSABLE] =
         {"a pause needs `actorctl serve` of this release as the only runner on ",
          "; otherwise use `actorctl stop`"},
+    [PROGRESS_IMMOVABLE] =
+        {"shards run on all hosts; `actorctl disable --node NODE` moves those of one"},
     [PROGRESS_NO_LEADER] = {"no host leads; see `actorctl status`"},
     [PROGRESS_NO_STANDBY] = {"no standby responds; see `actorctl status`"},
     [PROGRESS_PREEMPTED] = {"", " has `preempt` and would take the service back; use `actorctl "

@@ -48,6 +48,17 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
     if (orders->mode.kind != MODE_RUNNING) {
         suppress_explained(&orders->mode, causes);
     }
+    const struct order_host *self = orders->hosts;
+    if (orders->bar == BAR_STOPPED && host_reports(self, REPORT_ACTIVE) &&
+        !host_reports(self, REPORT_BUSY)) {
+        causes_add(causes, CAUSE_SERVICE_STUCK, "`actorctl serve` on %s has not confirmed the stop",
+                   self->name);
+    }
+    if (self->report.run_epoch != 0 && host_reports(self, REPORT_NO_DISK)) {
+        causes_add(causes, CAUSE_MODE_DIFFERS,
+                   "%s cannot store that it has run the service, which wait-for-all needs",
+                   self->name);
+    }
     if (orders->mode.version != 0) {
         assess_agreement(orders, facts, causes);
     }
