@@ -84,6 +84,15 @@ const char *registration_open(struct agent_group *group, const struct request *r
     return cause;
 }
 
+// A job of `actorctl run --no-wait` is no part of the service.
+static bool is_service(const struct agent_group *group, const char *id)
+{
+    const struct runner_entry *item = NULL;
+    while ((item = runners_next(group, item)) != NULL && strcmp(item->id, id) != 0) {
+    }
+    return item != NULL && !item->is_once;
+}
+
 void registration_report(struct agent_group *group, const json_t *body, struct response *response)
 {
     static const char *const states[] = {
@@ -96,11 +105,12 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         if (strcmp(states[i], state) != 0) {
             continue;
         }
-        if (i >= RUNNER_LEFT && i <= RUNNER_FAILED) {
+        bool serves = is_service(group, id);
+        if (serves && i >= RUNNER_LEFT && i <= RUNNER_FAILED) {
             incidents_runner_ended(group, i == RUNNER_FAILED, body);
         }
         if (runners_report(group, id, (enum runner_report)i)) {
-            orders_driver_notify(group, i == RUNNER_FAILED);
+            orders_driver_notify(group, serves && i == RUNNER_FAILED);
             holds_review(group);
             if (group->agent->publish != NULL) {
                 group->agent->publish(group,

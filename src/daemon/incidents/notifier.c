@@ -188,6 +188,7 @@ int64_t notifier_run(struct notifier *notifier)
 {
     int64_t now_ns = clock_boottime_ns(), due_ns = INT64_MAX;
     uint64_t done_by_all = notifier->tickets;
+    bool has_hook = false;
     for (struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
         if (to->number == 0 && to->current != 0) {
             confirm_publication(to);
@@ -200,9 +201,14 @@ int64_t notifier_run(struct notifier *notifier)
             due_ns = MIN(due_ns, MAX(to->retry_ns, now_ns + POLL_NS));
         }
         done_by_all = MIN(done_by_all, to->done);
+        has_hook |= to->number > 0;
     }
     const struct incident *oldest = next_after(notifier, 0);
     if (oldest == NULL || oldest->ticket > done_by_all) {
+        return due_ns;
+    }
+    // A mere voter must not end the attempts of the hosts that have the hooks.
+    if (!has_hook && !notifier->group->is_steady && oldest->cause != INCIDENT_TEST) {
         return due_ns;
     }
     struct incident sent = *oldest;
