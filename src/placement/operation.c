@@ -265,9 +265,6 @@ static enum progress ask_leader(const struct context *c)
     if (c->op->verb == VERB_RESTART) {
         return request(c, VERB_RESTART, leader->name, leader->name);
     }
-    if (host_reports(leader, REPORT_SHARDS_ONLY)) {
-        return PROGRESS_IMMOVABLE;
-    }
     return c->op->verb == VERB_MOVE ? move(c) : drill_next(c);
 }
 
@@ -341,6 +338,24 @@ static enum progress await_service(const struct context *c)
     return about(c, leader->name, is_leaving ? PROGRESS_STOPPING : PROGRESS_STARTING);
 }
 
+// A restart goes from host to host, so that the other hosts' shards keep running.
+static enum progress await_shards(const struct context *c)
+{
+    struct operation *op = c->op;
+    const struct order_host *last = orders_find(c->orders, op->request.to);
+    if (last != NULL ? !host_reports(last, REPORT_UP) : find_reporting(c, REPORT_UP) == NULL) {
+        return about(c, last != NULL ? last->name : "all hosts", PROGRESS_STARTING);
+    }
+    while (op->verb == VERB_RESTART && op->drilled < c->orders->count) {
+        const struct order_host *host = &c->orders->hosts[op->drilled++];
+        if (is_present(c, host) && host_reports(host, REPORT_SHARDS_ONLY) &&
+            host_reports(host, REPORT_ACTIVE)) {
+            return request(c, VERB_RESTART, host->name, host->name);
+        }
+    }
+    return PROGRESS_SHARDS_RUN;
+}
+
 // --- Steps ---------------------------------------------------------------------------------------
 
 static bool needs_key(const struct operation *op)
@@ -380,6 +395,11 @@ static enum progress poll(const struct context *c)
     if (lacks_service && absent == NULL && c->orders->mode.kind == MODE_RUNNING) {
         return PROGRESS_NO_SERVICE;
     }
+    if (find_reporting(c, REPORT_SHARDS_ONLY) != NULL &&
+        (moves_service(op) || op->verb == VERB_PAUSE)) {
+        op->stage = STAGE_FOLLOW;
+        return op->verb == VERB_RESTART ? PROGRESS_ASKING : PROGRESS_IMMOVABLE;
+    }
     return moves_service(op) ? ask_leader(c) : change_mode(c);
 }
 
@@ -414,6 +434,9 @@ static enum progress advance(const struct context *c)
     }
     if (op->verb == VERB_STOP) {
         return await_stop(c);
+    }
+    if (find_reporting(c, REPORT_SHARDS_ONLY) != NULL) {
+        return await_shards(c);
     }
     return op->verb == VERB_PAUSE ? await_pause(c) : await_service(c);
 }

@@ -21,6 +21,7 @@ enum progress {
     PROGRESS_DRILLED,
     // Success.
     PROGRESS_RUNS,
+    PROGRESS_SHARDS_RUN,
     PROGRESS_STOPPED,
     PROGRESS_PAUSED,
     PROGRESS_DONE,
@@ -62,7 +63,7 @@ struct operation {
     struct host_request request;
     int requests;
     char home[ORDERS_NAME_BYTES];       // where the service ran at first
-    int drilled;                        // the number of hosts that a drill has gone through
+    int drilled;                        // the number of hosts that a drill or restart has visited
     int64_t failures[ORDERS_HOSTS_MAX]; // of each host at the beginning; -1: it has not reported
     int64_t begun_ns, inquire_ns;
     int64_t active_ns;      // when anything last happened

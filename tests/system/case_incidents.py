@@ -7,7 +7,7 @@ import subprocess
 
 import api
 from cases import case
-from clock import Skip, check, check_duration
+from clock import Skip, check, check_duration, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
 from http_servers import Server
 from processes import Node
@@ -149,6 +149,33 @@ def history_of_a_lone_node(world: World) -> None:
     sick.touch()
     await_entry(world, node, cause="check-failed", resource="check number 1")
     world.wait("both results", 5, lambda: results.read_text().split() == ["true", "false"])
+
+
+@case(seconds=15, timing=STEADY)
+def incident_without_a_leader(world: World) -> None:
+    """A host without hooks does not end another's attempts. The failure of a job from cron is no incident."""
+    server = server_of(world)
+    server.status = 503
+    node, voter = stored(world, "a", f"--on=incident={server.url}"), stored(world, "b", "--never")
+    world.await_event("steady-ping", 20, node=voter)
+    check(ctl(node, "run", "--no-wait", "--", "false").returncode == 1, "the job has not run")
+    Runner(world, node, "--", "touch", str(world.dir / "ran")).process.wait(30)
+    ctl(node, "disable")
+    world.wait("the other's turn", 20, lambda: voter.said("incident: a was disabled"))
+    attempts = len(server.told)
+    world.wait("further attempts", 20, lambda: len(server.told) >= attempts + 2)
+    check(all(not e["sent"] and e["cause"] != "service-failed" for e in ask(node, "history")), ask(node, "history"))
+
+
+@case(seconds=35, timing=STEADY)
+def stop_restores_no_redundancy(world: World) -> None:
+    """An order that hides a cause of the verdict is not reported as its repair."""
+    node = stored(world, "a", *Site(world).key("1"))
+    Runner(world, node, "--", "sleep", "600")
+    await_entry(world, node, cause="redundancy-lost")
+    check(ctl(node, "stop").returncode == 0, "the stop has failed")
+    wait_until(now() + 17)  # a repair is reported after 15 s
+    check("redundancy-restored" not in ctl(node, "history").stdout, ask(node, "history"))
 
 
 def fail_over_under(world: World, *under: str) -> Node:

@@ -4,16 +4,18 @@ import collections
 import itertools
 import json
 import os
+import select
 import signal
 import subprocess
 
 import api
 import manual
+from case_incidents import await_entry
 from cases import case
 from clock import check, check_duration, now
 from ctl import Runner, ask, ctl, start_agent
 from processes import ACTORD, ROOT, Node
-from site_of_hosts import verdict_of
+from site_of_hosts import Site, verdict_of
 from world import STEADY, Timing, World
 
 # Logs its start and its end, and needs a moment to stop.
@@ -109,6 +111,8 @@ def shards_verdict(world: World) -> None:
     repaired.touch()
     world.wait("report of the wrong layout", 10, lambda: "shard-layout" in str(verdict_of(b)))
     wrong.process.terminate()
+    world.wait("report of the missing standby", 10, lambda: "no second host" in str(verdict_of(a)))
+    run(world, b, "door,yard")
     for node in (b, a):
         world.wait(f"ok on {node.name}", 25, lambda n=node: verdict_of(n)["state"] == "ok")
 
@@ -125,7 +129,8 @@ def shards_hooks(world: World) -> None:
     world.await_word(c, "a node uses other shards")
     world.wait("report of the other layout", 5, lambda: ask(a, "shards")["other_layout"] == "c")
     world.wait("verdicts", 10,
-               lambda: "[shard-layout]" in ctl(a, "check").stdout and "[shards-vacant]" in ctl(c, "check").stdout)
+               lambda: "[shard-layout]" in ctl(a, "check").stdout and "[shard-layout]" in ctl(c, "check").stdout)
+    check(ctl(c, "check").returncode == 1, "a new layout fails the verdict although all old shards run")
     c.kill()
     a.terminate()
     check(a.wait(5) == 0, "the agent has failed")
@@ -151,6 +156,68 @@ def shards_refused(world: World) -> None:
     vectors = [line.split() for line in (ROOT / "tests/vectors/shard-keys.txt").read_text().splitlines()[2:]]
     found = ctl(node, "shard-of", "1024", *(vector[0].lstrip("-") for vector in vectors)).stdout.split()
     check(found == [vector[3] for vector in vectors], f"shard-of prints {found}")
+
+
+@case(seconds=35, timing=STEADY)
+def shards_declared(world: World) -> None:
+    """Declared shards are missed without `serve`, obey orders, and follow a reload. All hosts name a failing one."""
+    site, script = Site(world), world.dir / "script"
+    script.write_text("[ $ACTOR_SHARD != bad ] || exit 1\n" + COMMAND.replace("$0", "$HOST"))
+    world.places = dict.fromkeys("ab", ("env", f"STATE_DIRECTORY={world.dir}"))
+    site.start("ab", *site.key("1"), service=f'shards = {{ door, yard }} exec = {{ sh, "{script}", "{world.dir}/log" }}')
+    a, b = site.agents.values()
+    world.wait("vacancy", 15, lambda: "no host runs these shards: door, yard" in str(verdict_of(a)))
+    site.serve("ab")
+    await_loads(world, a=1, b=1)
+    site.await_ok("ab")
+    before = len(read_log(world))
+    check((done := ctl(a, "restart")).returncode == 0, done)
+    world.wait("two restarts", 2, lambda: len(read_log(world)) == before + 4)
+    check("actorctl disable" in (done := ctl(a, "move")).stderr, done)
+    check((done := ctl(b, "stop")).returncode == 0 and len(read_log(world)) == before + 6, done)
+    check((done := ctl(a, "start")).returncode == 0, done)
+    await_loads(world, a=1, b=1)
+    for node in (a, b):
+        file = world.dir / f"{node.name}.conf"
+        file.write_text(file.read_text().replace("yard", "yard, bad"))
+        check("start exec sh" in (done := ctl(node, "reload")).stdout, done)
+    for node in (a, b):
+        world.wait("failing shard", 25, lambda n=node: "shard bad keeps failing" in str(verdict_of(n)))
+    await_entry(world, a, cause="shard-failed")
+    world.nodes[-1].terminate()
+    await_entry(world, a, cause="redundancy-lost", detail="no second host is ready to take over the shards")
+
+
+@case(seconds=2)
+def shards_unprotected(world: World) -> None:
+    """--check and the runner warn that voters do not protect shards on UDP. A service's wrong shards are refused."""
+    site, file = Site(world), world.dir / "file"
+    file.touch(0o644)
+    for service, url, status, cause in (("shards = 4", "udp://127.0.0.1?peer=127.0.0.2", 0, "does not protect shards"),
+                                        ("shards = { a, a }", "local:", 2, "named twice"),
+                                        ("shards = 4 startup = 5", "local:", 2, "remove startup")):
+        file.write_text(f"group g {{ voters = {{ a, b, c }} service {{ {service} exec = true }} }}\n")
+        done = world.run("--check", "-c", str(file), "-n", "a", "-t", url)
+        check(done.returncode == status and cause in done.stderr, done)
+    site.lan("a")
+    runner = run(world, start_agent(world, "a", "--voters", "a"), "4").process
+    check(select.select([runner.stderr], [], [], 10)[0] and "MQTT broker" in runner.stderr.readline(), "no warning")
+
+
+@case(seconds=10, timing=Timing(10, 1.5))
+def shards_library_shutdown(world: World) -> None:
+    """The shards of examples/shards.c have their next owner when its shutdown ends."""
+    program = subprocess.Popen([ACTORD.parent / "examples/shards", "c", world.url], stdout=subprocess.DEVNULL)
+    world.stack.callback(program.wait)
+    world.stack.callback(program.kill)
+    node = start_agent(world, "a", "--shards", "door,yard,gate,roof", groups=("cameras",))
+    world.wait("balance", 20, lambda: sorted(map(str, ask(node, "shards")["owners"])) == list("aacc"))
+    program.terminate()
+    check(program.wait(10) == 0, "the program has failed")
+    ended = now()
+    pause = world.wait("all shards", 10, lambda: [e for e in world.events("shards", after=ended - 1) if e["owned"] == 4])
+    world.note(f"taken {pause[0]['mono'] - ended:+.3f} s from the exit")
+    check_duration(pause[0]["mono"] - ended, 0.2, "the shards have paused")
 
 
 def shards_old_members(world: World) -> None:

@@ -135,7 +135,7 @@ static const struct row {
      "b (it is disabled)",
      {.leader = "a", .silent_peers = 2, .reported.sentences[CAUSE_PEER_SILENT] = "x"},
      {{.name = "a"}, {.name = "b", .presence = HOST_LEFT, .condition.is_disabled = true}}},
-    {"shards-vacant", "the first is 7", {.leader = "a", .vacant_shard = "7"}, {{.name = "a"}}},
+    {"shards-vacant", "these shards: 7", {.leader = "a", .vacant_shard = "7"}, {{.name = "a"}}},
     {"shard-failing", "shard 7 keeps", {.leader = "a", .failing_shard = "7"}, {{.name = "a"}}},
     {"shards-vacant",
      "7",

@@ -42,7 +42,7 @@ static int run_for_shards(const struct agent *agent, const struct args *args,
         return fail(STATUS_USAGE,
                     "--shards cannot be combined with --turn, --no-wait or --timeout");
     }
-    return run_shards(agent, settings, &layout, args->shards);
+    return run_shards(agent, settings, &layout, args->shards, NULL);
 }
 
 int cmd_run(const struct agent *agent, const struct args *args)

@@ -98,4 +98,7 @@ bool resource_may_execute(struct resource *resource, bool follows_ocf);
 __attribute__((format(printf, 3, 4))) enum resource_status
 resource_explain(struct resource *resource, enum resource_status status, const char *format, ...);
 
+// The `run` of a task whose context is an `exec` resource: executes the command as its user.
+int resource_run_command(const void *context);
+
 #endif

@@ -81,14 +81,16 @@ bool resource_may_execute(struct resource *resource, bool follows_ocf)
 // supervisor enforces the lease, and the sequence the grace period, so this one needs no deadline.
 static const struct deadline no_deadline = {.until_ns = INT64_MAX / 2, .grace_ns = INT64_MAX / 4};
 
-static int run_command(const void *context)
+int resource_run_command(const void *context)
 {
     const struct resource *resource = context;
     const char *words[RESOURCE_WORDS_MAX + 1];
     char until[40];
     read_words(resource, words);
-    snprintf(until, sizeof until, "%.3f", (double)resource->view->until_ns / 1e9);
-    setenv("ACTOR_UNTIL", until, 1);
+    if (resource->view != NULL) {
+        snprintf(until, sizeof until, "%.3f", (double)resource->view->until_ns / 1e9);
+        setenv("ACTOR_UNTIL", until, 1);
+    }
     subprocess_unblock_signals();
     const struct task task = task_from_command((char *const *)words);
     return become_user(resource) ? task.run(task.context) : TASK_NOT_STARTED;
@@ -102,7 +104,7 @@ static void init_command(struct resource *resource)
 
 static enum resource_status start_command(struct resource *resource)
 {
-    const struct task task = {.run = run_command, .context = resource};
+    const struct task task = {.run = resource_run_command, .context = resource};
     const struct order order = {.kind = ORDER_START,
                                 .deadline = no_deadline,
                                 .slot = resource->view->slot,

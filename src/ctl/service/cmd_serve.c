@@ -34,7 +34,9 @@ struct entry {
     char group[65]; // "": unused
     char lock_path[PATH_MAX];
     struct service *service;
-    pid_t pid; // of its standby process
+    pid_t pid;       // of its standby process
+    json_t *sharded; // the command that this process runs for each shard; NULL: it has no shards
+    bool is_dismissed;
 };
 
 struct server {
@@ -144,6 +146,7 @@ static void free_entry(struct entry *entry)
     if (entry->service != NULL) {
         service_free(entry->service);
     }
+    json_decref(entry->sharded);
     *entry = (struct entry){0};
 }
 
@@ -155,6 +158,19 @@ static bool define(struct service *service, const json_t *definition)
                     SERVICE_DEFINITION_BYTES);
     }
     return is_defined;
+}
+
+static json_t *sharded_command(const json_t *definition)
+{
+    json_t *first = json_array_get(json_object_get(definition, "resources"), 0);
+    return json_object_get(first, "shards") != NULL ? first : NULL;
+}
+
+// Whether the entry's process can run the definition, which may be NULL.
+static bool may_continue(const struct entry *entry, const json_t *definition)
+{
+    const json_t *command = sharded_command(definition);
+    return definition != NULL && (command == entry->sharded || json_equal(command, entry->sharded));
 }
 
 static bool start_entry(const struct server *server, struct entry *entry, const json_t *definition)
@@ -176,7 +192,10 @@ static bool start_entry(const struct server *server, struct entry *entry, const 
     if (agent.is_searched) {
         agent.endpoint[0] = '\0';
     }
-    entry->pid = standby_watch_start(entry->service, &agent, &settings);
+    entry->sharded = json_incref(sharded_command(definition));
+    entry->pid = entry->sharded != NULL
+                     ? standby_watch_start_shards(entry->service, &agent, entry->sharded)
+                     : standby_watch_start(entry->service, &agent, &settings);
     if (entry->pid < 0) {
         service_log(entry->service, "cannot start a process: %s", strerror(errno));
     }
@@ -209,7 +228,7 @@ static bool apply_services(struct server *server, bool is_changed)
     json_object_foreach(json_object_get(server->services, "services"), group, definition)
     {
         struct entry *entry = find_entry(server, group);
-        if (entry != NULL && is_changed) {
+        if (entry != NULL && is_changed && may_continue(entry, definition)) {
             define(entry->service, definition);
         } else if (entry == NULL && !server->is_exiting &&
                    find_service(server, server->services, group) != NULL &&
@@ -223,8 +242,10 @@ static bool apply_services(struct server *server, bool is_changed)
     }
     for (struct entry *entry = server->entries; entry < server->entries + ENTRIES_MAX; entry++) {
         has_any |= entry->pid > 0;
-        if (entry->pid > 0 &&
-            (server->is_exiting || find_service(server, server->services, entry->group) == NULL)) {
+        const json_t *wanted = find_service(server, server->services, entry->group);
+        if (entry->pid > 0 && !entry->is_dismissed &&
+            (server->is_exiting || !may_continue(entry, wanted))) {
+            entry->is_dismissed = true;
             kill(entry->pid, SIGTERM);
         }
     }

@@ -3,6 +3,7 @@
 
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner_registration.h"
+#include "ctl/shards/shard_runner.h"
 #include "executor.h"
 #include "guardian.h"
 #include "os/clock.h"
@@ -153,13 +154,20 @@ static bool is_done(const struct watch *watch)
              sequence_is_probed(sequence) && sequence_is_idle(sequence)));
 }
 
+static bool lock_instance(const struct service *service)
+{
+    bool is_locked = service_lock(service, LOCK_INSTANCE);
+    if (!is_locked) {
+        service_log(service, "another `actorctl serve` runs this service; stop that one first");
+    }
+    return is_locked;
+}
+
 static int run_standby(struct watch *watch)
 {
     struct executor *executor = &watch->executor;
     int64_t next_ns = 0, first_ns = watch->settings == NULL ? clock_boottime_ns() + ADOPT_NS : 0;
-    if (!service_lock(executor->service, LOCK_INSTANCE)) {
-        service_log(executor->service,
-                    "another `actorctl serve` runs this service; stop that one first");
+    if (!lock_instance(executor->service)) {
         return RUN_ERROR;
     }
     while (!is_done(watch)) {
@@ -181,6 +189,29 @@ static int run_standby(struct watch *watch)
         resource_report_end(watch->agent);
     }
     return 0;
+}
+
+pid_t standby_watch_start_shards(const struct service *service, const struct agent *agent,
+                                 json_t *command)
+{
+    pid_t pid = fork_dependent();
+    if (pid != 0) {
+        return pid;
+    }
+    const struct resource resource = {.definition = command};
+    const struct run_settings settings = {
+        .group = agent->group,
+        .grace_ns = (int64_t)(json_number_value(json_object_get(command, "grace")) * 1e9),
+        .task = {.run = resource_run_command, .context = &resource}};
+    const char *text = resource_text(&resource, "shards");
+    struct shard_layout layout;
+    if (!lock_instance(service) || shard_layout_parse(&layout, text) != NULL) {
+        _exit(RUN_ERROR);
+    }
+    if (run_shards(agent, &settings, &layout, text, resource_text(&resource, "name")) != 0) {
+        sleep(REPLACE_NS / NS_PER_S);
+    }
+    _exit(0); // an error would end the other groups' services
 }
 
 pid_t standby_watch_start(struct service *service, const struct agent *agent,

@@ -13,4 +13,9 @@
 pid_t standby_watch_start(struct service *service, const struct agent *agent,
                           const struct run_settings *settings);
 
+// The same for a service with shards, which has no standby: the process runs `command`, its only
+// resource, for each shard. A second SIGTERM kills the commands.
+pid_t standby_watch_start_shards(const struct service *service, const struct agent *agent,
+                                 json_t *command);
+
 #endif

@@ -34,6 +34,12 @@ void shard_job_revoke(struct shard_job *job)
     job->ended_epoch = job->role.epoch;
 }
 
+void shard_job_restart(struct shard_job *job)
+{
+    job->control.is_restarting = job->control.is_running;
+    job->retry_ns = 0;
+}
+
 void shard_job_disconnect(struct shard_job *job, int64_t now_ns)
 {
     role_disconnect(&job->role, now_ns);
@@ -58,6 +64,7 @@ bool shard_job_ended(struct shard_job *job, bool was_terminated, int64_t now_ns)
 {
     bool has_failed = !was_terminated && !job->control.is_ending;
     role_control_ended(&job->control);
+    job->control.is_restarting = false;
     if (has_failed) {
         job->failures = now_ns - job->started_ns < STABLE_NS ? job->failures + 1 : 1;
         job->retry_ns = now_ns + (RETRY_MIN_NS << MIN(job->failures - 1, DOUBLINGS_MAX));

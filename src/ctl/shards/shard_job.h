@@ -21,6 +21,9 @@ void shard_job_grant(struct shard_job *job, int64_t epoch, int64_t until_ns, int
 void shard_job_renew(struct shard_job *job, int64_t sent_ns, int64_t until_ns, int64_t gap_ns);
 void shard_job_revoke(struct shard_job *job);
 
+// Stops the command and starts it again, or ends its backoff.
+void shard_job_restart(struct shard_job *job);
+
 void shard_job_disconnect(struct shard_job *job, int64_t now_ns);
 
 // As role_control_next(). No command starts unless `may_start`.

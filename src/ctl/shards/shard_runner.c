@@ -4,6 +4,7 @@
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "ctl/run/process_tree.h"
+#include "os/path.h"
 #include "os/timer.h"
 #include "shard_job.h"
 
@@ -39,12 +40,14 @@ struct slot {
 struct shard_runner {
     const struct run_settings *settings;
     const struct shard_layout *layout;
-    const char *layout_text;
+    const char *layout_text, *program;
     struct agent agent;
     struct subscription subscription;
     char path[320];
     struct slot *slots;
-    const struct slot *failing;     // the first shard in a crash loop, or NULL
+    json_t *condition;              // the part of the last report that describes this runner
+    int restarts, restarted;        // the agent's orders, and those that are done
+    bool is_unable;                 // it has given up its shards until the program is back
     int signals, timer_fd, reports; // the last is an epoll descriptor for the supervisors
     sigset_t signal_mask;           // the commands inherit these two as actorctl did
     struct rlimit descriptors;
@@ -149,7 +152,7 @@ static void note_failure(struct shard_runner *runner, const struct slot *failed,
     FOR_EACH_SLOT (slot, runner) {
         shard_tally_add(&tally, &slot->job);
     }
-    if (shard_tally_blames_host(&tally)) {
+    if (runner->program == NULL && shard_tally_blames_host(&tally)) {
         leave(runner, status != 0 ? status : EXIT_FAILURE,
               "the commands of all shards keep exiting, so the shards move to other nodes");
     }
@@ -259,6 +262,11 @@ static void on_event(void *context, const json_t *event)
     if (strcmp(name, "registered") == 0) {
         runner->logged_state = SUBSCRIPTION_OK;
         runner->is_registered = runner->owes_layout = true;
+        runner->restarts = runner->restarted = 0;
+        const char *warning = json_string_value(json_object_get(event, "warning"));
+        if (warning != NULL) {
+            fprintf(stderr, "actorctl: warning: %s\n", warning);
+        }
         if (!role_shares_clock(event, runner->requested_ns, clock_boottime_ns())) {
             leave(runner, RUN_ERROR, run_clock_error);
         }
@@ -270,6 +278,11 @@ static void on_event(void *context, const json_t *event)
     } else if (strcmp(name, "unshard") == 0) {
         shard_job_revoke(&runner->slots[shard].job);
         runner->owes_report = true;
+    } else if (strcmp(name, "restart") == 0) {
+        runner->restarts++;
+        FOR_EACH_SLOT (slot, runner) {
+            shard_job_restart(&slot->job);
+        }
     } else if (strcmp(name, "shards") == 0) {
         FOR_EACH_SLOT (slot, runner) {
             shard_job_renew(&slot->job, sent_ns, until_ns, runner->gap_ns);
@@ -297,18 +310,31 @@ static bool put(struct shard_runner *runner, json_t *body)
     return status == OK;
 }
 
-static void find_crash_loop(struct shard_runner *runner)
+// Commands that run need no program, so its absence moves the shards only once a start has failed.
+static void update_condition(struct shard_runner *runner)
 {
-    const struct slot *failing = NULL;
+    json_t *failing = json_array();
     int64_t now_ns = clock_boottime_ns();
+    bool lacks_program = runner->program != NULL && path_program_defect(runner->program) != NULL;
+    bool is_restarting = false, is_idle = true;
     FOR_EACH_SLOT (slot, runner) {
         if (shard_job_is_in_crash_loop(&slot->job, now_ns)) {
-            failing = slot;
-            break;
+            json_array_append_new(failing, json_integer(number_of(slot)));
         }
+        is_restarting |= slot->job.control.is_restarting;
+        is_idle &= !slot->job.role.is_held;
     }
-    runner->owes_report |= failing != runner->failing;
-    runner->failing = failing;
+    bool is_unable =
+        lacks_program && (runner->is_unable || is_idle || json_array_size(failing) > 0);
+    runner->owes_layout |= is_unable != runner->is_unable;
+    runner->is_unable = is_unable;
+    runner->restarted = is_restarting ? runner->restarted : runner->restarts;
+    json_t *condition =
+        json_pack("{s:O*, s:o, s:i, s:b}", "failing", json_array_get(failing, 0), "all_failing",
+                  failing, "restarted", runner->restarted, "lacks_program", lacks_program);
+    runner->owes_report |= !json_equal(condition, runner->condition);
+    json_decref(runner->condition);
+    runner->condition = condition;
 }
 
 // Returns false if a report must be sent again.
@@ -328,11 +354,11 @@ static bool tell_agent(struct shard_runner *runner)
     }
     if (runner->owes_layout) {
         json_object_set_new(body, "layout",
-                            runner->is_leaving ? json_null() : json_string(runner->layout_text));
+                            runner->is_leaving || runner->is_unable
+                                ? json_null()
+                                : json_string(runner->layout_text));
     }
-    if (runner->failing != NULL) {
-        json_object_set_new(body, "failing", json_integer(number_of(runner->failing)));
-    }
+    json_object_update(body, runner->condition);
     if (!put(runner, body)) {
         return false;
     }
@@ -414,7 +440,7 @@ static bool update(struct shard_runner *runner)
             is_running |= slot->job.control.is_running;
         }
     }
-    find_crash_loop(runner);
+    update_condition(runner);
     if (!tell_agent(runner)) {
         next_ns = MIN(next_ns, clock_boottime_ns() + RETRY_MS * NS_PER_MS);
     }
@@ -469,11 +495,12 @@ static bool open_descriptors(struct shard_runner *runner)
 }
 
 int run_shards(const struct agent *agent, const struct run_settings *settings,
-               const struct shard_layout *layout, const char *text)
+               const struct shard_layout *layout, const char *text, const char *program)
 {
     struct shard_runner runner = {.settings = settings,
                                   .layout = layout,
                                   .layout_text = text,
+                                  .program = program,
                                   .agent = *agent,
                                   .slots = calloc(layout->count, sizeof *runner.slots)};
     if (runner.slots == NULL || !open_descriptors(&runner)) {
@@ -495,6 +522,7 @@ int run_shards(const struct agent *agent, const struct run_settings *settings,
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     follow_shards(&runner);
     subscription_close(&runner.subscription);
+    json_decref(runner.condition);
     free(runner.slots);
     return runner.status;
 }

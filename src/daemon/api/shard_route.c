@@ -16,16 +16,6 @@
 
 enum { BACKLOG_MAX_BYTES = 2 << 20 }; // room for the start and the end of every shard
 
-static void send_event(void *stream, const char *json)
-{
-    stream_send_event(stream, json);
-}
-
-static void close_stream(void *stream)
-{
-    stream_end(stream);
-}
-
 static void on_ended(void *agent, const struct stream *stream)
 {
     shard_holder_disconnect(agent, stream);
@@ -33,18 +23,19 @@ static void on_ended(void *agent, const struct stream *stream)
 
 static void greet(const struct agent_group *group, struct stream *stream)
 {
-    json_t *event = json_pack("{s:s, s:s, s:f, s:f}", "event", "registered", "group",
-                              group->settings->name, "mono", (double)clock_boottime_ns() / 1e9,
-                              "gap", (double)group->state.gap_ns / 1e9);
+    json_t *event =
+        json_pack("{s:s, s:s, s:f, s:f, s:s*}", "event", "registered", "group",
+                  group->settings->name, "mono", (double)clock_boottime_ns() / 1e9, "gap",
+                  (double)group->state.gap_ns / 1e9, "warning", group->settings->shard_warning);
     char *text = exact_json_dumps(event, 0);
-    send_event(stream, text != NULL ? text : "{}");
+    stream_send_event(stream, text != NULL ? text : "{}");
     free(text);
     json_decref(event);
 }
 
 static void open_runner(struct agent_group *group, const char *id, struct response *response)
 {
-    struct shard_client client = {.send = send_event, .close = close_stream};
+    struct shard_client client = {0};
     if (group->settings->is_strict) {
         response_error(response, 409,
                        "a strict group has no shards; use its locks, or another group");

@@ -315,23 +315,32 @@ static bool shares_output_file(const struct settings *settings, const struct gro
 }
 
 // Checks combinations of settings that are individually valid.
-static bool uses_serf(const struct settings *settings)
+static bool uses_scheme(const struct settings *settings, const char *scheme)
 {
     const char *url = raw_values_text(settings->raw_values, "transport");
-    bool uses = url != NULL && strncmp(url, "serf:", 5) == 0;
+    bool uses = url != NULL && strncmp(url, scheme, strlen(scheme)) == 0;
     for (int i = 0; i < settings->added_link_count; i++) {
-        uses |= strncmp(settings->added_links[i], "serf:", 5) == 0;
+        uses |= strncmp(settings->added_links[i], scheme, strlen(scheme)) == 0;
     }
     return uses;
 }
 
-static bool waits_for_all(const struct settings *settings, const char *group)
+json_t *raw_values_service_member(const struct raw_values *raw_values, const char *group,
+                                  const char *key)
 {
-    const struct raw_value *raw = raw_values_service_of(settings->raw_values, group);
+    const struct raw_value *raw = raw_values_service_of(raw_values, group);
     json_t *service = raw != NULL ? json_loads(raw->text, 0, NULL) : NULL;
-    bool waits = json_is_true(json_object_get(service, "wait_for_all"));
+    json_t *member = json_incref(json_object_get(service, key));
     json_decref(service);
-    return waits;
+    return member;
+}
+
+static bool service_has(const struct settings *settings, const char *group, const char *key)
+{
+    json_t *member = raw_values_service_member(settings->raw_values, group, key);
+    bool has = member != NULL && !json_is_false(member);
+    json_decref(member);
+    return has;
 }
 
 static void check_groups(struct settings *settings, struct diagnostics *diagnostics)
@@ -340,14 +349,25 @@ static void check_groups(struct settings *settings, struct diagnostics *diagnost
     for (int i = 0; i < settings->group_count; i++) {
         struct group_settings *group = &settings->groups[i];
         snprintf(where, sizeof where, "group %s", group->name);
-        group->waits_for_all = waits_for_all(settings, group->name);
+        group->waits_for_all = service_has(settings, group->name, "wait_for_all");
         if (group->waits_for_all && actor_config_voters(group->config) == 0) {
             diagnostics_add(diagnostics, where, "wait-for-all needs `voters`, to know the hosts");
         }
         if (actor_config_check(group->config) != ACTOR_OK) {
             diagnostics_add(diagnostics, where, "%s", actor_config_why(group->config));
         }
-        if (group->shards != NULL && (group->is_strict || uses_serf(settings))) {
+        group->declares_shards = service_has(settings, group->name, "shards");
+        if (actor_config_voters(group->config) > 0 && uses_scheme(settings, "udp:")) {
+            group->shard_warning =
+                "`voters` does not protect shards: over UDP, each side of a partition runs all of "
+                "them; use an MQTT broker as the only transport";
+        }
+        if (group->declares_shards && group->shards != NULL) {
+            diagnostics_add(diagnostics, where,
+                            "`shards` outside the service is for hooks; remove it");
+        }
+        if ((group->shards != NULL || group->declares_shards) &&
+            (group->is_strict || uses_scheme(settings, "serf:"))) {
             diagnostics_add(diagnostics, where, "%s",
                             group->is_strict
                                 ? "a strict group has no shards; use its locks, or another group"

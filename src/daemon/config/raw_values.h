@@ -81,4 +81,8 @@ void raw_values_apply(struct raw_values *raw_values, struct settings *settings,
 const struct option_def *raw_values_first_difference(const struct raw_values *a,
                                                      const struct raw_values *b, const char *group);
 
+// Returns a new reference to one member of the group's `service`, or NULL.
+struct json_t *raw_values_service_member(const struct raw_values *raw_values, const char *group,
+                                         const char *key);
+
 #endif

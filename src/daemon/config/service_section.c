@@ -2,6 +2,7 @@
 #include "service_section.h"
 
 #include "format/duration.h"
+#include "format/shard_layout.h"
 #include "hook_spec.h"
 #include "os/ip_prefix.h"
 #include "spelling.h"
@@ -75,6 +76,7 @@ cfg_opt_t service_section_option(void)
         TEXT_KEY("engine"),
         LIST_KEY("unit"),
         LIST_KEY("exec"),
+        LIST_KEY("shards"),
         TEXT_KEY("user"),
         CFG_SEC("check", check, CFGF_MULTI),
         CFG_SEC("ready", ready, CFGF_MULTI),
@@ -96,7 +98,7 @@ const char *service_section_keys(const char *name)
 {
     return strcmp(name, "service") == 0
                ? "vip, device, vip-after, ocf, container, engine, unit, "
-                 "exec, user, check, ready, compare, "
+                 "exec, shards, user, check, ready, compare, "
                  "compare-arguments, compare-hosts, wait-for-all, startup, grace"
            : strcmp(name, "ocf") == 0   ? "agent, params, interval, timeout"
            : strcmp(name, "ready") == 0 ? "exec, http, interval, timeout"
@@ -469,6 +471,43 @@ static void add_comparison(struct builder *builder, cfg_t *service, json_t *defi
                                      count > 0 || has_arguments));
 }
 
+// The layout and the grace become part of the command, which restarts when they change.
+static void add_shards(struct builder *builder, cfg_t *service, json_t *definition)
+{
+    static const char *const allowed[] = {"shards", "exec", "user", "grace", NULL};
+    struct shard_layout layout;
+    if (cfg_size(service, "shards") == 0) {
+        return;
+    }
+    json_t *text = json_string(cfg_getnstr(service, "shards", 0));
+    for (unsigned i = 1;
+         text != NULL && i < cfg_size(service, "shards") && i <= SHARD_LAYOUT_COUNT_MAX; i++) {
+        json_t *longer =
+            json_sprintf("%s,%s", json_string_value(text), cfg_getnstr(service, "shards", i));
+        json_decref(text);
+        text = longer;
+    }
+    const char *problem =
+        text != NULL ? shard_layout_parse(&layout, json_string_value(text)) : "must be UTF-8";
+    locate(builder, service, "shards", 0);
+    if (problem != NULL) {
+        refuse(builder, "shards: %s", problem);
+    }
+    for (unsigned i = 0; i < cfg_num(service); i++) {
+        const char *key = cfg_opt_name(cfg_getnopt(service, i)), *const *known = allowed;
+        while (*known != NULL && strcmp(*known, key) != 0) {
+            known++;
+        }
+        if (*known == NULL && cfg_size(service, key) > 0) {
+            refuse(builder, "shards go only with exec, user and grace; remove %s", key);
+        }
+    }
+    json_object_update_new(
+        json_array_get(builder->resources, 0),
+        json_pack("{s:O, s:O}", "shards", text, "grace", json_object_get(definition, "grace")));
+    json_object_set_new(definition, "shards", text);
+}
+
 char *service_section_json(cfg_t *section, int end_line, struct service_report *report)
 {
     struct builder builder = {.resources = json_array(), .report = report, .line = end_line};
@@ -481,6 +520,7 @@ char *service_section_json(cfg_t *section, int end_line, struct service_report *
     json_object_set_new(service, "has_grace", json_boolean(text_of(section, "grace") != NULL));
     separate_ready(service, json_object_get(service, "resources"), cfg_size(section, "ready"));
     add_comparison(&builder, section, service);
+    add_shards(&builder, section, service);
     json_object_set_new(service, "wait_for_all",
                         json_boolean(switch_of(&builder, section, "wait-for-all", false)));
     char *text = report->error[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;

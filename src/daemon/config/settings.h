@@ -61,8 +61,10 @@ struct group_settings {
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     bool never_leads;                 // --never
     bool preempts;
-    bool waits_for_all; // from the `service` section
-    const char *shards; // a count or names; NULL: none
+    bool waits_for_all;        // from the `service` section
+    bool declares_shards;      // its `service` has shards
+    const char *shard_warning; // why shards would be less safe than the steady role; or NULL
+    const char *shards;        // a count or names; NULL: none
     int64_t preempt_delay_ns;
     struct hook *hooks;
     int hook_count;

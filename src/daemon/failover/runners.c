@@ -132,7 +132,8 @@ static struct condition condition_of(const struct agent_group *group)
     const struct service_context context = {
         .now_ns = clock_boottime_ns(),
         .runners = placement->self.runners,
-        .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL,
+        .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL &&
+                       !group->settings->declares_shards,
         .has_server = has_server(group),
         .is_leader = group->is_steady,
         .is_stopping =

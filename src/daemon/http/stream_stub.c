@@ -8,6 +8,11 @@ void stream_send_event(struct stream *stream, const char *json)
     (void)json;
 }
 
+void stream_end(struct stream *stream)
+{
+    (void)stream;
+}
+
 bool stream_has_unread(const struct stream *stream)
 {
     (void)stream;

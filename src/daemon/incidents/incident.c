@@ -38,6 +38,8 @@ static const struct {
     [INCIDENT_REDUNDANCY_LOST] = {"redundancy-lost", false, "found the redundancy reduced"},
     [INCIDENT_REDUNDANCY_RESTORED] = {"redundancy-restored", false,
                                       "found the redundancy restored"},
+    [INCIDENT_SHARD_FAILED] = {"shard-failed", false, "found a failing shard"},
+    [INCIDENT_SHARD_RECOVERED] = {"shard-recovered", false, "found that no shard fails any more"},
     [INCIDENT_TEST] = {"test", true, "sent a test notification"},
     [INCIDENT_MOVE] = {"move", true, "handed over on request"},
     [INCIDENT_DRILL] = {"drill", true, "handed over for a drill"},

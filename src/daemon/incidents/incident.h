@@ -32,6 +32,8 @@ enum incident_cause {
     INCIDENT_RECOVERED,
     INCIDENT_REDUNDANCY_LOST,
     INCIDENT_REDUNDANCY_RESTORED,
+    INCIDENT_SHARD_FAILED,
+    INCIDENT_SHARD_RECOVERED,
     INCIDENT_TEST,
     // Orders, whose repeats stay separate entries:
     INCIDENT_MOVE,

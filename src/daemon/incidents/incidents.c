@@ -5,10 +5,13 @@
 #include "daemon/agent/stored_record.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/atomic_file.h"
+#include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
 #include "notifier.h"
 #include "os/clock.h"
+#include "placement/orders.h"
 #include "tenure.h"
+#include "util/hash.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -29,9 +32,10 @@ struct group_history {
     struct notifier notifier;
     struct stored_record record;
     uv_timer_t timer;
-    int64_t changed_ns; // when the leader last changed
+    int64_t changed_ns; // when the leader or the mode last changed
+    enum mode_kind mode;
     int64_t rewrite_ns;
-    bool is_failure_noted, is_loss_noted;
+    uint64_t noted[INCIDENT_CAUSES]; // the hash of each condition's last sentence; 0: none
 };
 
 struct incidents {
@@ -64,8 +68,9 @@ static struct incident new_entry(const struct group_history *history, enum incid
 
 // --- The verdict ---------------------------------------------------------------------------------
 
-// Whether the newest entry of `begin`, or of its end, which is the next cause, is the former.
-static bool is_open(const struct group_history *history, enum incident_cause begin)
+// Returns the newest entry of `begin`, unless its end, which is the next cause, has followed.
+static const struct incident *find_open(const struct group_history *history,
+                                        enum incident_cause begin)
 {
     const struct incident *newest = NULL;
     FOR_INCIDENTS (item, &history->exchange.table) {
@@ -74,44 +79,62 @@ static bool is_open(const struct group_history *history, enum incident_cause beg
             newest = item;
         }
     }
-    return newest != NULL && newest->cause == begin;
+    return newest != NULL && newest->cause == begin ? newest : NULL;
 }
 
-// `sentence` is NULL unless the condition holds. `is_noted` keeps two hosts that disagree from
+// `sentence` is NULL unless the condition holds. `noted` keeps two hosts that disagree from
 // contradicting each other for ever.
 static void follow_condition(struct group_history *history, enum incident_cause begin,
-                             const char *sentence, bool *is_noted)
+                             const char *sentence)
 {
+    const struct incident *open = find_open(history, begin);
+    uint64_t hash = sentence != NULL ? fnv1a_text(sentence) : 0;
     bool is_current = clock_boottime_ns() - history->changed_ns >= VERDICT_NS;
-    if (sentence != NULL && !*is_noted && !is_open(history, begin)) {
+    // A stop or a pause hides causes, and so proves no recovery.
+    is_current &= history->mode == MODE_RUNNING;
+    // One shard may fail for days, and must not hide the next.
+    bool is_news =
+        open == NULL || (begin == INCIDENT_SHARD_FAILED && fnv1a_text(open->detail) != hash);
+    if (sentence != NULL && hash != history->noted[begin] && is_news) {
         incidents_note(history->group, begin, NULL, sentence);
-    } else if (sentence == NULL && is_current && is_open(history, begin)) {
+    } else if (sentence == NULL && is_current && open != NULL) {
         incidents_note(history->group, begin + 1, NULL, NULL);
     }
-    *is_noted = sentence != NULL;
+    history->noted[begin] = hash;
+}
+
+static enum incident_cause incident_of(enum cause cause)
+{
+    if (cause == CAUSE_SHARD_FAILING) {
+        return INCIDENT_SHARD_FAILED;
+    }
+    if (cause == CAUSE_NO_STANDBY || cause == CAUSE_NO_SPARE_VOTER ||
+        cause == CAUSE_VOTING_REDUCED || cause == CAUSE_MEMBER_SILENT) {
+        return INCIDENT_REDUNDANCY_LOST;
+    }
+    return cause_kind(cause)->level == LEVEL_FAILED ? INCIDENT_FAILED : INCIDENT_UNKNOWN;
 }
 
 static void follow_verdict(struct group_history *history)
 {
-    static const enum cause losses[] = {CAUSE_NO_STANDBY, CAUSE_NO_SPARE_VOTER,
-                                        CAUSE_VOTING_REDUCED, CAUSE_MEMBER_SILENT};
     const struct agent_group *group = history->group;
-    const char *loss = NULL;
-    enum level level = monitor_level(group);
+    const char *sentences[INCIDENT_CAUSES] = {0};
     // Without a connection, each member of a large group would add an entry.
-    bool is_bystander =
-        !group->is_steady && group->settings->hook_count == 0 && !group->retains_lease;
-    if (level == LEVEL_UNKNOWN || group->is_departing || is_bystander) {
+    bool has_work =
+        group->settings->hook_count > 0 || group->retains_lease || shard_holder_has_program(group);
+    if (monitor_level(group) == LEVEL_UNKNOWN || group->is_departing ||
+        !(group->is_steady || has_work)) {
         return;
     }
-    follow_condition(history, INCIDENT_FAILED,
-                     level == LEVEL_FAILED ? monitor_summary(group) : NULL,
-                     &history->is_failure_noted);
-    for (size_t i = 0; loss == NULL && i < sizeof losses / sizeof *losses; i++) {
-        loss = monitor_has_cause(group, losses[i]) ? monitor_sentence(group, losses[i]) : NULL;
+    for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
+        if (monitor_has_cause(group, cause) && sentences[incident_of(cause)] == NULL) {
+            sentences[incident_of(cause)] = monitor_sentence(group, cause);
+        }
     }
-    if (level != LEVEL_FAILED) {
-        follow_condition(history, INCIDENT_REDUNDANCY_LOST, loss, &history->is_loss_noted);
+    follow_condition(history, INCIDENT_FAILED, sentences[INCIDENT_FAILED]);
+    if (sentences[INCIDENT_FAILED] == NULL) {
+        follow_condition(history, INCIDENT_REDUNDANCY_LOST, sentences[INCIDENT_REDUNDANCY_LOST]);
+        follow_condition(history, INCIDENT_SHARD_FAILED, sentences[INCIDENT_SHARD_FAILED]);
     }
 }
 
@@ -157,11 +180,15 @@ static void on_timer(uv_timer_t *timer)
     struct group_history *history = timer->data;
     const struct incident_table *table = &history->exchange.table;
     int64_t now_ns = clock_boottime_ns(), due_ns = tenures_run(&history->tenures);
+    if (history->mode != agent_group_mode(history->group)) {
+        history->mode = agent_group_mode(history->group);
+        history->changed_ns = now_ns;
+    }
     bool sends = is_sender(history, now_ns);
     if (sends) {
         follow_verdict(history);
     } else {
-        history->is_failure_noted = history->is_loss_noted = false;
+        memset(history->noted, 0, sizeof history->noted);
     }
     for (int i = table->count - 1; i >= 0; i--) {
         struct incident *entry = &table->list[i];

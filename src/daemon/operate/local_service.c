@@ -34,7 +34,15 @@ static int64_t flag_if(bool holds, enum report_flag flag)
     return holds ? flag : 0;
 }
 
-// Shards have no leader, so their service is up on any host that holds one.
+static int64_t shard_flags(const struct agent_group *group)
+{
+    bool is_restarting = shard_holder_is_restarting(group);
+    bool is_stopping = group->held_shards > 0 && !agent_group_is_enabled(group);
+    return REPORT_SHARDS_ONLY | REPORT_SERVES | flag_if(group->held_shards > 0, REPORT_ACTIVE) |
+           flag_if(!is_restarting && shard_holder_are_all_owned(group), REPORT_UP) |
+           flag_if(is_restarting || is_stopping, REPORT_BUSY);
+}
+
 static int64_t progress_flags(const struct agent_group *group, const struct host_record *self,
                               const struct runner_summary *runners)
 {
@@ -47,7 +55,7 @@ static int64_t progress_flags(const struct agent_group *group, const struct host
     if (runners->servers > 0) {
         is_up &= is_reported && service->is_up;
     } else if (!self->wants_service) {
-        is_up = group->held_shards > 0 || (is_leader && group->retains_lease);
+        is_up = is_leader && group->retains_lease;
     }
     bool is_active = has_role || group->held_shards > 0 || (is_reported && !service->is_down);
     bool is_busy = runners_tested_successor(group) != NULL || group->is_stopping;
@@ -71,10 +79,11 @@ int64_t local_service_flags(const struct agent_group *group, int64_t *digest)
     bool is_pausable = runners.count == 1 && runners.servers == 1 && runners.outdated == 0;
     *digest = (uint32_t)fnv1a(0, self.condition.digests,
                               (size_t)self.condition.digest_count * sizeof(uint32_t));
-    return progress_flags(group, &self, &runners) |
-           flag_if(serves || shard_holder_has_program(group), REPORT_SERVES) |
+    if (!serves && shard_holder_has_program(group)) {
+        return shard_flags(group);
+    }
+    return progress_flags(group, &self, &runners) | flag_if(serves, REPORT_SERVES) |
            flag_if(serves && is_able && self.condition.lacks == 0, REPORT_ABLE) |
-           flag_if(!serves && shard_holder_has_program(group), REPORT_SHARDS_ONLY) |
            flag_if(is_pausable, REPORT_PAUSABLE) |
            flag_if(group->settings->preempts, REPORT_PREEMPTS);
 }
@@ -93,6 +102,9 @@ void local_service_set_paused(const struct agent_group *group, bool is_paused)
 const char *local_service_restart(const struct agent_group *group)
 {
     const struct runner_summary runners = summarize_runners(group);
+    if (runners.count == 0 && shard_holder_has_program(group)) {
+        return shard_holder_restart(group);
+    }
     if (!agent_group_is_steady(group)) {
         return "the steady role is moving; try again";
     }

@@ -20,6 +20,7 @@ static const char *const texts[][2] = {
     [PROGRESS_PAUSING] = {"waiting for `actorctl serve` on ", ""},
     [PROGRESS_DRILLED] = {"proved on ", ""},
     [PROGRESS_RUNS] = {"the service runs on ", ""},
+    [PROGRESS_SHARDS_RUN] = {"every shard has a host; `actorctl check` reports commands that fail"},
     [PROGRESS_STOPPED] = {"the service is stopped until `actorctl start`"},
     [PROGRESS_PAUSED] = {"the service is paused on ",
                          " until `actorctl resume`. A lost lease, or a stop of actord there, still "

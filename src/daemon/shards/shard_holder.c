@@ -5,7 +5,9 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
+#include "daemon/config/raw_values.h"
 #include "daemon/hooks/hooks.h"
+#include "daemon/http/stream.h"
 #include "format/shard_layout.h"
 #include "os/clock.h"
 
@@ -14,7 +16,12 @@
 #include <sys/param.h>
 #include <uv.h>
 
-enum { POLL_MS = 5 };
+enum { POLL_MS = 5, FAILING_TOLD_MAX = 64 };
+
+// An owner repeats its failing shards. They outlast a few lost messages, and a move.
+static const char failing_prefix[] = "failing-shards:";
+#define FAILING_REPEAT_NS NS_PER_S
+#define FAILING_LIFE_NS (4 * NS_PER_S)
 
 enum shard_phase {
     PHASE_FREE,
@@ -25,11 +32,16 @@ enum shard_phase {
 
 struct holding {
     struct agent_group *group;
-    struct shard_client runner; // `connection` is NULL without one
-    int64_t asked_ns;           // since when the runner owes a report, or 0
-    int64_t promised_ns;        // the last `until` that a runner got: its commands end by then
-    int64_t hooks_end_ns;       // the time limit for the queued `unshard` hooks
-    int64_t failing;            // the shard that the runner reports as failing, or -1
+    struct shard_client runner;     // `connection` is NULL without one
+    int64_t asked_ns;               // since when the runner owes a report, or 0
+    int64_t promised_ns;            // the last `until` that a runner got: its commands end by then
+    int64_t hooks_end_ns;           // the time limit for the queued `unshard` hooks
+    int64_t read_ns;                // since when the runner may have had unread events
+    json_t *failing;                // the numbers of the shards that it reports as failing, or NULL
+    int64_t told_ns;                // when the group was told of those
+    json_int_t restarts, restarted; // ordered, and reported as done; -1: it cannot restart
+    bool lacks_program;
+    int64_t failing_until_ns[SHARD_LAYOUT_COUNT_MAX];
     uv_timer_t timer;
     uint8_t phases[SHARD_LAYOUT_COUNT_MAX];
     uint64_t epochs[SHARD_LAYOUT_COUNT_MAX];
@@ -106,7 +118,7 @@ bool shard_holder_register(struct agent_group *group, const struct shard_client 
     if (holding != NULL) {
         holding->runner = *client;
         holding->asked_ns = 0;
-        holding->failing = -1;
+        holding->read_ns = holding->restarts = holding->restarted = 0;
         actor_retain_shards(group->actor, true);
     }
     return holding != NULL;
@@ -125,17 +137,48 @@ bool shard_holder_has_runner(const struct agent_group *group, const char *id)
 
 bool shard_holder_has_program(const struct agent_group *group)
 {
-    return group->settings->shards != NULL || has_any_runner(group);
+    return group->settings->shards != NULL || group->settings->declares_shards ||
+           has_any_runner(group);
 }
 
-int64_t shard_holder_failing(const struct agent_group *group)
+bool shard_holder_is_failing(const struct agent_group *group, uint32_t shard)
 {
-    return has_any_runner(group) ? holding_of(group)->failing : -1;
+    return holding_of(group) != NULL &&
+           clock_boottime_ns() < holding_of(group)->failing_until_ns[shard];
+}
+
+const char *shard_holder_obstacle(const struct agent_group *group)
+{
+    if (!group->settings->declares_shards) {
+        return NULL;
+    }
+    if (!has_any_runner(group)) {
+        return "`actorctl serve` is not connected, or does not respond";
+    }
+    return holding_of(group)->lacks_program ? "their program is missing or not executable" : NULL;
+}
+
+const char *shard_holder_restart(const struct agent_group *group)
+{
+    struct holding *holding = holding_of(group);
+    if (!has_any_runner(group) || holding->restarted < 0) {
+        return "no runner of this release has the shards there";
+    }
+    holding->restarts++;
+    stream_send_event(holding->runner.connection, "{\"event\": \"restart\"}");
+    return NULL;
+}
+
+bool shard_holder_is_restarting(const struct agent_group *group)
+{
+    return has_any_runner(group) &&
+           MAX(holding_of(group)->restarted, 0) < holding_of(group)->restarts;
 }
 
 static void forget_runner(struct holding *holding)
 {
     holding->runner.connection = NULL;
+    json_array_clear(holding->failing);
     actor_set_shards(holding->group->actor, NULL);
     review_soon(holding);
 }
@@ -144,17 +187,24 @@ static void drop_runner(struct holding *holding)
 {
     void *connection = holding->runner.connection;
     forget_runner(holding);
-    holding->runner.close(connection);
+    stream_end(connection);
 }
 
 void shard_holder_report(struct agent_group *group, const json_t *report)
 {
     struct holding *holding = holding_of(group);
     const json_t *pair, *stopped = json_object_get(report, "stopped");
-    const json_t *failing = json_object_get(report, "failing");
+    const json_t *restarted = json_object_get(report, "restarted");
+    json_t *failing = json_object_get(report, "all_failing");
     size_t i;
     holding->asked_ns = 0;
-    holding->failing = json_is_integer(failing) ? json_integer_value(failing) : -1;
+    holding->restarted = restarted != NULL ? json_integer_value(restarted) : -1;
+    holding->lacks_program = json_is_true(json_object_get(report, "lacks_program"));
+    json_decref(holding->failing);
+    holding->failing = failing != NULL ? json_incref(failing)
+                                       : json_pack("[O*]", json_object_get(report, "failing"));
+    while (json_array_remove(holding->failing, FAILING_TOLD_MAX) == 0) {
+    }
     json_array_foreach(stopped, i, pair)
     {
         uint64_t shard = (uint64_t)json_integer_value(json_array_get(pair, 0));
@@ -185,7 +235,11 @@ void shard_holder_disconnect(struct agent *agent, const void *connection)
 static void forward(struct holding *holding, const struct actor_event *event, const char *json)
 {
     const struct agent_group *group = holding->group;
-    if (holding->asked_ns != 0 && event->mono_ns > holding->asked_ns + 2 * group->state.gap_ns) {
+    if (holding->read_ns == 0 || !stream_has_unread(holding->runner.connection)) {
+        holding->read_ns = event->mono_ns;
+    }
+    int64_t silent_ns = holding->asked_ns != 0 ? holding->asked_ns : holding->read_ns;
+    if (event->mono_ns > silent_ns + 2 * group->state.gap_ns) {
         log_printf(ACTOR_LOG_WARNING,
                    "group %s: runner %s does not respond: is it frozen? -> giving up its shards",
                    group->settings->name, holding->runner.id);
@@ -195,10 +249,48 @@ static void forward(struct holding *holding, const struct actor_event *event, co
     if (holding->asked_ns == 0 && event->shard != NULL) {
         holding->asked_ns = event->mono_ns;
     }
-    if (event->type != ACTOR_EVENT_SETUP) {
+    if (event->shard != NULL || event->type == ACTOR_EVENT_SHARDS) {
         holding->promised_ns = MAX(holding->promised_ns, event->until_ns);
     }
-    holding->runner.send(holding->runner.connection, json);
+    stream_send_event(holding->runner.connection, json);
+}
+
+// --- Failing shards ------------------------------------------------------------------------------
+
+static void on_message(void *self, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
+{
+    size_t skip = sizeof failing_prefix - 1;
+    (void)self;
+    (void)sender;
+    if (holding_of(group) == NULL || len <= skip || memcmp(payload, failing_prefix, skip) != 0) {
+        return;
+    }
+    json_t *list = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        uint64_t shard = (uint64_t)json_integer_value(json_array_get(list, i));
+        if (json_is_integer(json_array_get(list, i)) && shard < SHARD_LAYOUT_COUNT_MAX) {
+            holding_of(group)->failing_until_ns[shard] =
+                clock_boottime_ns() + FAILING_LIFE_NS + 2 * group->state.gap_ns;
+        }
+    }
+    json_decref(list);
+}
+
+static void tell_failing(struct holding *holding, int64_t now_ns)
+{
+    char text[sizeof failing_prefix + FAILING_TOLD_MAX * sizeof "1023,"];
+    size_t len = sizeof failing_prefix - 1;
+    if (json_array_size(holding->failing) == 0 || now_ns < holding->told_ns + FAILING_REPEAT_NS) {
+        return;
+    }
+    holding->told_ns = now_ns;
+    memcpy(text, failing_prefix, len);
+    len += json_dumpb(holding->failing, text + len, sizeof text - len, JSON_COMPACT);
+    if (len <= sizeof text) {
+        actor_tell(holding->group->actor, text, len);
+        on_message(NULL, holding->group, NULL, text, len);
+    }
 }
 
 // --- The owners ----------------------------------------------------------------------------------
@@ -209,6 +301,19 @@ static void add_owner(void *object, uint32_t shard, const char *name, const char
     json_array_append_new(json_object_get(object, "names"), json_string(name));
     json_array_append_new(json_object_get(object, "owners"),
                           owner != NULL ? json_string(owner) : json_null());
+}
+
+static void note_vacancy(void *are_owned, uint32_t shard, const char *name, const char *owner)
+{
+    (void)shard;
+    (void)name;
+    *(bool *)are_owned &= owner != NULL;
+}
+
+bool shard_holder_are_all_owned(const struct agent_group *group)
+{
+    bool are_owned = true;
+    return actor_shard_owners(group->actor, note_vacancy, &are_owned) > 0 && are_owned;
 }
 
 json_t *shard_holder_json(const struct agent_group *group)
@@ -226,6 +331,18 @@ json_t *shard_holder_json(const struct agent_group *group)
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
+// Follows the declared shards without taking any, so that the verdict misses them without a runner.
+static void watch_declared(const struct agent_group *group)
+{
+    if (group->settings->declares_shards && !has_any_runner(group)) {
+        json_t *layout = raw_values_service_member(group->agent->settings->raw_values,
+                                                   group->settings->name, "shards");
+        actor_set_shards(group->actor, json_string_value(layout));
+        actor_set_shards(group->actor, NULL);
+        json_decref(layout);
+    }
+}
+
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
@@ -237,6 +354,10 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_SETUP && group->settings->shards != NULL) {
         actor_retain_shards(group->actor, true);
         actor_set_shards(group->actor, group->settings->shards);
+    } else if (event->type == ACTOR_EVENT_SETUP) {
+        watch_declared(group);
+    } else if (event->type == ACTOR_EVENT_SHARDS) {
+        tell_failing(holding, event->mono_ns);
     } else if (event->type == ACTOR_EVENT_SHARD) {
         group->held_shards += holding->phases[event->shard_number] == PHASE_FREE;
         holding->phases[event->shard_number] = PHASE_WORKING;
@@ -248,9 +369,10 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
                                 hooks_time_ns(group->settings, ACTOR_EVENT_UNSHARD);
         review_soon(holding);
     }
+    // Turns show whether a runner without shards still reads.
     if (holding->runner.connection != NULL &&
         (event->shard != NULL || event->type == ACTOR_EVENT_SHARDS ||
-         event->type == ACTOR_EVENT_SETUP)) {
+         event->type == ACTOR_EVENT_SETUP || event->type == ACTOR_EVENT_SLOT)) {
         forward(holding, event, json);
     }
 }
@@ -258,7 +380,15 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     (void)self;
-    *has_memory &= group->settings->shards == NULL || open_holding(group) != NULL;
+    *has_memory &= !shard_holder_has_program(group) || open_holding(group) != NULL;
+}
+
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
+                      bool *has_memory)
+{
+    (void)old;
+    on_join(self, group, has_memory);
+    watch_declared(group);
 }
 
 static void on_part(void *self, struct agent_group *group)
@@ -269,8 +399,9 @@ static void on_part(void *self, struct agent_group *group)
     group->held_shards = 0;
     if (holding != NULL) {
         if (holding->runner.connection != NULL) {
-            holding->runner.close(holding->runner.connection);
+            stream_end(holding->runner.connection);
         }
+        json_decref(holding->failing);
         uv_close((uv_handle_t *)&holding->timer, free_handle_data);
     }
 }
@@ -281,5 +412,10 @@ static enum status open_holder(struct agent *agent, void **self)
     return *self != NULL ? STATUS_OK : STATUS_ERROR;
 }
 
-const struct module shard_holder_module = {
-    .open = open_holder, .join = on_join, .event = on_event, .part = on_part, .free = free};
+const struct module shard_holder_module = {.open = open_holder,
+                                           .join = on_join,
+                                           .event = on_event,
+                                           .message = on_message,
+                                           .reload = on_reload,
+                                           .part = on_part,
+                                           .free = free};

@@ -12,9 +12,7 @@ enum { SHARD_RUNNER_ID_MAX = 32 };
 
 struct shard_client {
     char id[SHARD_RUNNER_ID_MAX + 1];
-    void *connection;
-    void (*send)(void *connection, const char *json);
-    void (*close)(void *connection);
+    struct stream *connection;
 };
 
 // Whether no runner is registered, and the shards of the last one have been released.
@@ -26,15 +24,24 @@ bool shard_holder_register(struct agent_group *group, const struct shard_client 
 bool shard_holder_has_runner(const struct agent_group *group, const char *id);
 
 // Handles a report of the registered runner. `stopped` has pairs of a shard and its epoch, whose
-// commands have stopped, and `failing` is a shard in a crash loop. With `left`, all commands have
-// stopped, and the registration ends.
+// commands have stopped, and `all_failing` the shards in a crash loop. With `left`, all commands
+// have stopped, and the registration ends.
 void shard_holder_report(struct agent_group *group, const json_t *report);
 
 // Whether this node has hooks or a runner for shards.
 bool shard_holder_has_program(const struct agent_group *group);
 
-// Returns the number of a shard whose command keeps failing on this node, or -1.
-int64_t shard_holder_failing(const struct agent_group *group);
+// Whether the shard's owner has lately reported that its command keeps failing.
+bool shard_holder_is_failing(const struct agent_group *group, uint32_t shard);
+
+// Returns why this host cannot run the shards of its `service`, or NULL.
+const char *shard_holder_obstacle(const struct agent_group *group);
+
+// Has the runner restart its commands. Returns an error, or NULL.
+const char *shard_holder_restart(const struct agent_group *group);
+bool shard_holder_is_restarting(const struct agent_group *group);
+
+bool shard_holder_are_all_owned(const struct agent_group *group);
 
 // Call when a runner's connection has closed.
 void shard_holder_disconnect(struct agent *agent, const void *connection);

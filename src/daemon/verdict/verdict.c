@@ -39,12 +39,14 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
         {"service-down", LEVEL_FAILED, false,
          "read `journalctl -u actord-serve` or the log of your runner, or start that; after "
          "removing a service, run `actorctl reload` on each host"},
-    [CAUSE_SHARDS_VACANT] = {"shards-vacant", LEVEL_FAILED, false,
-                             "start `actorctl run --shards` on an enabled host, and read its log; "
-                             "after removing the shards, restart the agents"},
-    [CAUSE_SHARD_FAILING] = {"shard-failing", LEVEL_FAILED, false,
-                             "read the log of `actorctl run --shards`, or stop that runner to move "
-                             "this host's shards"},
+    [CAUSE_SHARDS_VACANT] =
+        {"shards-vacant", LEVEL_FAILED, false,
+         "start `actorctl serve` or `run --shards` on an enabled host, and read its log; "
+         "after removing the shards, restart the agents"},
+    [CAUSE_SHARD_FAILING] =
+        {"shard-failing", LEVEL_FAILED, false,
+         "on the owner that `actorctl shards` names, read `journalctl -u actord-serve` or the "
+         "runner's log; `actorctl disable` there moves its shards"},
     [CAUSE_SHARD_LAYOUT] = {"shard-layout", LEVEL_DEGRADED, false,
                             "give every host the same `shards`, in the same order"},
     [CAUSE_VOTING_MISTAKE] = {"voting-mistake", LEVEL_DEGRADED, true,

@@ -252,27 +252,23 @@ static void add_member(void *context, const struct actor_strict_member *member)
     }
 }
 
-struct shard_search {
-    struct facts *facts;
-    int64_t failing;
-};
-
 static void note_shard(void *context, uint32_t shard, const char *name, const char *owner)
 {
-    const struct shard_search *search = context;
-    struct facts *facts = search->facts;
-    if (shard == search->failing) {
-        snprintf(facts->failing_shard, sizeof facts->failing_shard, "%s", name);
+    struct collected_facts *collected = context;
+    if (shard_holder_is_failing(collected->group, shard)) {
+        sentence_add(collected->facts.failing_shard, ", ", "%s", name);
     }
-    if (owner == NULL && facts->vacant_shard[0] == '\0') {
-        snprintf(facts->vacant_shard, sizeof facts->vacant_shard, "%s", name);
+    if (owner == NULL) {
+        sentence_add(collected->facts.vacant_shard, ", ", "%s", name);
     }
 }
 
-static void collect_shards(struct facts *facts, const struct agent_group *group)
+static void collect_shards(struct collected_facts *collected, const struct agent_group *group)
 {
-    struct shard_search search = {facts, shard_holder_failing(group)};
-    actor_shard_owners(group->actor, note_shard, &search);
+    struct facts *facts = &collected->facts;
+    facts->shards = (int)actor_shard_owners(group->actor, note_shard, collected);
+    facts->shard_members = (int)actor_shard_members(group->actor);
+    facts->shard_obstacle = shard_holder_obstacle(group);
     actor_other_layout(group->actor, facts->other_layout, sizeof facts->other_layout);
     facts->has_left_shards = !shard_holder_has_program(group);
 }
@@ -356,7 +352,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_self(collected, group);
     collect_voting(collected, group);
     collect_others(collected, group);
-    collect_shards(facts, group);
+    collect_shards(collected, group);
     if (group->strict != NULL) {
         actor_strict_members(group->strict, add_member, collected, facts->waits_for,
                              sizeof facts->waits_for);

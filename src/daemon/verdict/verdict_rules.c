@@ -141,17 +141,30 @@ static void assess_shards(const struct facts *facts, struct causes *causes)
     if (facts->has_left_shards && facts->other_layout[0] != '\0') {
         return; // the layout that this node remembers is obsolete
     }
-    if (facts->failing_shard[0] != '\0') {
-        causes_add(causes, CAUSE_SHARD_FAILING,
-                   "the command of the shard %s keeps failing on this host", facts->failing_shard);
-    }
-    if (facts->vacant_shard[0] != '\0') {
-        causes_add(causes, CAUSE_SHARDS_VACANT, "not all shards have an owner; the first is %s",
-                   facts->vacant_shard);
+    if (facts->shard_obstacle != NULL) {
+        causes_add(causes, CAUSE_HOST_UNABLE, "this host cannot take shards: %s",
+                   facts->shard_obstacle);
     }
     if (facts->other_layout[0] != '\0') {
         causes_add(causes, CAUSE_SHARD_LAYOUT, "the member %s has another layout of shards",
                    facts->other_layout);
+        if (facts->shard_members == 0) {
+            return; // that layout is in force, and its hosts judge it
+        }
+    }
+    if (strchr(facts->failing_shard, ',') != NULL) {
+        causes_add(causes, CAUSE_SHARD_FAILING, "the commands of these shards keep failing: %s",
+                   facts->failing_shard);
+    } else if (facts->failing_shard[0] != '\0') {
+        causes_add(causes, CAUSE_SHARD_FAILING, "the command of the shard %s keeps failing",
+                   facts->failing_shard);
+    }
+    if (facts->vacant_shard[0] != '\0') {
+        causes_add(causes, CAUSE_SHARDS_VACANT, "no host runs these shards: %s",
+                   facts->vacant_shard);
+    }
+    if (facts->shard_members == 1) {
+        causes_add(causes, CAUSE_NO_STANDBY, "no second host is ready to take over the shards");
     }
 }
 
@@ -465,6 +478,14 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
     const struct service_facts service = verdict_service(facts);
     char list[SENTENCE_BYTES] = "";
     sentence[0] = '\0';
+    if (facts->shard_members > 0 && service.runners == 0) {
+        sentence_add(sentence, "", "%d %s ready for the %d shards", facts->shard_members,
+                     facts->shard_members > 1 ? "hosts are" : "host is", facts->shards);
+        if (facts->vacant_shard[0] != '\0') {
+            sentence_add(sentence, "; ", "not running yet: %s", facts->vacant_shard);
+        }
+        return;
+    }
     if (facts->leader == NULL) {
         sentence_add(sentence, "", "%s",
                      facts->hosts[0].is_observer && facts->has_turn_holder

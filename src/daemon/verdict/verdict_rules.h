@@ -28,13 +28,15 @@ struct facts {
     enum hindrance withheld;    // why it would not preempt now
     bool is_preemption_delayed; // it has a `preempt-delay`
     bool has_local_broker, has_remote_members;
-    char vacant_shard[65];        // the first shard without an owner; "": none
-    char failing_shard[65];       // a shard whose command keeps failing here; "": none
-    bool has_left_shards;         // this node's layout, if any, is that of a former runner
-    char other_layout[65];        // a member with other shards than this node; "": none
-    int voters, reachable_voters; // 0 outside of strict groups
-    int64_t quiet_ns;             // members send at least once in this time
-    int silent_peers;             // listed peers of the transports, which know them only by address
+    int shards, shard_members;          // the count, and the hosts that are ready for them
+    char vacant_shard[SENTENCE_BYTES];  // lists the shards without an owner
+    char failing_shard[SENTENCE_BYTES]; // lists those whose command keeps failing
+    const char *shard_obstacle;         // why this host cannot run its declared shards; or NULL
+    bool has_left_shards;               // this node's layout, if any, is that of a former runner
+    char other_layout[65];              // a member with other shards than this node; "": none
+    int voters, reachable_voters;       // 0 outside of strict groups
+    int64_t quiet_ns;                   // members send at least once in this time
+    int silent_peers; // listed peers of the transports, which know them only by address
     int link_count, host_count;
     struct link_facts links[FACTS_LINKS_MAX];
     struct host_record *hosts;                   // the first is this node
