@@ -18,6 +18,7 @@ import builds
 import prediction
 import role_ends
 import shard_faults
+import shard_service
 import targets
 import trials
 from clock import INCONCLUSIVE_MAX, Failure, Skip
@@ -112,13 +113,13 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     if options.mode == "sample":
         cells = [cell for cell in cells + trials.votes() if cell.name in SAMPLE] + trials.short_episodes()
     elif options.mode == "predict":
-        cells = trials.episodes() + trials.resource_episodes()
+        cells = trials.episodes() + trials.resource_episodes() + shard_service.episodes()
     elif options.mode == "voting":
         cells = trials.votes()
     elif options.mode == "soak":
         cells = trials.soaks()
     elif options.mode == "shards":
-        cells = shard_faults.cells()
+        cells = shard_service.cells() + shard_faults.cells()
     else:  # the slow cells start first
         slow = trials.comparisons() + address.cells() if options.mode == "long" else []
         cells = slow + trials.upgrades() + cells

@@ -199,6 +199,8 @@ def shards_unprotected(world: World) -> None:
         file.write_text(f"group g {{ voters = {{ a, b, c }} service {{ {service} exec = true }} }}\n")
         done = world.run("--check", "-c", str(file), "-n", "a", "-t", url)
         check(done.returncode == status and cause in done.stderr, done)
+    file.write_text(manual.block("shards-declared").replace("/usr/local/bin/record", "/bin/true"))
+    check((done := world.run("--check", "-c", str(file))).returncode == 0 and "protect" not in done.stderr, done)
     site.lan("a")
     runner = run(world, start_agent(world, "a", "--voters", "a"), "4").process
     check(select.select([runner.stderr], [], [], 10)[0] and "MQTT broker" in runner.stderr.readline(), "no warning")
