@@ -144,7 +144,7 @@ def shard_worker_runs_again(world: World) -> None:
         actor, runs = Actor(URL, cycle=4, gap=1).start(), []
         def work(shard):
             runs.append((shard.name, shard.epoch))
-            while shard.name == "loop" and shard.may_act(1.5):  # the lease of 2 s is renewed every 0.9 s
+            while shard.name == "loop" and shard.may_act(1.8):  # the lease of 2 s is renewed every 0.3 s
                 time.sleep(0.02)
         threading.Thread(target=actor.run_shards, args=(["loop", "once"], work), daemon=True).start()""")
     one.until("any(runs.count(run) >= 3 for run in runs)")
