@@ -322,6 +322,8 @@ static const struct field proof_fields[] = {
     FLAG(witness.is_unreachable),
     FLAG(witness.has_failed),
     FLAG(witness.gives_way),
+    TIME(witness.failed_ns),
+    FLAG(witness.has_moved),
     NUMBER(witness.attempts, 0),
     NUMBER(proof.phase, PROOF_RETURNING),
     TIME(proof.phase_ns),

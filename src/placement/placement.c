@@ -287,7 +287,7 @@ bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
 bool placement_should_give_way(const struct placement *placement)
 {
     const struct condition *condition = &placement->self.condition;
-    if (!placement->is_leader) {
+    if (!placement->is_leader || condition->needs_lease) {
         return false;
     }
     if (placement->is_broken || condition->lacks > 0 || condition->obstacle[0] != '\0') {

@@ -396,7 +396,8 @@ bool placer_awaits_successor(const struct placer *placer, const struct group_vie
 static void review_serving(struct placer *placer, const struct group_view *group,
                            struct placer_effects *fx)
 {
-    bool gives_way = group->start_wait_ns > 0 && placement_should_give_way(&placer->placement);
+    bool gives_way = group->start_wait_ns > 0 && !group->is_pinned &&
+                     placement_should_give_way(&placer->placement);
     fx->changes_serving = gives_way != placer->gives_way;
     fx->is_serving = !gives_way;
     placer->gives_way = gives_way;

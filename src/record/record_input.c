@@ -260,9 +260,10 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, 0, EPOCH_MAX, input);
     case INPUT_RETAIN:
     case INPUT_HEALTH:
-    case INPUT_WITNESS_PROBE:
     case INPUT_SERVING:
         return read_number(recorded, 0, 1, input);
+    case INPUT_WITNESS_PROBE:
+        return read_number(recorded, 0, WITNESS_MOVED, input);
     case INPUT_SHARDS_MISSED:
     case INPUT_OVERRUN:
     case INPUT_VOLUNTEER:

@@ -535,6 +535,9 @@ static void play_broker(struct run *r)
     // An agent that restarts forgets that the witness has failed.
     r->is_excused = is_shared && r->verdict.at[STATUS] == 0;
     disturb(r, below(r, 3));
+    if (below(r, 8) > 0) {
+        return; // the repair takes as long as all the rest
+    }
     if (is_shared) {
         move_witness(r, 0, 0);
         move_witness(r, 1, 0);

@@ -579,6 +579,18 @@ START_TEST(address_gets_more_time_than_the_other_runners)
 }
 END_TEST
 
+START_TEST(crash_loop_gives_way_unless_a_resource_needs_the_lease)
+{
+    lead_with(1);
+    ck_assert(!placement_should_give_way(placement));
+    end_command(true);
+    placement_set_runners(placement, 1, now_ns);
+    ck_assert(placement_should_give_way(placement));
+    placement->self.condition.needs_lease = true;
+    ck_assert(!placement_should_give_way(placement));
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tests = tcase_create(name);
@@ -591,6 +603,7 @@ int main(void)
 {
     Suite *suite = suite_create("placement");
     TCase *tests = add_case(suite, "L10: runners");
+    tcase_add_test(tests, crash_loop_gives_way_unless_a_resource_needs_the_lease);
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
     tcase_add_test(tests, leader_does_not_wait_if_the_standby_has_long_had_its_runner);
     tcase_add_test(tests, leader_leaves_for_a_member_with_a_runner_that_it_never_had);

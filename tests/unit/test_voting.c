@@ -669,6 +669,33 @@ START_TEST(test_without_result_is_repeated)
 }
 END_TEST
 
+START_TEST(deputy_counts_the_witness_unless_the_leader_reports_its_failure)
+{
+    start("ma");
+    struct message beat = from("a", MESSAGE_BEAT);
+    beat.lease.unsafe = UNSAFE_WITNESS;
+    hear(beat);
+    if (_i == 1) {
+        hear(from("a", MESSAGE_BEAT)); // release 0.4.0, after a restart
+    }
+    at(s, 4.6);
+    witness(INPUT_WITNESS_UP);
+    answer_between(4.6, 14);
+    ck_assert((steady_until(s) > 0) == (_i == 1));
+}
+END_TEST
+
+START_TEST(failed_attempt_is_forgotten_without_another)
+{
+    leads("ma");
+    clock_s = 6;
+    deputy_has(0, 39);
+    ck_assert_uint_eq(status().cut_off, 1);
+    deputy_has(0, 2);
+    ck_assert_uint_eq(status().cut_off, 0);
+}
+END_TEST
+
 START_TEST(test_spares_a_connection_that_the_leader_needs)
 {
     begin_test();
@@ -684,6 +711,9 @@ START_TEST(previous_release_is_not_tested)
 {
     leads("ma");
     ck_assert(!status().is_unproved);
+    probe(WITNESS_MOVED);
+    hear(vote_of("a", sent_seq(s)));
+    ck_assert(status().is_unproved);
 }
 END_TEST
 
@@ -768,6 +798,7 @@ int main(void)
     c = add_case(suite, "U7: shared witness");
     tcase_add_loop_test(c, witness_that_serves_both_voters_is_reported, 0, 2);
     c = add_case(suite, "U7: take-over test");
+    tcase_set_timeout(c, 120); // one test steps through an hour
     tcase_add_test(c, test_is_repeated_only_after_an_hour);
     tcase_add_loop_test(c, new_connection_process_or_address_ends_the_proof, 0, 3);
     tcase_add_test(c, delayed_vote_and_other_node_do_not_end_the_proof);
@@ -777,6 +808,8 @@ int main(void)
     tcase_add_test(c, deputy_must_return_at_its_first_attempt);
     tcase_add_test(c, refused_tests_become_rarer);
     tcase_add_test(c, test_without_result_is_repeated);
+    tcase_add_loop_test(c, deputy_counts_the_witness_unless_the_leader_reports_its_failure, 0, 2);
+    tcase_add_test(c, failed_attempt_is_forgotten_without_another);
     tcase_add_test(c, test_spares_a_connection_that_the_leader_needs);
     tcase_add_test(c, previous_release_is_not_tested);
     tcase_add_test(c, either_voter_reports_an_unreachable_witness);

@@ -456,9 +456,11 @@ struct witness {
     int64_t unanswered_ns; // since when an answer is outstanding, or NEVER
     int64_t evicted_ns;    // when this node last lost a connection while it competed (rule U5)
     int64_t suspected_ns;  // since when another voter is known to hold the witness, or NEVER
+    int64_t failed_ns;     // when `has_failed` was set
     bool is_shared;        // the witness has served two connections at once (rule U7)
     bool is_unreachable;   // the last probe has failed
     bool has_failed;       // the last attempt has failed, or its connection got no answer
+    bool has_moved;        // this node has followed the name to another address
     bool gives_way;        // this node cannot serve (rule U5)
     uint32_t attempts;     // so far, which numbers the connections
 };

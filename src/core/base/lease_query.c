@@ -92,9 +92,10 @@ uint32_t unsafe_flags(const struct engine *e)
     return (e->ballots.is_solo ? UNSAFE_SOLO : 0U) | (e->witness.is_shared ? UNSAFE_WITNESS : 0U);
 }
 
+// Release 0.4.0 cannot be tested, and stays at an address that works.
 bool is_witness_proved(const struct engine *e)
 {
-    return e->proof.has_passed || e->proof.is_waived;
+    return e->proof.has_passed || (e->proof.is_waived && !e->witness.has_moved);
 }
 
 uint32_t proof_flags(const struct engine *e)

@@ -70,7 +70,7 @@ void proof_heartbeat_received(struct engine *e, const struct message *heartbeat)
     e->proof.has_passed = (heartbeat->lease.proof & PROOF_PASSED) != 0;
     if ((heartbeat->lease.unsafe & UNSAFE_WITNESS) != 0) {
         witness_set_shared(e, true);
-    } else if (e->proof.has_passed) {
+    } else if (e->proof.has_passed || e->proof.is_waived) {
         witness_set_shared(e, false);
     }
 }

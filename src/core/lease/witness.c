@@ -8,6 +8,7 @@
 #include "core/base/predicates.h"
 #include "lease_waits.h"
 
+#define FAILURE_NS (8 * VOTING_HOLD_NS) // longer than the pause between two tests
 #define REQUEST_NS (VOTING_HOLD_NS / 2) // a broker that hangs shows after this time and a lease
 
 static void reset(struct engine *e, enum witness_state state)
@@ -113,12 +114,14 @@ void witness_input(struct engine *e, const struct input *input, struct effects *
             witness->evicted_ns = e->now_ns;
         }
         witness->has_failed = !is_open;
+        witness->failed_ns = e->now_ns;
         reset(e, WITNESS_CLOSED);
     } else if (input->type == INPUT_WITNESS_ANSWER && is_open &&
                input->sent_ns >= witness->accepted_ns) {
         handle_answer(e, earlier(input->sent_ns, e->now_ns), fx);
     } else if (input->type == INPUT_WITNESS_PROBE) {
         witness->is_unreachable = input->number == WITNESS_UNREACHABLE;
+        witness->has_moved |= input->number == WITNESS_MOVED;
         if (input->number == WITNESS_MOVED && is_open) {
             disconnect(e, fx);
         }
@@ -173,10 +176,14 @@ void witness_due(struct engine *e, bool is_timer, struct effects *fx)
     if (is_witness_proved(e) && e->voter.standby_ns == e->now_ns) {
         witness->has_failed = false; // this node has no reason for another attempt
     }
+    if (e->now_ns - witness->failed_ns >= FAILURE_NS) {
+        witness->has_failed = false; // without further attempts, the probe decides
+    }
     if (witness->state == WITNESS_CLOSED && is_timer && e->now_ns >= open_ns(e)) {
         witness_connect(e, fx);
     } else if (witness->state == WITNESS_OPEN && is_timer && e->now_ns >= close_ns(e)) {
         witness->has_failed = true;
+        witness->failed_ns = e->now_ns;
         disconnect(e, fx);
     } else if (witness->state == WITNESS_OPEN && e->now_ns >= request_ns(e)) {
         witness->requested_ns = e->now_ns;

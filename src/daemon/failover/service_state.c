@@ -186,6 +186,7 @@ struct condition service_state_condition(const struct service_state *state,
     bool is_expected = context->is_declared || state->had_runner;
     struct condition condition = is_reported ? state->reported : (struct condition){0};
     condition.lacks = state->failed > 0 ? state->failed : context->runners == 0 && is_expected;
+    condition.needs_lease = state->is_active && state->may_outlive;
     condition.is_starting = is_down && context->is_leader;
     condition.is_failing =
         is_down && state->failed_ns != 0 && context->now_ns - state->failed_ns < FAILURE_LIFE_NS;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "group_voting.h"
 
+#include "group.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,9 +48,8 @@ static void on_answer(void *host, int64_t sent_ns)
     step(host, (struct input){.type = INPUT_WITNESS_ANSWER, .sent_ns = sent_ns});
 }
 
-static void on_probed(void *host, const char *failure, bool has_moved)
+static void report_probe(struct voting *voting, const char *failure, bool has_moved)
 {
-    struct voting *voting = host;
     const char *group = voting->group->group, *url = voting->settings.url.text;
     bool had_failed = voting->probe_failure[0] != '\0';
     struct input input = {INPUT_WITNESS_PROBE, .number = WITNESS_UNREACHABLE};
@@ -66,6 +67,16 @@ static void on_probed(void *host, const char *failure, bool has_moved)
     snprintf(voting->probe_failure, sizeof voting->probe_failure, "%s",
              failure != NULL ? failure : "");
     step(voting, input);
+}
+
+// In a partition, the other side might not follow the name (rule U7).
+static bool on_probed(void *host, const char *failure, bool has_moved)
+{
+    struct voting *voting = host;
+    bool may_move =
+        engine_voting_status(actor_of(voting->group)->engine, clock_boottime_ns()).silent == 0;
+    report_probe(voting, failure, has_moved);
+    return may_move;
 }
 
 static void free_voting(struct voting *voting)

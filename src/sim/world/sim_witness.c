@@ -181,7 +181,8 @@ static bool probe(const struct world *w, struct member *member, struct input *in
     own->is_unreachable = w->is_witness_stopped || is_blocked(member, CONNECT);
     *input = (struct input){INPUT_WITNESS_PROBE, .number = own->is_unreachable ? WITNESS_UNREACHABLE
                                                                                : WITNESS_REACHABLE};
-    if (!own->is_unreachable && own->chosen != own->named) {
+    bool may_move = engine_voting_status(member->engine, local_ns(member, w->now_ns)).silent == 0;
+    if (!own->is_unreachable && own->chosen != own->named && (may_move || was_unreachable)) {
         own->chosen = own->named;
         input->number = WITNESS_MOVED;
         return true;

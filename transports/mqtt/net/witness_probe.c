@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 enum { PERIOD_MS = 3000, POLL_MS = 250 };
+enum { MISSES_MAX = 2 }; // a name server may return only some of the addresses
 
 // Keeps the last addresses after a failure, because the name server may have failed with the peer.
 static void on_resolved(void *context, int error, struct addrinfo *found)
@@ -23,17 +24,23 @@ static void on_resolved(void *context, int error, struct addrinfo *found)
     }
 }
 
-// Stays with an address while the name has it and it accepts connections.
-static const struct mqtt_address *choose_target(const struct witness_probe *probe)
+// Stays with an address that accepts connections, until the name has lost it and the host agrees.
+static const struct mqtt_address *choose_target(struct witness_probe *probe)
 {
     const struct mqtt_addresses *addresses = &probe->addresses;
     for (size_t i = 0; i < addresses->count; i++) {
         char text[sizeof probe->target];
         mqtt_address_format(&addresses->list[i], text, sizeof text);
         if (strcmp(text, probe->target) == 0) {
+            probe->misses = 0;
             return &addresses->list[(i + probe->has_failed) % addresses->count];
         }
     }
+    bool works = probe->target[0] != '\0' && !probe->has_failed;
+    if (works && (probe->misses++ < MISSES_MAX || !probe->may_move)) {
+        return &probe->last;
+    }
+    probe->misses = 0;
     return addresses->list;
 }
 
@@ -45,8 +52,8 @@ static void report(struct witness_probe *probe, int error)
         has_moved = probe->address[0] != '\0' && strcmp(probe->address, probe->target) != 0;
         memcpy(probe->address, probe->target, sizeof probe->address);
     }
-    probe->config->host_ops->probed(probe->config->host, error != 0 ? strerror(error) : NULL,
-                                    has_moved);
+    probe->may_move = probe->config->host_ops->probed(
+        probe->config->host, error != 0 ? strerror(error) : NULL, has_moved);
 }
 
 static void begin(struct witness_probe *probe)
@@ -59,9 +66,9 @@ static void begin(struct witness_probe *probe)
     if (probe->addresses.count == 0) {
         return;
     }
-    const struct mqtt_address *target = choose_target(probe);
-    mqtt_address_format(target, probe->target, sizeof probe->target);
-    probe->fd = mqtt_connect_tunnel_socket(target, 0);
+    probe->last = *choose_target(probe);
+    mqtt_address_format(&probe->last, probe->target, sizeof probe->target);
+    probe->fd = mqtt_connect_tunnel_socket(&probe->last, 0);
     if (probe->fd < 0) {
         report(probe, errno);
     }

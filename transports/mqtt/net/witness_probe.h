@@ -17,7 +17,9 @@ struct witness_probe {
     struct mqtt_addresses addresses; // of the last lookup that succeeded
     int port, fd;
     uint64_t started_ms;
-    bool has_failed;
+    struct mqtt_address last; // `target` as a socket address
+    unsigned misses;          // probes in a row for which the name has lacked it
+    bool has_failed, may_move;
     char target[64];  // the address of the last probe
     char address[64]; // the address for the vote's connection; "": none has worked yet
 };
