@@ -178,6 +178,21 @@ def stop_restores_no_redundancy(world: World) -> None:
     check("redundancy-restored" not in ctl(node, "history").stdout, ask(node, "history"))
 
 
+@case(seconds=15, timing=STEADY)
+def history_of_a_strict_group(world: World) -> None:
+    """Terms stand for epochs. A frozen leader is silent, and later adds that it has lost its lease."""
+    nodes = [stored(world, name, "--strict", "none", "--strict-expect", "3") for name in "abc"]
+    world.wait("three voters", 30, lambda: all(ctl(node, "check").returncode == 0 for node in nodes))
+    old = world.events("steady")[-1].node
+    new = next(node for node in nodes if node is not old)
+    ctl(old, "handover", "--steady", new.name)
+    await_entry(world, old, cause="move", to=new.name)
+    new.freeze()
+    seen = await_entry(world, old, cause="silent")
+    new.thaw()
+    await_entry(world, old, id=seen["id"], cause="lease-lost")
+
+
 def fail_over_under(world: World, *under: str) -> Node:
     server = server_of(world)
     old, new = pair(world, f"--on=incident={server.url}", under=under)
