@@ -260,7 +260,7 @@ def judge(episode: Episode, planted: set[str], fault: str) -> Outcome:
     outcome.bound += START + (0 if are_ok(verdicts) else DETOUR)
     if not any(f" {ADDRESS}/" in member.host.run("ip", "-o", "address") for member in fleet.wait(1, fleet.running)):
         outcome.outage = math.inf
-    else:
+    elif fault not in WITNESS_FAULTS:  # these move nothing
         causes.compare(fleet, leader, epoch, fault, outcome.outage)
     return outcome
 
