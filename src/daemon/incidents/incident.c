@@ -229,7 +229,11 @@ json_t *incident_describe(const struct incident *incident)
     char summary[SENTENCE_BYTES] = "", about[SENTENCE_BYTES] = "";
     bool has_outage = incident->outage_ms >= 0 && incident->to[0] != '\0';
     double outage_s = (double)incident->outage_ms / 1000;
-    sentence_add(summary, "", "%s %s", incident->from, causes[incident->cause].phrase);
+    const char *phrase = causes[incident->cause].phrase;
+    if (incident->cause == INCIDENT_STOP && incident->ends_role) {
+        phrase = "stopped the service as ordered"; // the order has an entry of its own
+    }
+    sentence_add(summary, "", "%s %s", incident->from, phrase);
     sentence_add(about, "", "%s", incident->resource);
     if (incident->detail[0] != '\0') {
         sentence_add(about, ": ", "%s", incident->detail);
