@@ -4,11 +4,13 @@
 import shutil
 
 import case_manual_recipes as recipes
+import site_of_hosts
 from browser import Browser
+from case_ctl import on_terminal
 from cases import case
 from clock import Skip, check
-from ctl import ctl
-from processes import Broker
+from ctl import ACTORCTL, ctl
+from processes import Broker, free_port
 from world import STEADY, World
 
 DNS_PAIR = """transport = "udp://239.255.77.77?iface=eth0"
@@ -22,6 +24,7 @@ group dns {
         check { exec = { dig, "+time=1", "+tries=1", "@127.0.0.1", localhost } }
     }
 }"""
+REASON = """"quoted" 'text' <img src=x onerror=alert(1)>\n<b>second</b> &amp; line"""
 
 
 @case(seconds=45, timing=STEADY)
@@ -59,3 +62,28 @@ def page_picture(world: World) -> None:
         check(not browser.messages(), "the console is not empty")
 
     site.hosts[second].inside(look)
+
+
+@case(seconds=20, timing=STEADY)
+def page_mode(world: World) -> None:
+    """The reason of a stop stays text in the mode and the history, and on a terminal."""
+    browser, site, port = Browser(world), site_of_hosts.Site(world), free_port()
+    world.places["a"] = ("env", f"STATE_DIRECTORY={world.dir}")
+    site.start("a", "--listen", f"127.0.0.1:{port}", *site.key("1"), service=site_of_hosts.COMMAND)
+    site.serve("a")
+    browser.open(port)
+    world.wait("the service", 15, lambda: browser.facts("service").get("Runs on", [""])[0] == "a")
+    done = ctl(site.agents["a"], "stop", "--reason", REASON)
+    check(done.returncode == 0, done)
+    world.wait("the reason", 10, lambda: browser.facts("mode").get("Stopped", [""])[0] == REASON)
+    world.wait("the history", 10, lambda: "<b>second</b> &amp;" in browser.text("incidents"))
+    for width, scheme in ((1100, "light"), (360, "dark")):
+        browser.resize(width, 1100, scheme)
+        browser.picture(f"stopped-{width}")
+        check(browser.run("return document.documentElement.scrollWidth <= innerWidth"), f"too wide at {width} px")
+    check(not browser.run("return document.querySelector('img, b')"), "the reason has become markup")
+    lines = on_terminal(ACTORCTL, "--socket", site.agents["a"].socket, "status")
+    check(any(line.endswith(REASON.replace("\n", "\\u000a")) for line in lines), lines)
+    check(ctl(site.agents["a"], "start").returncode == 0, "the start has failed")
+    world.wait("the end of the mode", 10, lambda: browser.run("return document.getElementById('mode').hidden"))
+    check(not browser.messages(), "the console is not empty")
