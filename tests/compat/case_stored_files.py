@@ -5,6 +5,7 @@ import datetime
 import gzip
 import json
 import os
+import pathlib
 import re
 import shlex
 import shutil
@@ -14,14 +15,16 @@ import api
 from case_stored import administer, await_ready, check_same, reserve_cluster, start_member
 from cases import case
 from clock import Skip, check
-from ctl import ask, start_agent
+from ctl import ask, ctl, start_agent
 from processes import Node, free_port
-from release import Release, execute, for_releases_with
+from release import HERE, Release, execute, for_releases_with
+from site_of_hosts import COMMAND, Site
 from world import Timing, World
 
 CONTENTS = "stored/contents.json"
 MEMBERS = "abc"
 PEER_NAME, PEER_IP, OWN_IP = "peer-b", "127.0.0.3", "127.0.0.2"
+REASON = 'new "disk"\nGrüße'
 
 
 def unpack(world: World, release: Release) -> dict[str, Any]:
@@ -116,3 +119,40 @@ def frozen_peers(world: World, release: Release) -> None:
     for peer in stored:
         for key in ("uuid", "ip", "tags"):
             check_same(f"{key} of {peer['name']}", found.get(peer["name"], {}).get(key), peer[key])
+
+
+def start_with_state(world: World, state: pathlib.Path) -> Site:
+    site = Site(world)
+    world.places["a"] = ("env", f"STATE_DIRECTORY={state}")
+    site.start("a", *site.key("1"), service=COMMAND)
+    return site
+
+
+def has_stop_in_history(node: Node) -> bool:
+    return any(entry["detail"] == REASON for entry in ask(node, "history"))
+
+
+def store_records(world: World, state: pathlib.Path) -> None:
+    """Creates the state directory of a host whose service was stopped by an order."""
+    state.mkdir()
+    site = start_with_state(world, state)
+    site.serve("a")
+    node = world.await_event("steady", 10).node
+    done = ctl(node, "stop", "--reason", REASON)
+    check(done.returncode == 0, done)
+    world.wait("the stop in the history", 10, lambda: has_stop_in_history(node))
+    node.terminate()
+    node.wait(10)
+
+
+@case(seconds=6)
+def frozen_records(world: World) -> None:
+    """The mode and the history return from the state directory of this build, and of each release that has one."""
+    store_records(world, world.dir / "own")
+    for number, state in enumerate([world.dir / "own", *HERE.glob("*/stored/state")]):
+        node = start_with_state(world, shutil.copytree(state, world.dir / f"state{number}")).agents["a"]
+        mode = ask(node, "-g", "g", "status")["verdict"]["mode"]
+        check_same(f"the mode in {state}", [mode["name"], mode["reason"]], ["stopped", REASON])
+        check(has_stop_in_history(node), f"the history in {state} has lost the stop")
+        node.terminate()
+        node.wait(10)

@@ -22,7 +22,7 @@ import case_units
 import manual
 import unit_files
 from case_stored import administer, await_ready, start_member
-from case_stored_files import CONTENTS, MEMBERS, PEER_IP, PEER_NAME, start_unicast
+from case_stored_files import CONTENTS, MEMBERS, PEER_IP, PEER_NAME, start_unicast, store_records
 from clock import check
 from ctl import ask, ctl, start_agent
 from processes import ACTORD, free_port
@@ -282,9 +282,13 @@ def record_agent_files(world: World, release: Release) -> None:
     (stored / "gw-01.trace").write_text("".join(line for line in done.stdout.splitlines(True) if line[0].isdigit()))
 
 
+def record_state(world: World, release: Release) -> None:
+    store_records(world, release.dir / "stored/state")
+
+
 RECORDERS = (record_abi, record_constants, record_events, record_python, record_programs, record_command_lines,
              record_configuration, record_units, record_routes, record_streams, record_metrics, record_stores,
-             record_addresses, record_agent_files)
+             record_addresses, record_agent_files, record_state)
 
 
 def main(version: str, commit: str) -> None:
