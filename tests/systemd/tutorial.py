@@ -1,37 +1,48 @@
 # SPDX-License-Identifier: MIT
 """The steps of the part `tutorial`: doc/tutorial.md, and the recipe that needs systemd."""
 
+import itertools
+import re
+import shlex
 from collections.abc import Callable
 
 import manual
-from clock import check, now
+from clock import check
 from guest import Guest, wait
 from services import ADDRESS, CONFIG, Pair
 
 LISTENER = "listener 1883\nallow_anonymous true"
+WEBHOOK = "server { server_name alerts.example; return 204; }"
 
 
 def adapt(block: str) -> str:
     return block.replace("web1", "h1").replace("web2", "h2")
 
 
+def type_block(guest: Guest, commands: str, expected: str) -> None:
+    """Types the commands on a terminal. In the expected output, "..." stands for anything."""
+    printed = guest.run(f"script -qec {shlex.quote(shlex.join(['bash', '-ec', commands]))} /dev/null")
+    pattern = ".*".join(map(re.escape, expected.strip().split("...")))
+    check(re.fullmatch(pattern, printed, re.DOTALL), f"{commands}prints on {guest.name}:\n{printed}")
+
+
 def type_tutorial(pair: Pair) -> None:
-    """doc/tutorial.md, typed literally"""
-    pair.witness.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
-    pair.witness.run("systemctl restart mosquitto")
-    pair.everywhere(f"cp {pair.package} .; echo 192.0.2.{pair.witness.host.number} broker.example >>/etc/hosts")
-    responses, start = [], now()
-    for block in map(adapt, manual.blocks("tutorial")):
-        if block.startswith("# on both hosts"):
-            pair.everywhere(block)
+    """doc/tutorial.md, typed literally, prints what the page shows"""
+    first, second = pair.guests
+    pair.witness.write("/etc/nginx/conf.d/alerts.conf", WEBHOOK)
+    pair.witness.run("systemctl reload nginx")
+    pair.everywhere(f"cp {pair.package} .; echo 192.0.2.3 broker.example alerts.example >>/etc/hosts")
+    # The guests have no SSH, so a copy goes through /shared.
+    first.run("""echo 'cp -p "$2" /shared' | install /dev/stdin /usr/local/bin/scp""")
+    places = {"# on both hosts": pair.guests, "# on h1": [first], "# on the broker": [pair.witness]}
+    for block, following in itertools.pairwise([*map(adapt, manual.blocks("tutorial")), ""]):
+        if not block.startswith("# on "):
             continue
-        guest = pair.roles()[0] if block.startswith("# on the leader") else pair.guests[-1]
-        printed = guest.run(block)
-        if "curl" in block:
-            responses.append(printed.split()[-1])
-            check(responses[-1] == pair.roles()[0].name, f"curl prints {printed}")
-            print(f"# {responses[-1]} responds after {now() - start:.0f} s", flush=True)
-    check(len(set(responses)) == 2, f"the failover has not changed the response: {responses}")
+        for guest in places[block.splitlines()[0]]:
+            type_block(guest, block, "" if following.startswith("# on ") else following)
+        if "scp " in block:
+            second.run("mv /shared/group.key /etc/actord")
+    pair.witness.run("grep 'POST /actord' /var/log/nginx/access.log")
     check("<html" in pair.witness.run(f"curl -fsS http://{ADDRESS}:8080/"), "another host cannot open the page")
 
 
@@ -54,6 +65,15 @@ def single_faults(pair: Pair) -> None:
     leader.run("! pidof nginx")
     pair.lan.heal()
     check(await_full_redundancy(pair)[0] is standby, "the service has moved back")
+
+
+def check_as_root(pair: Pair) -> None:
+    """root's `actord --check` names each file that the unit's user cannot read"""
+    guest = pair.guests[0]
+    for file in (CONFIG, "/etc/actord/group.key", "/etc/actord/witness.password"):
+        printed = guest.run(f"cp -p {file} kept; chown root {file}; chmod 600 {file}; actord --check 2>&1")
+        guest.run(f"mv kept {file}")
+        check(re.search(f"as the user actord.*{file}.*Permission denied", printed), printed)
 
 
 def readme_block(pair: Pair) -> None:
@@ -80,4 +100,4 @@ def broker_recipe(pair: Pair) -> None:
     wait("the other broker", 30, lambda: pair.witness.succeeds(publish))
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (type_tutorial, single_faults, readme_block, broker_recipe)
+STEPS: tuple[Callable[[Pair], None], ...] = (type_tutorial, single_faults, check_as_root, readme_block, broker_recipe)
