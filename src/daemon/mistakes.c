@@ -6,6 +6,7 @@
 #include "daemon/verdict/voting_mistakes.h"
 #include "format/url.h"
 #include "os/endpoint.h"
+#include "os/path.h"
 #include "os/secret_file.h"
 #include "util/time_units.h"
 
@@ -336,11 +337,32 @@ static bool group_has(const struct settings *settings, const char *group, const 
     return has;
 }
 
+// Unlike a path that does not exist (preflight.c), these defects do not make a reload fail.
+static void review_program(const struct review *review, const char *where,
+                           const struct hook_action *task)
+{
+    const char *program = task->words != NULL ? task->words[0] : NULL;
+    if (program == NULL || (strchr(program, '/') != NULL && !path_may_exist(program))) {
+        return;
+    }
+    const char *defect = path_program_defect(program);
+    if (defect != NULL) {
+        diagnostics_add(review->warnings, where, "cannot run %s: %s; correct it, or install it",
+                        printable_text(program).text, defect);
+    }
+}
+
 static void review_group(const struct review *review, const struct group_settings *group)
 {
     char where[80];
     struct actor_times times;
     snprintf(where, sizeof where, "group %s", group->name);
+    for (int i = 0; i < group->check_count; i++) {
+        review_program(review, where, &group->checks[i].task);
+    }
+    for (int i = 0; i < group->hook_count; i++) {
+        review_program(review, where, &group->hooks[i].task);
+    }
     actor_config_times(group->config, &times);
     if (starts_with(review->transport, "serf:") && !group->is_strict &&
         times.gap_ns < SERF_GAP_MIN_NS) {

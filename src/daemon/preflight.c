@@ -5,7 +5,6 @@
 #include "daemon/api/listener_check.h"
 #include "daemon/config/raw_values.h"
 #include "format/url.h"
-#include "os/path.h"
 #include "os/secret_file.h"
 
 #include "asyncactor/transport.h"
@@ -197,14 +196,10 @@ static void check_writable(const char *name, const char *path, struct diagnostic
 static void check_program(const char *name, const struct hook_action *task,
                           struct diagnostics *warnings)
 {
-    if (task->words == NULL) {
-        return;
-    }
-    const char *program = task->words[0];
-    bool is_refused = strchr(program, '/') != NULL && access(program, X_OK) != 0;
-    const char *defect = is_refused ? strerror(errno) : path_program_defect(program);
-    if (defect != NULL) {
-        diagnostics_add(warnings, name, "cannot run %s: %s", printable_text(program).text, defect);
+    const char *program = task->words != NULL ? task->words[0] : "";
+    if (strchr(program, '/') != NULL && access(program, X_OK) != 0) {
+        diagnostics_add(warnings, name, "cannot run %s: %s", printable_text(program).text,
+                        strerror(errno));
     }
 }
 

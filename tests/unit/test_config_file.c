@@ -57,7 +57,7 @@ START_TEST(lists_have_each_element_once)
     static const char *const places[] = {"/a", "/b", "/c", "/d", "/e", "/f"};
     read_text("listen = { /a, /b }\n"
               "listen = /c\n"
-              "listen += {\n/d # one a line\n'/e'\n\n/f\n}\n");
+              "listen += {\n/d # one a line\n'/e'\n;/x\n/f\n}\n");
     ck_assert_msg(diagnostics.count == 0, "%s", diagnostics.lines[0]);
     ck_assert_int_eq(settings.listen_count, 6);
     for (int i = 0; i < 6; i++) {
@@ -129,6 +129,8 @@ static const struct {
     {"voters = [\"a\", \"b\"]\n",
      "x.conf:1: unexpected text after the value of voters; write a list"},
     {"check { exec = a -v }\n", "x.conf:1: unexpected text after the value of exec; write a list"},
+    {"voters = {\na;\nb;\n}\n", "x.conf:2: voters: remove the ;"},
+    {"voters = {\n;a\nb\n}\n", "x.conf:2: voters: remove the ;"},
     {"voters = { a b }\n", "x.conf:1: voters: separate the items with commas"},
     {"voters = { a, b\ngap = 1\n", "x.conf:1: voters: this list lacks its }"},
     {"cycle = 5 moons\n", "x.conf:1: unexpected text after the value of cycle; put a value"},

@@ -42,7 +42,8 @@ struct scan {
     int depth;
     bool is_for_services;
     enum call call;
-    bool follows_item; // the previous token is an item of a list
+    bool follows_item;  // the previous token is an item of a list
+    bool has_semicolon; // that item is unquoted, and begins or ends with a semicolon
 };
 
 // Reports only the first syntax error, because later errors may be caused by the first.
@@ -149,8 +150,9 @@ static char *with_unix_line_ends(const char *text)
 static bool is_line_comment(const struct scan *scan)
 {
     const char *at = scan->at;
+    bool is_between = scan->position == KEY || scan->follows_item;
     return *at == '#' || starts_with(at, "//") ||
-           (*at == ';' && scan->position == KEY && scan->line != scan->token_line);
+           (*at == ';' && is_between && scan->line != scan->token_line);
 }
 
 static void skip_block_comment(struct scan *scan)
@@ -340,13 +342,16 @@ static void copy_key(struct scan *scan)
     fputs(key, scan->out);
 }
 
-// Warns if the quoted value that begins at `start` looks like a whole list. An event may have
-// commas, and so may the text of a KEY=TEXT.
+// Warns if the quoted value that begins at `start` looks like a whole list. Events and voters may
+// be separated by commas, and the text of a KEY=TEXT may have any.
 static void warn_if_list(struct scan *scan, const char *start)
 {
     const char *separator = start + 1 + strcspn(start + 1, " ,=\"'");
     bool has_several = *separator == ' ' || *separator == ',';
-    if (has_several && takes_list(scan->key) && strcmp(scan->key, "event") != 0) {
+    if (strcmp(scan->key, "event") == 0 || strcmp(scan->key, "voters") == 0) {
+        has_several &= memchr(start, ',', (size_t)(scan->at - start)) == NULL;
+    }
+    if (has_several && takes_list(scan->key)) {
         char where[PRINTABLE_MAX_BYTES];
         snprintf(where, sizeof where, "%s:%d", scan->name, scan->line);
         diagnostics_add(scan->warnings, where, "%s: the quoted text is one item; " LIST_ADVICE,
@@ -381,6 +386,9 @@ static void copy_word(struct scan *scan)
             scan, scan->line,
             "%s: separate the items with commas or line ends, and put one with blanks in quotes",
             scan->key);
+    } else if (scan->follows_item && scan->has_semicolon) {
+        report_error(scan, scan->token_line,
+                     "%s: remove the ; from this item, or write a comment with #", scan->key);
     } else if (scan->follows_item) {
         fputc(',', scan->out);
     }
@@ -483,6 +491,7 @@ static void scan_next(struct scan *scan)
         }
         fputc(' ', scan->out);
         scan->follows_item = is_word && scan->position == ELEMENT && scan->call == NO_CALL;
+        scan->has_semicolon = scan->at > at && (*at == ';' || scan->at[-1] == ';');
         scan->token_line = scan->line;
     }
 }

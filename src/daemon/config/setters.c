@@ -84,7 +84,11 @@ const char *option_add_voter(const struct option_value *value)
     for (const char *at = value->text;; at++) {
         char name[80]; // longer than any valid name
         int len = (int)strcspn(at, ",");
-        snprintf(name, sizeof name, "%.*s", len, at);
+        int kept = len;
+        while (at[len] == ',' && kept > 0 && at[kept - 1] == ' ') {
+            kept--;
+        }
+        snprintf(name, sizeof name, "%.*s", kept, at);
         int error = actor_config_add_voter(value->group->config, name);
         at += len;
         if (error != ACTOR_OK || *at == '\0') {
