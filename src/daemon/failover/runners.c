@@ -106,7 +106,7 @@ static const char *cause_of(const struct agent_group *group)
     }
     return state->placer.placement.self.runners == 0 || agent_group_is_enabled(group) ? NULL
            : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? "it is disabled"
-           : (group->disable_reasons & DISABLED_BY_HEALTH) != 0   ? "a health check fails there"
+           : (group->disable_reasons & DISABLED_BY_HEALTH) != 0   ? OBSTACLE_UNHEALTHY
                                                                   : "its agent is stopping";
 }
 
