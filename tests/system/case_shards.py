@@ -164,7 +164,8 @@ def shards_declared(world: World) -> None:
     site, script = Site(world), world.dir / "script"
     script.write_text("[ $ACTOR_SHARD != bad ] || exit 1\n" + COMMAND.replace("$0", "$HOST"))
     world.places = dict.fromkeys("ab", ("env", f"STATE_DIRECTORY={world.dir}"))
-    site.start("ab", *site.key("1"), service=f'shards = {{ door, yard }} exec = {{ sh, "{script}", "{world.dir}/log" }}')
+    service = f'shards = {{ door, yard }} exec = {{ sh, "{script}", "{world.dir}/log" }}'
+    site.start("ab", *site.key("1"), service=service)
     a, b = site.agents.values()
     world.wait("vacancy", 15, lambda: "no host runs these shards: door, yard" in str(verdict_of(a)))
     site.serve("ab")
@@ -217,7 +218,7 @@ def shards_library_shutdown(world: World) -> None:
     program.terminate()
     check(program.wait(10) == 0, "the program has failed")
     ended = now()
-    pause = world.wait("all shards", 10, lambda: [e for e in world.events("shards", after=ended - 1) if e["owned"] == 4])
+    pause = world.wait("takeover", 10, lambda: [e for e in world.events("shards", after=ended - 1) if e["owned"] == 4])
     world.note(f"taken {pause[0]['mono'] - ended:+.3f} s from the exit")
     check_duration(pause[0]["mono"] - ended, 0.2, "the shards have paused")
 

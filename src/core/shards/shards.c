@@ -339,6 +339,11 @@ static void on_message(const struct engine *e, const struct message *m, struct e
         !shard_set_equal(&record->wants, &wants)) {
         wake(e);
     }
+    // Rule N2: after a move, a node that waits to leave goes before one that waits to join.
+    bool ends_move = shard_set_intersects(&record->wants, &owns) && shard_set_is_empty(&wants);
+    if (ends_move && !s->is_ready) {
+        listen_until(e, e->now_ns + s->gap_ns / 8);
+    }
     record->seq = m->lease.seq;
     record->layout = m->shards.layout;
     record->is_ready = !m->unready;
