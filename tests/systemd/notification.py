@@ -14,6 +14,10 @@ WEBHOOK = """log_format body escape=none $request_body;
 server { listen 80; server_name alerts.example; access_log /var/log/webhook body;
          location / { proxy_pass http://127.0.0.1:81; } }
 server { listen 127.0.0.1:81; return 204; }"""
+# In a container, the agent's sandbox shows the boot identifier of the real kernel, and not that of the guest.
+BOOT_ID = """[Service]
+ExecStartPre=+/usr/bin/install -m 644 /proc/sys/kernel/random/boot_id /run/boot_id
+BindReadOnlyPaths=-/run/boot_id:/proc/sys/kernel/random/boot_id"""
 MAIL_SERVER = "/usr/bin/python3 -m aiosmtpd -n -l 0.0.0.0:25 -c aiosmtpd.handlers.Mailbox /var/mail/ops"
 
 
@@ -27,12 +31,14 @@ def await_entry(guest: Guest, **fields: object) -> dict:
 
 def add_receivers(pair: Pair) -> None:
     """the manual's hooks are accepted, and the test reports that their servers are down"""
-    pair.witness.run("systemctl stop nginx")
+    pair.witness.run("systemctl stop nginx; echo 127.0.1.1 $HOSTNAME.example $HOSTNAME >>/etc/hosts")
     for guest in pair.guests:
         guest.run(f"echo {pair.witness.host.address} alerts.example mail.example >>/etc/hosts")
         guest.write("/usr/local/bin/mail-incident", manual.block("notify-mail"))
         guest.write(CONFIG, guest.run(f"cat {CONFIG}").removesuffix("}") + manual.block("notify-hooks") + "\n}")
+        guest.write("/etc/systemd/system/actord.service.d/boot.conf", BOOT_ID)
         guest.run("chmod 755 /usr/local/bin/mail-incident; actorctl reload")
+    pair.everywhere("systemctl daemon-reload; systemctl restart actord")
     done = pair.roles()[0].attempt("actorctl notify --test --timeout 2")
     check(done.returncode == 1 and "hook 1" in done.stderr and "hook 2" in done.stderr, done)
 
@@ -56,6 +62,7 @@ def deliver_late(pair: Pair) -> None:
     summary = await_entry(old, id=failure["id"], sent=True)["summary"]
     for path in ("/var/log/webhook", "/var/mail/ops/new/*"):
         check(summary in pair.witness.run(f"cat {path}"), f"{path} lacks: {summary}")
+    wait("an empty queue", 90, lambda: all(entry["sent"] for entry in history(old)))
     pair.everywhere("actorctl notify --test")
     print("# " + old.run("actorctl history").replace("\n", "\n# "), flush=True)
 
