@@ -7,10 +7,13 @@
 #include "daemon/api/listener_check.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
+#include "daemon/failover/runners.h"
+#include "daemon/failover/service_state.h"
 #include "daemon/output/events_link.h"
 #include "daemon/verdict/voting_mistakes.h"
 #include "groups.h"
 #include "modules.h"
+#include "os/clock.h"
 #include "preflight.h"
 #include "services.h"
 
@@ -133,13 +136,22 @@ static void check_settings(const struct settings *current, struct settings *next
     }
 }
 
-static void protect_pauses(struct reload *reload)
+static void protect_services(struct reload *reload)
 {
     for (struct agent_group *group = agent_next_group(reload->agent, NULL); group != NULL;
          group = agent_next_group(reload->agent, group)) {
         const char *name = group->settings->name;
         bool stops =
             reload->report.restart_cause != NULL || must_leave(reload->current, reload->next, name);
+        const struct service_state *service = runners_service(group);
+        if (stops && service->is_active && service->may_outlive &&
+            !service_state_is_reported(service, clock_boottime_ns())) {
+            diagnostics_add(&reload->report.errors, name,
+                            "this change would move a service that nothing can stop; start "
+                            "`actorctl serve` first");
+        }
+        stops |= raw_values_service_of(reload->current->raw_values, name) != NULL &&
+                 raw_values_service_of(reload->next->raw_values, name) == NULL;
         if (stops && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
             diagnostics_add(
                 &reload->report.errors, name,
@@ -153,7 +165,7 @@ static void validate(struct reload *reload)
     struct reload_report *report = &reload->report;
     struct diagnostics *errors = &report->errors;
     check_settings(reload->current, reload->next, report);
-    protect_pauses(reload);
+    protect_services(reload);
     if (errors->count == 0) {
         modules_prepare(reload->agent, reload->next, errors);
     }

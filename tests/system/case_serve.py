@@ -419,6 +419,9 @@ def serve_keeps_role_after_its_own_death(world: World) -> None:
     pair.await_log((pair.first, ["start:disk"], 0))
     pair.remove(pair.first, pair.servers[pair.first])
     pair.await_cause(pair.second, "service-down", "must run again to confirm the stop", 20)
+    pair.head = "prefer = 90"
+    pair.write(pair.first, *pair.lines)
+    check("nothing can stop" in ctl(pair.agents[pair.first], "reload").stderr, "a reload has given up the role")
     check(not pair.log.read_text(), f"meanwhile: {pair.log.read_text()}")
     pair.serve(pair.first)
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0))
@@ -453,8 +456,9 @@ def serve_reports_a_refused_reload(world: World) -> None:
         check(done.returncode == 1 and re.search("the new services: .*no such program", done.stderr), done)
     server.send_signal(signal.SIGSTOP)
     done = ctl(agent, "reload", "--timeout", "2")
+    check(ctl(agent, "reload", "--dry-run", "--timeout", "1").returncode == 1, "an unanswered dry run has succeeded")
     server.send_signal(signal.SIGCONT)
-    check(done.returncode == 0 and "has not answered in time" in done.stderr, done)
+    check(done.returncode == 0 and "has not answered in time" in done.stdout, done)
     check(not pair.log.read_text(), f"the service was touched: {pair.log.read_text()}")
 
 

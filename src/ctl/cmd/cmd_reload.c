@@ -60,8 +60,8 @@ static void print_report(const json_t *report, const char *result, bool is_dry_r
 
 // Returns what `actorctl serve` has done or would do. Returns NULL if the agent cannot be asked,
 // because it is of an earlier release, or the reload has closed this listener, and if `serve` is
-// silent.
-static json_t *ask_serve(const struct agent *agent, const struct args *args)
+// silent at a real reload, which release 0.4.0 counts as a success.
+static json_t *ask_serve(const struct agent *agent, const struct args *args, json_t *report)
 {
     char error_text[ERROR_MAX_BYTES];
     long status = 0;
@@ -74,7 +74,13 @@ static json_t *ask_serve(const struct agent *agent, const struct args *args)
     json_t *result = body != NULL && status == 200 ? json_loads(body, 0, NULL) : NULL;
     free(body);
     if (result == NULL && clock_boottime_ns() >= end_ns) {
-        fputs("actorctl: warning: actorctl serve has not answered in time; see its log\n", stderr);
+        if (args->is_dry_run) {
+            return json_pack("{s:[], s:[s]}", "changes", "errors",
+                             "it has not answered in time; see its log");
+        }
+        json_object_update_missing_new(report, json_pack("{s:[]}", "warnings"));
+        json_array_append_new(json_object_get(report, "warnings"),
+                              json_string("actorctl serve has not answered in time; see its log"));
     }
     return result;
 }
@@ -115,7 +121,7 @@ int cmd_reload(const struct agent *agent, const struct args *args)
     bool is_accepted = strcmp(result, "applied") == 0 || strcmp(result, "restarting") == 0;
     // A restarting agent cannot be asked.
     if (args->is_dry_run ? is_accepted : strcmp(result, "applied") == 0) {
-        json_object_set_new(report, "services", ask_serve(agent, args)); // ignores NULL
+        json_object_set_new(report, "services", ask_serve(agent, args, report)); // ignores NULL
     }
     const json_t *services = json_object_get(report, "services");
     is_accepted &= json_array_size(json_object_get(services, "errors")) == 0;
