@@ -20,6 +20,7 @@ struct condition {
     int lacks;        // missing runners
     int check;        // the number of a required health check that fails; 0: none
     int tests;        // changes when a requested test of readiness has ended; 0: there is no test
+    int watchdog_s;   // the timeout of its watchdog; 0: it has none
     bool needs_lease; // a resource would stay active if the lease ran out; not announced
     bool is_failing;  // the service keeps failing there
     bool is_starting; // the host leads, and not all resources of its service run

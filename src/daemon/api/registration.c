@@ -9,6 +9,7 @@
 #include "daemon/incidents/incidents.h"
 #include "daemon/operate/orders_driver.h"
 #include "daemon/order/holds.h"
+#include "os/clock.h"
 #include "util/time_units.h"
 
 #include <jansson.h>
@@ -144,7 +145,16 @@ void registration_resources(struct agent_group *group, const json_t *body,
 {
     if (runners_set_resources(group, body)) {
         orders_driver_notify(group, false);
-        response->body = strdup("{}");
+        const struct succession *succession = &runners_service(group)->succession;
+        const json_t *reset = json_object_get(body, "reset");
+        if (condition_is_text(reset, CONDITION_TEXT_MAX)) {
+            incidents_note(group, INCIDENT_WATCHDOG, NULL, json_string_value(reset));
+        }
+        json_t *lease = json_pack("{s:f, s:b}", "until", (double)succession->until_ns / 1e9,
+                                  "waits", succession_must_wait(succession, clock_boottime_ns()));
+        response->body =
+            json_object_get(body, "active") != NULL ? json_dumps(lease, 0) : strdup("{}");
+        json_decref(lease);
     } else {
         response_error(
             response, 400,

@@ -3,6 +3,7 @@
 // members' announcements and the reports of the local runners, and executes its effects.
 #include "runners.h"
 
+#include "clean_stop.h"
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
@@ -52,6 +53,13 @@ struct runners {
 static struct group_runners *state_of(const struct agent_group *group)
 {
     return group->agent->runners->groups[group->number];
+}
+
+static void step_succession(const struct agent_group *group, struct succession_input input)
+{
+    if (state_of(group) != NULL) {
+        clean_stop_step(group, &state_of(group)->service, input);
+    }
 }
 
 static struct placer *placer_of(const struct agent_group *group)
@@ -467,6 +475,9 @@ bool runners_set_resources(struct agent_group *group, const json_t *report)
     if (state_of(group)->service.reported.tests != state_of(group)->stale_tests) {
         state_of(group)->stale_tests = 0;
     }
+    step_succession(group,
+                    (struct succession_input){SUCCESSION_TIMEOUT,
+                                              .timeout_s = state_of(group)->service.watchdog_s});
     runners_reconsider(group);
     return is_valid;
 }
@@ -572,6 +583,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     (void)self;
     (void)json;
     probe(group, false, 0);
+    if (state_of(group) != NULL) {
+        clean_stop_event(group, &state_of(group)->service, event);
+    }
     if (event->type == ACTOR_EVENT_UNSTEADY && state_of(group) != NULL) {
         state_of(group)->move.until_ns = 0;
         state_of(group)->service.unsteady_ns = clock_boottime_ns();
@@ -634,7 +648,13 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     int responded = parse_failures(payload, len, response_prefix);
     json_t *json = parse(payload, len, message_prefix);
     (void)self;
-    if (queried >= 0) {
+    json_t *heir = parse(payload, len, CLEAN_STOP_PREFIX);
+    if (heir != NULL) {
+        step_succession(group,
+                        (struct succession_input){SUCCESSION_CLEAN_STOP,
+                                                  .epoch = (uint64_t)json_integer_value(heir)});
+        json_decref(heir);
+    } else if (queried >= 0) {
         notify(group, (struct placer_input){PLACER_QUERY, .failures = queried});
     } else if (responded >= 0) {
         receive(group,
@@ -665,6 +685,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     json_decref(json);
     receive(group,
             (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
+    step_succession(group, (struct succession_input){SUCCESSION_TIMEOUT,
+                                                     .timeout_s = status.condition.watchdog_s});
     continue_move(group);
     if (status.asks && (status.asked[0] == '\0' ||
                         strcmp(status.asked, actor_link_name(group->agent->link)) == 0)) {
@@ -676,6 +698,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 static void on_retained(void *self, struct agent_group *group, int64_t until_ns)
 {
     (void)self;
+    step_succession(group, (struct succession_input){SUCCESSION_RETAINED, .until_ns = until_ns});
     probe(group, false, until_ns);
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
         int64_t stop_ns = runner_table_stop_ns(item, until_ns);

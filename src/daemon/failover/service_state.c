@@ -3,7 +3,7 @@
 
 #include "placement/runner_table.h"
 #include "util/hash.h"
-#include "util/time_units.h"
+#include "util/watchdog_times.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -118,6 +118,7 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     const json_t *resources = json_is_array(report) ? report : json_object_get(report, "resources");
     const json_t *digests = json_object_get(report, "digests"), *item;
     size_t i;
+    state->watchdog_s = number_of(report, "watchdog", WATCHDOG_TIMEOUT_MAX_S);
     if (resources == NULL && json_is_boolean(json_object_get(report, "active"))) {
         state->is_active = json_is_true(json_object_get(report, "active"));
         state->is_up = false; // the last list is that of an earlier run
@@ -163,7 +164,7 @@ bool service_state_is_reported(const struct service_state *state, int64_t now_ns
 
 bool service_state_holds_role(const struct service_state *state, bool is_exiting, int64_t now_ns)
 {
-    if (!state->is_active || !state->may_outlive) {
+    if (!state->is_active || (!state->may_outlive && state->watchdog_s == 0)) {
         return false;
     }
     if (is_exiting && !service_state_is_reported(state, now_ns)) {
@@ -192,6 +193,11 @@ struct condition service_state_condition(const struct service_state *state,
         is_down && state->failed_ns != 0 && context->now_ns - state->failed_ns < FAILURE_LIFE_NS;
     if (!has_role) {
         condition.pending[0] = '\0';
+    }
+    condition.watchdog_s = state->watchdog_s;
+    if (condition.is_starting && succession_must_wait(&state->succession, context->now_ns)) {
+        snprintf(condition.pending, CONDITION_TEXT_MAX,
+                 "the start waits for the previous leader's watchdog");
     }
     if (!is_reported && state->resources != NULL && context->has_server) {
         snprintf(has_role ? condition.pending : condition.unready, CONDITION_TEXT_MAX,
@@ -235,6 +241,7 @@ void condition_write(const struct condition *condition, json_t *object)
                          condition->has_restart_policy, "cause", condition->obstacle, "stuck",
                          condition->stuck, "pending", condition->pending, "unready",
                          condition->unready, "digests", digests);
+    json_object_set_new(all, "watchdog", json_integer(condition->watchdog_s));
     const char *key;
     json_object_foreach(all, key, value)
     {
@@ -256,6 +263,7 @@ struct condition condition_read(const json_t *object)
                                   .is_disabled = json_is_true(json_object_get(object, "disabled")),
                                   .digest_count = (int)MIN(count, CONDITION_DIGESTS_MAX)};
     condition.has_restart_policy = json_is_true(json_object_get(object, "autostart"));
+    condition.watchdog_s = number_of(object, "watchdog", WATCHDOG_TIMEOUT_MAX_S);
     read_text(object, "cause", condition.obstacle);
     read_text(object, "stuck", condition.stuck);
     read_text(object, "pending", condition.pending);
@@ -283,13 +291,10 @@ bool condition_shorten(json_t *object)
 
 uint64_t condition_hash(const struct condition *condition)
 {
-    const int numbers[] = {condition->lacks,
-                           condition->check,
-                           condition->tests,
-                           condition->is_failing,
-                           condition->is_starting,
-                           condition->is_disabled,
-                           condition->has_restart_policy};
+    const int numbers[] = {condition->watchdog_s,  condition->lacks,
+                           condition->check,       condition->tests,
+                           condition->is_failing,  condition->is_starting,
+                           condition->is_disabled, condition->has_restart_policy};
     const char *const texts[] = {condition->obstacle, condition->stuck, condition->pending,
                                  condition->unready};
     uint64_t hash = 0; // both functions keep it 0 for an input of 0

@@ -5,6 +5,7 @@
 #define DAEMON_FAILOVER_SERVICE_STATE_H
 
 #include "placement/condition.h"
+#include "placement/succession.h"
 
 #include <jansson.h>
 
@@ -15,6 +16,8 @@ struct service_state {
     int64_t failed_ns;   // when the last one failed; 0: never, or the service has run since
     bool is_active;      // `actorctl serve` has begun a start, and has not confirmed the stop
     int64_t unsteady_ns; // when this node last lost the role; set by the caller
+    struct succession succession;
+    int watchdog_s; // the timeout of this host's watchdog; 0: none
     // From the last report:
     json_t *resources, *digests; // NULL: none
     int64_t expires_ns;

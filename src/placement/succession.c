@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: MIT
+#include "succession.h"
+
+#include "util/watchdog_times.h"
+
+#include <sys/param.h>
+
+// A timeout is remembered far beyond the reset of a host that has fallen silent.
+#define MEMORY_NS (60 * NS_PER_MINUTE)
+// Shorter than any wait, so no leader can have ended one in this time.
+#define PROOF_NS (WATCHDOG_ALLOWANCE_NS + 2 * NS_PER_S * WATCHDOG_TIMEOUT_MIN_S)
+
+static bool has_waited(const struct succession *state, int64_t now_ns)
+{
+    return state->is_cleared || now_ns >= state->since_ns + watchdog_wait_ns(state->timeout_s);
+}
+
+bool succession_must_wait(const struct succession *state, int64_t now_ns)
+{
+    if (state->timeout_s == 0) {
+        return false;
+    }
+    return !state->is_leader || !has_waited(state, now_ns);
+}
+
+// Whether no other host can be active, unless this node has reported a clean stop to it.
+static bool are_others_stopped(const struct succession *state, int64_t now_ns)
+{
+    if (state->epoch == 0 || !has_waited(state, state->held_ns)) {
+        return false;
+    }
+    return now_ns < state->held_ns + PROOF_NS;
+}
+
+static void note_lease(struct succession *state, int64_t until_ns, int64_t now_ns)
+{
+    state->until_ns = until_ns;
+    state->held_ns = MIN(now_ns, until_ns);
+}
+
+uint64_t succession_step(struct succession *state, struct succession_input input, bool is_active,
+                         int64_t now_ns)
+{
+    switch (input.type) {
+    case SUCCESSION_STEADY:
+        if (!state->is_leader) {
+            state->is_cleared = state->heir == 0 && are_others_stopped(state, now_ns);
+            state->since_ns = now_ns;
+        }
+        state->is_leader = true;
+        state->heir = 0;
+        state->epoch = input.epoch;
+        note_lease(state, input.until_ns, now_ns);
+        break;
+    case SUCCESSION_UNSTEADY:
+        state->is_leader = false;
+        note_lease(state, state->until_ns, now_ns);
+        break;
+    case SUCCESSION_RETAINED:
+        note_lease(state, input.until_ns, now_ns);
+        break;
+    case SUCCESSION_OTHER_LEADER:
+        if (state->heir == 0 && input.epoch > state->epoch) {
+            state->heir = input.epoch;
+        }
+        break;
+    case SUCCESSION_TIMEOUT:
+        if (input.timeout_s >= state->timeout_s || now_ns >= state->timeout_ns + MEMORY_NS) {
+            state->timeout_s = input.timeout_s;
+            state->timeout_ns = now_ns;
+        }
+        break;
+    case SUCCESSION_CLEAN_STOP:
+        state->is_cleared |= state->is_leader && input.epoch == state->epoch;
+        return 0;
+    }
+    // Each input repeats the report, in case it is lost.
+    if (state->timeout_s == 0 || is_active) {
+        return 0;
+    }
+    return are_others_stopped(state, now_ns) ? state->heir : 0;
+}
