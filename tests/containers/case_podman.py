@@ -10,9 +10,10 @@ import subprocess
 from collections.abc import Callable
 
 import manual
-from case_serve import Pair
+from case_floating import family_of
+from case_serve import Pair, send_all
 from cases import case
-from clock import Skip, check, deadline, now
+from clock import Skip, check, deadline, now, wait_until
 from processes import ACTORD
 from world import STEADY, World
 
@@ -166,6 +167,27 @@ def podman_engine_hangs(world: World) -> None:
     world.stack.callback(hangs.unlink)
     os.kill(state["Pid"], signal.SIGKILL)
     await_start(pair, pair.second, seconds=25)
+
+
+@case(seconds=40, timing=STEADY)
+def podman_engine_hangs_for_a_new_serve(world: World) -> None:
+    """A restarted `serve` cannot see the running container, so the role stays until the engine responds."""
+    pair, _ = start_box(world)
+    (hangs := world.dir / f"{pair.first}.hangs").touch()
+    world.stack.callback(hangs.unlink, missing_ok=True)
+    family = ",".join(map(str, family_of(pair.servers[pair.first].pid)))
+    ours = set(map(int, shell(world, "", f"ps -o pid,comm -p {family} | awk '/actorctl/ {{print $1}}'").split()))
+    for number in (signal.SIGSTOP, signal.SIGKILL):
+        send_all(ours, number)
+    replacement = pair.serve(pair.first)
+    world.wait("the failed probe", 20, lambda: "does not respond" in pair.errors(pair.first))
+    wait_until(now() + 5)
+    check("box has started" not in pair.errors(pair.second), "the role has moved")
+    hangs.unlink()
+    await_start(pair, pair.second, seconds=30)
+    for server in (replacement, pair.servers[pair.second]):
+        server.terminate()
+        server.wait(deadline(10))
 
 
 @case(seconds=40, timing=STEADY)

@@ -34,6 +34,7 @@ struct resource {
     const struct role_view *view;
     atomic_bool may_run;              // it was started, and has been neither stopped nor fenced
     bool is_hung;                     // a check has failed, and the service sets no `grace`
+    bool is_unanswered;               // the last probe has not reached its manager
     bool has_run;                     // a start has succeeded
     int restarts;                     // its manager's count of automatic restarts
     int64_t interval_ns;              // time until the next monitor on the leader

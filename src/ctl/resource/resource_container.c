@@ -271,6 +271,9 @@ static enum resource_status probe(struct resource *resource)
 {
     enum resource_status status = query_engine(resource);
     bool has_process = is_member(&resource->container, resource->container.pid);
+    const char *list[] = {resource->container.engine, "ps", "--quiet", NULL};
+    resource->is_unanswered =
+        status == RESOURCE_UNKNOWN || (status == RESOURCE_ABSENT && !call_quietly(list));
     if (status == RESOURCE_UNKNOWN || status == RESOURCE_ABSENT) {
         return has_process ? RESOURCE_RUNNING : RESOURCE_ABSENT;
     }

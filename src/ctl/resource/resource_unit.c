@@ -130,7 +130,8 @@ static enum resource_status probe(struct resource *resource)
 {
     enum resource_status status = unit_set_probe(&resource->units);
     forbid_start(resource);
-    return report(resource, status);
+    resource->is_unanswered = status == RESOURCE_UNKNOWN;
+    return report(resource, resource->is_unanswered ? RESOURCE_ABSENT : status);
 }
 
 static void halt(struct resource *resource)

@@ -76,8 +76,9 @@ void runner_registration_disconnect(struct runner_registration *registration)
     registration->has_started = registration->is_held_back = registration->is_paused = false;
 }
 
-// Returns whether the agent responded.
-static bool put(const struct agent *agent, const char *group, const char *route, const char *body)
+// Returns the response, which the caller frees, or NULL if there is none.
+static char *request(const struct agent *agent, const char *group, const char *route,
+                     const char *body)
 {
     char path[256], error_text[ERROR_MAX_BYTES];
     long status = 0;
@@ -86,8 +87,16 @@ static bool put(const struct agent *agent, const char *group, const char *route,
     short_wait.response_timeout_s = 1;
     snprintf(path, sizeof path, "/v1/groups/%s/%s", escaped != NULL ? escaped : "", route);
     curl_free(escaped);
-    free(http_request_send(&short_wait, "PUT", path, body, &status, error_text));
-    return status != 0;
+    return http_request_send(&short_wait, "PUT", path, body, &status, error_text);
+}
+
+// Returns whether the agent responded.
+static bool put(const struct agent *agent, const char *group, const char *route, const char *body)
+{
+    char *response = request(agent, group, route, body);
+    bool has_responded = response != NULL;
+    free(response);
+    return has_responded;
 }
 
 static bool report(const struct runner_registration *registration, const struct agent *agent,
@@ -118,12 +127,14 @@ void runner_registration_obstacle(const struct agent *agent, const char *cause)
     json_decref(text);
 }
 
-bool runner_registration_resources(const struct agent *agent, const json_t *resources)
+json_t *runner_registration_resources(const struct agent *agent, const json_t *resources)
 {
     char *body = json_dumps(resources, JSON_COMPACT);
-    bool has_responded = body != NULL && put(agent, agent->group, "resources", body);
+    char *text = body != NULL ? request(agent, agent->group, "resources", body) : NULL;
+    json_t *response = text != NULL ? json_loads(text, 0, NULL) : NULL;
     free(body);
-    return has_responded;
+    free(text);
+    return response;
 }
 
 void runner_registration_update(struct runner_registration *registration, const struct agent *agent,

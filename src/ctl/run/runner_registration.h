@@ -55,7 +55,9 @@ void runner_registration_end(const struct runner_registration *registration,
                              const struct agent *agent, const char *outcome,
                              const struct task_failure *failure);
 
-// Reports the state of the service's resources. Returns whether the agent responded.
-bool runner_registration_resources(const struct agent *agent, const struct json_t *resources);
+// Reports the state of the service's resources. Returns the response, which the caller owns, or
+// NULL.
+struct json_t *runner_registration_resources(const struct agent *agent,
+                                             const struct json_t *resources);
 
 #endif

@@ -6,6 +6,7 @@
 #include "ctl/cmd/rest.h"
 #include "ctl/run/process_tree.h"
 #include "ctl/run/subprocess.h"
+#include "ctl/watchdog/watchdog.h"
 #include "guardian.h"
 #include "keeper.h"
 #include "reload_plan.h"
@@ -180,6 +181,7 @@ static bool start_entry(const struct server *server, struct entry *entry, const 
     if (entry->service == NULL || !define(entry->service, definition)) {
         return false;
     }
+    snprintf(entry->service->name, sizeof entry->service->name, "%s", basename(entry->lock_path));
     struct agent agent = server->agent;
     struct run_settings settings = {.kind = ROLE_STEADY,
                                     .command = "serve",
@@ -409,6 +411,7 @@ static bool choose_agent(struct server *server)
 // At the start, a problem with this host is only logged, because it may pass, as during a boot.
 static int serve(struct server *server)
 {
+    watchdog_resume();
     json_t *services = read_services(server->args);
     has_new_problems(server, services, NULL);
     server->services = services;

@@ -135,7 +135,7 @@ static void add_resource(struct executor *executor, json_t *definition, int rank
     if (item->rank != 0) {
         json_decref(resource->definition);
     }
-    resource->may_run = resource->has_run = resource->is_hung = false;
+    resource->may_run = resource->has_run = resource->is_hung = resource->is_unanswered = false;
     resource->kind = kind_of(definition);
     resource->definition = json_incref(definition);
     resource->view = &executor->service->view;
@@ -233,6 +233,9 @@ void executor_update(struct executor *executor)
     sequence->grace_ns = (int64_t)(json_number_value(json_object_get(definition, "grace")) * 1e9);
     sequence->startup_ns =
         (int64_t)(json_number_value(json_object_get(definition, "startup")) * 1e9);
+    int device = 0, timeout_s = 0;
+    json_unpack(definition, "{s:{s:i, s:i}}", "watchdog", "device", &device, "timeout", &timeout_s);
+    watchdog_configure(&executor->watchdog, executor->service->name, device, timeout_s);
     replace_resources(executor, list);
     json_decref(definition);
 }
@@ -416,6 +419,17 @@ static void execute(struct executor *executor, struct step step)
     }
 }
 
+static void report_stuck(const struct executor *executor, struct feeder_slot *slot)
+{
+    int index = sequence_find_stuck(&executor->sequence, clock_boottime_ns());
+    if (index >= 0 && !slot->facts.is_stuck) {
+        const struct resource *resource = &executor->resources[index];
+        snprintf(slot->stuck, sizeof slot->stuck, "%.10s %.64s", resource->kind->name,
+                 resource->name);
+    }
+    slot->facts.is_stuck = index >= 0;
+}
+
 int64_t executor_run(struct executor *executor)
 {
     struct step step;
@@ -426,6 +440,9 @@ int64_t executor_run(struct executor *executor)
         if (executor->sequence.items[i].rank != 0) {
             update_state(executor, i);
         }
+    }
+    if (watchdog_is_armed(&executor->watchdog)) {
+        report_stuck(executor, executor->watchdog.slot);
     }
     return step.next_ns;
 }

@@ -4,6 +4,7 @@
 #ifndef CTL_SERVICE_EXECUTOR_H
 #define CTL_SERVICE_EXECUTOR_H
 
+#include "ctl/watchdog/watchdog.h"
 #include "service.h"
 
 #include <signal.h>
@@ -12,6 +13,7 @@ struct executor {
     struct service *service;
     struct resource *resources; // one for each item of the sequence
     struct sequence sequence;
+    struct watchdog watchdog;
     unsigned version; // of the service's definition
     int64_t epoch;    // with which the command was defined
     bool has_grace;   // the service sets `grace`

@@ -7,14 +7,42 @@
 
 #include <sys/prctl.h>
 
-enum { LOCK_POLL_NS = 5000000 };
+enum { LOCK_POLL_NS = 5000000, WAIT_POLL_DIVISOR = 64 };
+
+// The standby process starts and wakes the feeder.
+static void wake_standby(const struct executor *executor)
+{
+    if (executor->watchdog.slot != NULL) {
+        kill(executor->service->standby_pid, SIGCHLD);
+    }
+}
+
+// Returns whether the watchdog is armed, or not needed. A reload may add or remove it at any time.
+static bool arm(struct executor *executor)
+{
+    char error[FEEDER_TEXT_BYTES] = "";
+    watchdog_renew(&executor->watchdog, executor->service->view.until_ns);
+    if (executor->sequence.mode != SEQUENCE_LEADING || watchdog_arm(&executor->watchdog, error)) {
+        return true;
+    }
+    if (error[0] != '\0') {
+        service_log(executor->service, "/dev/watchdog%d cannot be armed (%s): giving up the role",
+                    executor->watchdog.device, error);
+        executor->sequence.mode = SEQUENCE_STOPPING;
+        executor->sequence.has_failed = true;
+    }
+    wake_standby(executor);
+    return false;
+}
 
 static int keep(const void *context)
 {
     struct service *service = (struct service *)context;
     struct executor executor;
     pid_t none = 0;
-    bool has_resources = false, was_stopped = false, may_start = false;
+    bool has_resources = false, was_stopped = false;
+    int64_t begun_ns = clock_boottime_ns();
+    service->is_admitted = false;
     prctl(PR_SET_NAME, "actorctl-keep");
     service->view.failure.time_ns = 0;
     executor_init(&executor, service, SEQUENCE_LEADING);
@@ -27,12 +55,15 @@ static int keep(const void *context)
             service->terms++;
             was_stopped = atomic_exchange(&service->is_stopped, false);
         }
-        if (has_resources && !may_start) {
-            may_start = resource_report_activity(service, true);
-        }
-        int64_t next_ns = clock_boottime_ns() + LOCK_POLL_NS;
-        if (may_start) {
+        if (has_resources) {
             executor_update(&executor);
+        }
+        if (executor.version != 0 && !service->is_admitted) {
+            service->is_admitted = resource_report_activity(service, &executor.watchdog, true);
+        }
+        int64_t now_ns = clock_boottime_ns();
+        int64_t next_ns = now_ns + LOCK_POLL_NS + (now_ns - begun_ns) / WAIT_POLL_DIVISOR;
+        if (service->is_admitted && arm(&executor)) {
             sequence_pause(&executor.sequence, service->view.is_paused);
             executor_update(&executor); // applies a reload that the pause has deferred
             executor.sequence.keeps_addresses = service->view.keeps_addresses;
@@ -50,7 +81,9 @@ static int keep(const void *context)
     // Resources that were active before this keeper are left to the standby process.
     if (was_stopped) {
         service->is_stopped = true;
-        resource_report_activity(service, false);
+        watchdog_disarm(&executor.watchdog);
+        wake_standby(&executor);
+        resource_report_activity(service, &executor.watchdog, false);
     }
     executor_close(&executor);
     return executor.sequence.has_failed ? 1 : 0;

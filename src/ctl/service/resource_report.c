@@ -49,30 +49,59 @@ static json_t *list_in_order(const struct resource *resources, bool is_watched)
     return list;
 }
 
-// Takes ownership of `body`. Returns whether the agent has responded.
-static bool send_report(const struct agent *to, json_t *body)
+// Takes ownership of `body`. Returns the response, which the caller owns, or NULL.
+static json_t *request(const struct agent *to, json_t *body)
 {
     char error_text[ERROR_MAX_BYTES];
     struct agent agent = *to;
     bool is_found = agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text);
-    bool has_responded = is_found && runner_registration_resources(&agent, body);
+    json_t *response = is_found ? runner_registration_resources(&agent, body) : NULL;
     json_decref(body);
-    return has_responded;
+    return response;
 }
 
-bool resource_report_activity(const struct service *service, bool is_active)
+static void send_report(const struct agent *to, json_t *body)
 {
-    return service->agent == NULL ||
-           send_report(service->agent, json_pack("{s:b}", "active", is_active));
+    json_decref(request(to, body));
+}
+
+bool resource_report_activity(const struct service *service, const struct watchdog *watchdog,
+                              bool is_active)
+{
+    if (service->agent == NULL) {
+        return true;
+    }
+    json_t *body =
+        json_pack("{s:b, s:i}", "active", is_active, "watchdog", watchdog_timeout_s(watchdog));
+    struct feeder_slot *slot = watchdog->slot;
+    if (slot != NULL && !slot->has_reported_reset && watchdog->table->last_reset[0] != '\0') {
+        json_object_set_new(body, "reset", service_plain_text(watchdog->table->last_reset));
+    }
+    json_t *response = request(service->agent, body);
+    double until_s = 0;
+    int waits = false;
+    bool is_valid = json_unpack(response, "{s:F, s:b}", "until", &until_s, "waits", &waits) == 0;
+    bool is_old_agent = response != NULL && watchdog->timeout_s == 0;
+    json_decref(response);
+    if (!is_valid) {
+        return is_old_agent;
+    }
+    if (slot != NULL) {
+        slot->has_reported_reset = true;
+    }
+    watchdog_renew(watchdog, (int64_t)(until_s * 1e9));
+    return !is_active || !waits;
 }
 
 void resource_report_update(struct resource_report *report, struct service *service,
-                            const struct inspection *inspection, const struct agent *agent)
+                            const struct inspection *inspection, int watchdog_s)
 {
     bool has_keeper = service_is_locked_by_other(service, LOCK_KEEPER);
     bool is_due = clock_boottime_ns() >= report->due_ns;
-    // A keeper waits for the resources while the standby process is stopping one.
-    bool is_leading = has_keeper && service_is_locked_by_other(service, LOCK_RESOURCES);
+    // A keeper waits for the resources while the standby process is stopping one, and for the
+    // watchdog of the previous leader.
+    bool is_leading =
+        has_keeper && service->is_admitted && service_is_locked_by_other(service, LOCK_RESOURCES);
     const struct resource *resources = is_leading ? service->leading : service->standing_by;
     bool is_paused = service->is_paused;
     uint64_t hash = FNV1A_BASIS + 2 * (uint64_t)(inspection->results + service->terms) + is_paused;
@@ -92,14 +121,14 @@ void resource_report_update(struct resource_report *report, struct service *serv
     unsigned unanswered = has_keeper ? atomic_fetch_add(&service->unanswered, is_due) + is_due : 0;
     char unready[SERVICE_FINDING_BYTES];
     memcpy(unready, inspection->unready, sizeof unready);
-    send_report(agent, json_pack("{s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b}", "paused", is_paused,
-                                 "resources", list_in_order(resources, unanswered < DOUBT_REPORTS),
-                                 "generation", (json_int_t)inspection->generation, "tests",
-                                 inspection->tests, "unready",
-                                 unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests",
-                                 inspection->digests, "secret",
-                                 json_object_get(inspection->definition, "secret"), "autostart",
-                                 has_policy));
+    send_report(
+        service->agent,
+        json_pack(
+            "{s:i, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b}", "watchdog", watchdog_s, "paused",
+            is_paused, "resources", list_in_order(resources, unanswered < DOUBT_REPORTS),
+            "generation", (json_int_t)inspection->generation, "tests", inspection->tests, "unready",
+            unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests", inspection->digests,
+            "secret", json_object_get(inspection->definition, "secret"), "autostart", has_policy));
     *report = (struct resource_report){hash, clock_boottime_ns() + REPEAT_NS, running == count,
                                        unanswered >= FROZEN_REPORTS};
 }

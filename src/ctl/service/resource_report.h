@@ -4,6 +4,7 @@
 #define CTL_SERVICE_RESOURCE_REPORT_H
 
 #include "ctl/client/http_request.h"
+#include "ctl/watchdog/watchdog.h"
 #include "inspection.h"
 
 // Zero-initialize before use.
@@ -16,11 +17,13 @@ struct resource_report {
 
 // Sends a report if a state has changed or a repetition is due. Call in the standby process.
 void resource_report_update(struct resource_report *report, struct service *service,
-                            const struct inspection *inspection, const struct agent *agent);
+                            const struct inspection *inspection, int watchdog_s);
 
 // Tells the agent whether a resource may be active, for which it keeps the role even if `serve` is
-// killed. Call only under LOCK_RESOURCES, which orders these reports. Returns false to be repeated.
-bool resource_report_activity(const struct service *service, bool is_active);
+// killed. Call only under LOCK_RESOURCES, which orders these reports. Returns false to be repeated,
+// also while this host must not start. Passes the end of the lease to the watchdog.
+bool resource_report_activity(const struct service *service, const struct watchdog *watchdog,
+                              bool is_active);
 
 // Withdraws the report.
 void resource_report_end(const struct agent *agent);

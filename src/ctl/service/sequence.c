@@ -13,6 +13,7 @@
 #define CRASHED_NS (10 * NS_PER_S)
 // SEQUENCE_RESTARTS_MAX automatic restarts within this time are a crash loop.
 #define CRASH_LOOP_NS (600 * NS_PER_S)
+#define DYING_NS (30 * NS_PER_S) // a command that outlives SIGKILL this long is stuck
 #define POLL_MIN_NS (10 * NS_PER_MS)
 #define STOP_AGAIN_NS (2 * NS_PER_S)
 
@@ -91,6 +92,18 @@ int sequence_find_absent(const struct sequence *sequence)
     return -1;
 }
 
+int sequence_find_stuck(const struct sequence *sequence, int64_t now_ns)
+{
+    const struct item *item;
+    FOR_ITEMS(item, sequence)
+    {
+        if (item->is_stuck && now_ns >= sequence->kill_ns) {
+            return (int)(item - sequence->items);
+        }
+    }
+    return -1;
+}
+
 static bool is_serving(const struct sequence *sequence)
 {
     const struct item *item;
@@ -109,7 +122,7 @@ void sequence_forget(struct sequence *sequence)
     FOR_ITEMS(item, sequence)
     {
         item->phase = PHASE_IDLE;
-        item->is_probed = false;
+        item->is_probed = item->is_stuck = false;
         item->failures = 0;
         item->monitor_ns = item->stop_ns = 0;
     }
@@ -381,7 +394,11 @@ enum finding sequence_result(struct sequence *sequence, int index, enum resource
     enum action action = item->action;
     item->action = ACTION_NONE;
     if (action == ACTION_STOP || action == ACTION_KILL) {
-        return after_stop(item, action, status, now_ns);
+        bool is_unkillable = status == RESOURCE_CHANGING && now_ns >= sequence->kill_ns + DYING_NS;
+        enum finding finding =
+            after_stop(item, action, is_unkillable ? RESOURCE_FAILED : status, now_ns);
+        item->is_stuck = finding == FINDING_STUCK;
+        return finding;
     }
     if (action == ACTION_START && item->type == ITEM_CHECK) {
         item->phase = PHASE_ACTIVE;

@@ -44,7 +44,8 @@ struct item {
     bool is_unmanaged;           // since a pause: the operator may have started or stopped it
     bool needs_start;            // it does not run after a pause, but may be partly active
     bool has_passed;             // ITEM_CHECK: it has passed since the last start of any resource
-    int failures;                // consecutive failed checks, or failed stops
+    bool is_stuck; // a kill, or the stop of a resource that cannot be killed, has failed
+    int failures;  // consecutive failed checks, or failed stops
     int64_t monitor_ns, stop_ns; // earliest times of the next monitor and the next stop
     int64_t changed_ns;          // when `status` last changed
     int restarts;                // its manager's count of automatic restarts; -1: unknown
@@ -118,6 +119,9 @@ bool sequence_is_stopped(const struct sequence *sequence);
 
 // On a standby: returns the index of a resource that this host cannot run, or -1.
 int sequence_find_absent(const struct sequence *sequence);
+
+// Returns the index of a resource that has failed to stop, once the grace period is over; else -1.
+int sequence_find_stuck(const struct sequence *sequence, int64_t now_ns);
 
 // On a standby: discards all knowledge of the resources, because this host has led meanwhile. No
 // action may be in progress.

@@ -3,6 +3,7 @@
 //
 //   standby process   stops resources that run while this node does not lead (standby_watch.h)
 //     inspection      tests this host, and reads the compared files (inspection.h)
+//     feeder          feeds the watchdog for all services of the host (ctl/watchdog/feeder.h)
 //   runner            follows the role (ctl/run/runner.h)
 //     supervisor      enforces the lease
 //       keeper        starts, watches and stops the resources while this node leads (keeper.h)
@@ -17,10 +18,12 @@ enum { SERVICE_DEFINITION_BYTES = 1 << 18, SERVICE_FINDING_BYTES = 201, SERVICE_
 // Lies in shared memory, of which only the used pages take space.
 struct service {
     char label[80]; // begins each log line: "group NAME: ", or ""
+    char name[96];  // of its lock file, which is unique on this host; "": `actorctl unit`
     int lock_fd;
     pid_t standby_pid;
     const struct agent *agent; // valid in the standby process and below; NULL: `actorctl unit`
     atomic_bool is_stopped;    // no resource is active; written under LOCK_RESOURCES
+    atomic_bool is_admitted;   // the latest keeper has been allowed to start the resources
     struct role_view view;
     atomic_bool is_paused;  // the process that has the resources leaves them alone
     atomic_uint terms;      // the number of keepers so far

@@ -19,6 +19,11 @@
 #define ADOPT_NS NS_PER_S
 // An obstacle is reported repeatedly, because the agent may have restarted.
 #define REPORT_NS (2 * NS_PER_S)
+// Without a keeper, the agent is asked this often for the end of the lease.
+#define RENEW_NS (NS_PER_S / 2)
+// A request to a frozen agent blocks for a second, which would delay the stops that avert a reset.
+#define BLOCKED_NS (9 * NS_PER_S / 10)
+#define QUIET_NS (3 * NS_PER_S)
 
 struct watch {
     struct executor executor;
@@ -29,6 +34,8 @@ struct watch {
     bool is_dismissed; // the runner has been sent SIGTERM; a second one would kill the service
     int64_t start_ns;  // the earliest start of the next runner
     int64_t report_ns; // when to repeat the report of an obstacle; 0: none was reported
+    int64_t renew_ns, quiet_ns; // the earliest times to ask for the lease, and to send anything
+    const char *watchdog_defect;
     struct resource_report resources;
     struct inspection inspection;
     bool has_confirmed; // the agent knows that the resources of the last keeper have stopped
@@ -49,18 +56,46 @@ static pid_t fork_dependent(void)
     return pid;
 }
 
-// Releases what a killed keeper has left: its guardians, and the role.
+// Whether the kill of a resource is unconfirmed, and no probe can tell: a command has none, and the
+// manager of a unit or container may be down.
+static bool has_survivor(const struct watch *watch)
+{
+    bool is_blind = false;
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        is_blind |= watch->executor.sequence.items[i].is_wanted &&
+                    watch->executor.resources[i].is_unanswered;
+    }
+    if (is_blind && watch->terms == 0) {
+        return true; // an earlier `serve` may have started it
+    }
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        struct resource *resource = &watch->executor.service->leading[i];
+        if (!resource->may_run) {
+            continue;
+        }
+        if (resource->kind == &exec_kind && watch->runner == 0) {
+            resource->may_run = false; // nothing may be left to confirm it
+        } else if (resource->kind == &exec_kind || (is_blind && resource->kind->fence != NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Releases what a killed keeper has left: its guardians, the watchdog and the role.
 static void confirm_stop(struct watch *watch)
 {
     struct service *service = watch->executor.service;
-    service->is_stopped = sequence_is_stopped(&watch->executor.sequence);
+    struct watchdog *watchdog = &watch->executor.watchdog;
+    service->is_stopped = !has_survivor(watch) && sequence_is_stopped(&watch->executor.sequence);
     if (!service->is_stopped || watch->has_confirmed) {
         return;
     }
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
         guardian_dismiss(&service->leading[i]);
     }
-    watch->has_confirmed = resource_report_activity(service, false);
+    watchdog_disarm(watchdog);
+    watch->has_confirmed = resource_report_activity(service, watchdog, false);
 }
 
 // Probes and stops resources, unless a keeper has or wants them. Returns the time of the next call.
@@ -100,7 +135,8 @@ static void watch_runner(struct watch *watch)
     // A runner that leaves wakes a suspended keeper, and keeps the role until the service has
     // stopped.
     bool is_wanted = watch->settings != NULL && !watch->is_exiting &&
-                     sequence_find_absent(sequence) < 0 && !watch->resources.is_keeper_frozen;
+                     watch->watchdog_defect == NULL && sequence_find_absent(sequence) < 0 &&
+                     !watch->resources.is_keeper_frozen;
     if (watch->runner != 0) {
         watch->start_ns = clock_boottime_ns() + REPLACE_NS;
         if (!is_wanted && !watch->is_dismissed) {
@@ -126,9 +162,10 @@ static void report_obstacle(struct watch *watch)
 {
     const struct executor *executor = &watch->executor;
     int index = watch->is_exiting ? -1 : sequence_find_absent(&executor->sequence);
+    bool has_obstacle = index >= 0 || (!watch->is_exiting && watch->watchdog_defect != NULL);
     // A probe in progress has cleared the resource's cause.
     if (watch->settings == NULL || (index >= 0 && executor->workers[index].pid != 0) ||
-        (index >= 0 ? clock_boottime_ns() < watch->report_ns : watch->report_ns == 0)) {
+        (has_obstacle ? clock_boottime_ns() < watch->report_ns : watch->report_ns == 0)) {
         return;
     }
     char cause[RESOURCE_NAME_BYTES + RESOURCE_CAUSE_BYTES + 64], error_text[ERROR_MAX_BYTES];
@@ -137,11 +174,44 @@ static void report_obstacle(struct watch *watch)
         const struct resource *resource = &executor->resources[index];
         snprintf(cause, sizeof cause, "%s %s cannot run (%s)", resource->kind->name, resource->name,
                  resource->cause);
+    } else if (has_obstacle) {
+        snprintf(cause, sizeof cause, "its watchdog cannot be used (%s)", watch->watchdog_defect);
     }
     if (agent.endpoint[0] != '\0' || find_socket(&agent, NULL, error_text)) {
-        runner_registration_obstacle(&agent, index >= 0 ? cause : NULL);
+        runner_registration_obstacle(&agent, has_obstacle ? cause : NULL);
     }
-    watch->report_ns = index >= 0 ? clock_boottime_ns() + REPORT_NS : 0;
+    watch->report_ns = has_obstacle ? clock_boottime_ns() + REPORT_NS : 0;
+}
+
+// The lease may outlast the keeper and the runner, and a keeper may be suspended.
+static void follow_lease(struct watch *watch)
+{
+    const struct service *service = watch->executor.service;
+    const struct watchdog *watchdog = &watch->executor.watchdog;
+    if (service_is_locked_by_other(service, LOCK_RESOURCES)) {
+        watchdog_renew(watchdog, service->is_admitted ? service->view.until_ns : 0);
+    } else if (watchdog_is_armed(watchdog) && clock_boottime_ns() >= watch->renew_ns) {
+        watch->renew_ns = clock_boottime_ns() + RENEW_NS;
+        watch->has_confirmed = false;
+        resource_report_activity(service, watchdog, true);
+    }
+}
+
+static void report_to_agent(struct watch *watch)
+{
+    struct executor *executor = &watch->executor;
+    int64_t begun_ns = clock_boottime_ns();
+    if (begun_ns < watch->quiet_ns) {
+        return;
+    }
+    follow_lease(watch);
+    if (clock_boottime_ns() - begun_ns < BLOCKED_NS) {
+        resource_report_update(&watch->resources, executor->service, &watch->inspection,
+                               watchdog_timeout_s(&executor->watchdog));
+    }
+    if (watchdog_is_armed(&executor->watchdog) && clock_boottime_ns() - begun_ns >= BLOCKED_NS) {
+        watch->quiet_ns = clock_boottime_ns() + QUIET_NS;
+    }
 }
 
 // Before the exit, the resources are probed once more, because the keeper may have been killed.
@@ -170,14 +240,15 @@ static int run_standby(struct watch *watch)
     if (!lock_instance(executor->service)) {
         return RUN_ERROR;
     }
-    while (!is_done(watch)) {
+    // systemd kills the feeder with this process, so the device must be disarmed first.
+    while (watchdog_tend(&executor->watchdog) || !is_done(watch)) {
         watch->is_exiting |= executor_wait(executor, next_ns, &watch->runner);
         next_ns = clock_boottime_ns() >= first_ns ? watch_resources(watch) : first_ns;
         // The agent learns of a failed test before it gets a runner.
         if (watch->settings != NULL) {
             inspection_update(&watch->inspection, executor->service, watch->resources.is_up);
-            resource_report_update(&watch->resources, executor->service, &watch->inspection,
-                                   watch->agent);
+            watch->watchdog_defect = watchdog_defect(&executor->watchdog);
+            report_to_agent(watch);
         }
         watch_runner(watch);
         report_obstacle(watch);

@@ -237,7 +237,7 @@ enum resource_status unit_set_probe(struct unit_set *set)
 {
     set->count = 1; // a unit may have been untied since the last probe
     if (!poll_units(&(struct poll_state){.set = set})) {
-        return RESOURCE_ABSENT;
+        return RESOURCE_UNKNOWN;
     }
     for (const struct unit *unit = set->list; unit < set->list + set->count; unit++) {
         bool is_stopping = set->is_declared && unit->state.activity == UNIT_DEACTIVATING;

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: MIT
+// What sysfs says about /dev/watchdogN. Nothing here opens the device, because that would arm it.
+#ifndef OS_WATCHDOG_DEVICE_H
+#define OS_WATCHDOG_DEVICE_H
+
+#include <stdbool.h>
+
+// Exists while `actorctl serve` has armed a device.
+#define WATCHDOG_ARMED_FILE "/run/actord-watchdog.armed"
+
+// Returns why the device cannot be used, with the remedy, or NULL.
+const char *watchdog_device_defect(int number);
+
+bool watchdog_device_is_software(int number);
+
+// Whether the device has caused this boot. Not every driver can tell.
+bool watchdog_device_has_fired(int number);
+
+#endif
