@@ -14,9 +14,11 @@
 // `change` turns voting on, or adds or removes a voter under chaos. `broker` makes the witness
 // unsuitable or moves its name; only there is an overlap excused, if both voters have warned.
 // `yield` breaks the service on a leader that only the witness connects to its peer.
+// `reset` and `fence` have a watchdog and a disk that may refuse to stop, with one fault or chaos.
 #include "campaign.h"
 #include "sim/job/episode.h"
 #include "sim/job/lease_election.h"
+#include "util/watchdog_times.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -42,6 +44,7 @@ struct run {
     int hosts;
     struct params params;
     int64_t lease_ns, grace_ns;
+    int64_t wait_ns; // for the longest watchdog timeout; 0: there is none
     // The network.
     bool is_blocked[HOSTS][HOSTS];
     double loss;
@@ -280,7 +283,7 @@ static void recover(struct run *r)
 {
     repair(r);
     fleet_run(r->fleet, MAX(r->repaired_ns, fleet_now_ns(r->fleet)) + r->lease_ns);
-    require(r, await_job(r, SECONDS(12) + r->grace_ns + 2 * r->lease_ns), LATE);
+    require(r, await_job(r, SECONDS(12) + r->grace_ns + 2 * r->lease_ns + 2 * r->wait_ns), LATE);
 }
 
 static void play_chaos(struct run *r)
@@ -572,6 +575,93 @@ static void play_yield(struct run *r)
     require(r, fleet_job_host(r->fleet) == leader, LATE);
 }
 
+// A planned move with a slow stop. The successor does not wait.
+static void move_slowly(struct run *r, int leader)
+{
+    static const enum fault faults[] = {FAULT_HAND_OVER, FAULT_STOP_AGENT, FAULT_DISABLE,
+                                        FAULT_STOP_RUNNER, FAULT_KILL_RUNNER};
+    enum fault fault = faults[below(r, 5)];
+    int64_t stop_ns = up_to(r, 19), begun_ns = fleet_now_ns(r->fleet);
+    fleet_set_unmount(r->fleet, leader, stop_ns);
+    if (fault == FAULT_HAND_OVER) {
+        fleet_hand_over(r->fleet, leader, NO_HOST);
+    } else {
+        inject(r, fault, leader, SECONDS(60));
+    }
+    pass(r, r->grace_ns + stop_ns + SECONDS(5));
+    require(r, r->started_ns > begun_ns && r->started_ns < r->ended_ns + stop_ns + SECONDS(4),
+            LATE);
+}
+
+static void play_reset(struct run *r)
+{
+    static const enum fault faults[] = {FAULT_CUT, FAULT_STALL, FAULT_KILL_AGENT, FAULT_PAUSE};
+    pass(r, SECONDS(10) + r->wait_ns + up_to(r, 3));
+    int leader = MAX(fleet_job_host(r->fleet), 0), lot = below(r, 6);
+    int64_t hit_ns = fleet_now_ns(r->fleet);
+    int64_t bound_ns =
+        failover_bound_silent_ns(&r->params, r->lease_ns, r->params.gap_ns / 4) + r->wait_ns;
+    bool hangs = lot > 2;
+    fleet_set_unmount(r->fleet, leader, hangs ? SECONDS(1000) : up_to(r, 3));
+    if (lot == 0) {
+        move_slowly(r, leader);
+    } else if (lot == 1) {
+        inject(r, FAULT_STALL, leader, r->params.gap_ns);
+        fleet_kill_feeder(r->fleet, leader, up_to(r, 1));
+        pass(r, r->wait_ns);
+    } else if (lot == 3) {
+        inject(r, FAULT_DISABLE, leader, SECONDS(100));
+        pass(r, r->grace_ns + DISK_TIMEOUT_NS + r->wait_ns + bound_ns);
+    } else {
+        inject(r, faults[below(r, hangs ? 4 : 3)], leader, SECONDS(100));
+        if (lot == 5) {
+            pass(r, prng_between(&r->prng, 0, r->wait_ns));
+            fleet_kill_feeder(r->fleet, leader, up_to(r, 1));
+        }
+        fleet_run(r->fleet, hit_ns + bound_ns + SECONDS(0.3)); // the keeper polls, and mounts
+    }
+    require(r, count_jobs(r) == 1 && (r->started_ns > hit_ns) == (lot != 1), LATE);
+    require(r, fleet_fencing(r->fleet).resets == hangs, UNPROVOKED);
+}
+
+static void play_fence(struct run *r)
+{
+    pass(r, r->wait_ns + up_to(r, 12));
+    for (int round = 2 + below(r, 8); round > 0; round--) {
+        int leader = below(r, r->hosts), lot = below(r, 6);
+        for (int i = 0; i < r->hosts; i++) {
+            fleet_set_unmount(r->fleet, i,
+                              below(r, 2) == 0 ? SECONDS(1000) : up_to(r, 8) >> below(r, 6));
+            leader = r->until_ns[i] > fleet_now_ns(r->fleet) ? i : leader;
+        }
+        if (lot < 2) {
+            inject(r, lot == 0 ? FAULT_HAND_OVER : FAULT_CUT, leader, up_to(r, 20));
+            pass(r, up_to(r, 8));
+        } else if (lot == 2) {
+            fleet_kill_feeder(r->fleet, below(r, r->hosts), up_to(r, 8));
+        } else {
+            disturb(r, 1);
+        }
+    }
+    repair(r);
+    pass(r, r->wait_ns);
+    for (int i = 0; i < r->hosts; i++) {
+        fleet_set_unmount(r->fleet, i, 0);
+    }
+    r->wait_ns += DISK_TIMEOUT_NS / 2; // a stop may still be under way
+    recover(r);
+}
+
+// Under chaos the hosts have equal timeouts, because every announcement may be lost.
+static void add_watchdogs(struct run *r, struct fleet_config *fleet, bool are_equal)
+{
+    fleet->is_declared = true;
+    for (int i = 0; i < r->hosts; i++) {
+        fleet->watchdog_s[i] = are_equal && i > 0 ? fleet->watchdog_s[0] : 2 + below(r, 7);
+        r->wait_ns = MAX(r->wait_ns, watchdog_wait_ns(fleet->watchdog_s[i]));
+    }
+}
+
 static const struct kind {
     const char *name;
     void (*play)(struct run *r);
@@ -581,6 +671,7 @@ static const struct kind {
     {"single", play_single, {2, 2, 3, 4}, false}, {"chaos", play_chaos, {2, 3, 4, 5}, true},
     {"duel", play_duel, {2, 2, 2, 2}, true},      {"change", play_change, {2, 3, 4, 5}, true},
     {"broker", play_broker, {2, 2, 2, 2}, false}, {"yield", play_yield, {2, 2, 2, 2}, false},
+    {"reset", play_reset, {2, 2, 2, 3}, false},   {"fence", play_fence, {2, 2, 3, 4}, true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds };
@@ -626,17 +717,20 @@ static struct verdict play(const struct kind *kind, uint64_t seed, FILE *trace)
     const struct preference preferences[JOB_HOSTS_MAX] = {
         {.prefer = preempts ? 50 : 0, .preempt = preempts}};
     const struct world_config world = draw_world(&r, kind);
-    const struct fleet_config fleet = {.hosts = r.hosts,
-                                       .gap_ns = r.params.gap_ns,
-                                       .cycle_ns = r.params.cycle_ns,
-                                       .start_wait_ns = VOTING_HOLD_NS,
-                                       .prefer = {preferences[0].prefer},
-                                       .grace_ns = r.grace_ns,
-                                       .stop_ns = below(&r, 2) == 0 ? 0 : SECONDS(1000),
-                                       .restart_ns = NS_PER_S,
-                                       .watch = watch_job,
-                                       .watch_context = &r,
-                                       .trace = trace};
+    struct fleet_config fleet = {.hosts = r.hosts,
+                                 .gap_ns = r.params.gap_ns,
+                                 .cycle_ns = r.params.cycle_ns,
+                                 .start_wait_ns = VOTING_HOLD_NS,
+                                 .prefer = {preferences[0].prefer},
+                                 .grace_ns = r.grace_ns,
+                                 .stop_ns = below(&r, 2) == 0 ? 0 : SECONDS(1000),
+                                 .restart_ns = NS_PER_S,
+                                 .watch = watch_job,
+                                 .watch_context = &r,
+                                 .trace = trace};
+    if (kind->play == play_reset || kind->play == play_fence) {
+        add_watchdogs(&r, &fleet, kind->is_harsh);
+    }
     struct job_election *election = lease_election_new(&world, preferences, r.hosts, trace);
     r.world = lease_election_world(election);
     for (int i = 0; i < r.hosts; i++) {
@@ -652,6 +746,8 @@ static struct verdict play(const struct kind *kind, uint64_t seed, FILE *trace)
     }
     kind->play(&r);
     require(&r, count_jobs(&r) < 2, OVERLAP);
+    require(&r, fleet_fencing(r.fleet).overlaps == 0, OVERLAP);
+    require(&r, fleet_fencing(r.fleet).needless_resets == 0, UNPROVOKED);
     fleet_free(r.fleet);
     return r.verdict;
 }

@@ -152,12 +152,18 @@ static void run_processes(struct host *host)
     }
 }
 
+static void cut_power(struct host *host);
+
 static void run_host(struct host *host)
 {
     host->wake_ns = JOB_NEVER;
     follow_cut_and_freeze(host);
     if (!host_has(host, FAULT_POWER) && !host_has(host, FAULT_PAUSE)) {
         run_processes(host);
+    }
+    if (sim_watchdog_run(host)) {
+        host->fault_until_ns[0][FAULT_POWER] = host->fleet->now_ns + NS_PER_S;
+        cut_power(host);
     }
     for (int fault = 0; fault < FAULTS; fault++) {
         FOR_PARTS (part, host) {
@@ -252,6 +258,7 @@ static void cut_power(struct host *host)
         sim_runner_kill(part);
         part->due_ns = host->fault_until_ns[part->number][FAULT_FREEZE] = 0;
     }
+    host->watchdog = (struct sim_watchdog){0};
     host->server.is_running = false;
     host->fault_until_ns[0][FAULT_PAUSE] = 0;
 }

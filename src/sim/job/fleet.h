@@ -89,6 +89,7 @@ struct fleet_config {
     struct prng *prng;  // for the orders; NULL: the agents take none
     int order_loss;     // of their messages, in percent
     bool waits_for_all;
+    int watchdog_s[JOB_HOSTS_MAX]; // the timeouts for a declared service; 0: no watchdog
     void (*watch)(void *context, const struct job_event *event);
     void *watch_context;
     FILE *trace; // may be NULL
@@ -107,6 +108,18 @@ void fleet_inject_part(struct fleet *fleet, enum fault fault, int host, int part
 void fleet_hand_over(struct fleet *fleet, int host, int successor);
 // Gives an order on `host`, which replaces one in progress there.
 void fleet_order(struct fleet *fleet, int host, enum verb verb, bool is_forced);
+
+// With a watchdog: how long the disk needs to stop until the host's next boot, and a kill of the
+// feeder and the standby process.
+#define DISK_TIMEOUT_NS (20 * NS_PER_S) // a longer stop fails
+void fleet_set_unmount(struct fleet *fleet, int host, int64_t span_ns);
+void fleet_kill_feeder(struct fleet *fleet, int number, int64_t span_ns);
+
+struct fencing_tally {
+    int overlaps;                // mounts while another host had the disk
+    int resets, needless_resets; // the latter of a working host without the disk
+};
+struct fencing_tally fleet_fencing(const struct fleet *fleet);
 
 // Processes all events up to `until_ns`.
 void fleet_run(struct fleet *fleet, int64_t until_ns);

@@ -5,6 +5,7 @@
 
 #include "ctl/run/role.h"
 #include "ctl/service/sequence.h"
+#include "ctl/watchdog/feeding.h"
 #include "daemon/failover/service_state.h"
 #include "daemon/verdict/verdict.h"
 #include "fleet.h"
@@ -117,7 +118,17 @@ struct sim_supervisor {
     bool has_report; // the runner has not read REPORT_ENDED yet
 };
 
+struct sim_watchdog {
+    struct feeding_facts facts;
+    bool is_mounted, is_open;
+    int64_t stop_ns;    // see fleet_set_unmount()
+    int64_t unmount_ns; // when the stop by the standby process ends; 0: it has not begun
+    int64_t reset_ns;   // 0: the device is disarmed; JOB_NEVER: it is being fed
+    int64_t killed_until_ns;
+};
+
 struct sim_task {
+    bool is_admitted; // as in struct service
     bool is_running;
     int64_t exit_ns;          // when the job exits after its SIGTERM, or JOB_NEVER
     int64_t crash_ns;         // when the job crashes, or JOB_NEVER
@@ -154,6 +165,7 @@ struct host {
     int64_t stored_epoch;
     struct sim_agent agent;
     struct sim_server server;
+    struct sim_watchdog watchdog;
     struct mailbox agent_mail;
     struct part parts[PARTS_MAX];
 };
@@ -166,6 +178,7 @@ struct fleet {
     struct fleet_config config;
     struct job_election *election;
     int64_t now_ns;
+    struct fencing_tally fencing;
     struct host hosts[];
 };
 
@@ -211,6 +224,13 @@ void sim_runner_kill(struct part *part);
 void sim_runner_run(struct part *part);
 void sim_supervisor_run(struct part *part);
 void sim_supervisor_end_task(struct part *part);
+
+// Defined in sim_watchdog.c.
+void sim_watchdog_step(struct host *host, struct succession_input input);
+void sim_watchdog_follow(struct host *host, const struct placer_input *event);
+bool sim_watchdog_admit(struct part *part); // returns whether the keeper may act
+void sim_watchdog_mount(struct host *host);
+bool sim_watchdog_run(struct host *host); // returns whether the device resets the host now
 
 // Defined in sim_task.c.
 void sim_task_start(struct part *part);

@@ -239,6 +239,7 @@ static void follow_group(struct host *host, struct placer_input input, int peer)
         stream_to_all(host, "steady", input.until_ns);
     } else if (input.type == PLACER_UNSTEADY) {
         agent->is_steady = false;
+        agent->service.unsteady_ns = host->fleet->now_ns;
         agent->leader = NO_HOST;
         agent->has_departed |= agent->is_departing;
         stream_to_all(host, "unsteady", 0);
@@ -250,6 +251,7 @@ static void follow_group(struct host *host, struct placer_input input, int peer)
         agent->members -= agent->members > 1;
         agent->leader = agent->leader == peer ? NO_HOST : agent->leader;
     }
+    sim_watchdog_follow(host, &input);
     input.node = job_host_name(peer);
     sim_agent_step(host, input);
 }
@@ -258,6 +260,10 @@ static void follow_stopping(struct host *host, int64_t until_ns)
 {
     struct runner_table *table = &host->agent.table;
     host->agent.is_stopping = until_ns != 0;
+    if (until_ns != 0) {
+        sim_watchdog_step(host,
+                          (struct succession_input){SUCCESSION_RETAINED, .until_ns = until_ns});
+    }
     probe(host, false, until_ns);
     for (int i = -1; (i = runner_table_next(table, JOB_GROUP, i)) >= 0;) {
         int64_t stop_ns = runner_table_stop_ns(&table->list[i], until_ns);
@@ -342,7 +348,8 @@ static void follow_conditions(struct host *host)
 
 static void release_if_stopped(struct host *host)
 {
-    if (!host->agent.is_stopping) {
+    if (!host->agent.is_stopping ||
+        service_state_holds_role(&host->agent.service, false, host->fleet->now_ns)) {
         return;
     }
     int64_t busy_ns = runner_table_busy_until_ns(&host->agent.table, JOB_GROUP);

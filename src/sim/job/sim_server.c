@@ -40,6 +40,8 @@ static void report(struct host *host)
                   (json_int_t)host->server.generation, "unready",
                   host->server.is_unready && !is_up ? "`ready` fails" : NULL, "digests", "name",
                   "vip", "digest", host_has(host, FAULT_DIFFERENT) ? 2 + host->number : 1);
+    json_object_set_new(body, "watchdog",
+                        json_integer(host->fleet->config.watchdog_s[host->number]));
     service_state_report(&host->agent.service, body, true, host->fleet->now_ns);
     json_decref(body);
     sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});

@@ -7,6 +7,7 @@
 #include "util/time_units.h"
 
 #include <assert.h>
+#include <sys/param.h>
 
 enum { ADDRESSES, DISK, JOB };
 
@@ -71,6 +72,10 @@ static void finish_action(struct part *part, int index)
     enum resource_status status = index == JOB            ? act_on_job(part, action)
                                   : action == ACTION_STOP ? RESOURCE_STOPPED
                                                           : RESOURCE_RUNNING;
+    if (index == DISK && action == ACTION_STOP) {
+        part->host->watchdog.is_mounted &= part->host->watchdog.stop_ns > DISK_TIMEOUT_NS;
+        status = part->host->watchdog.is_mounted ? RESOURCE_FAILED : status;
+    }
     sequence_result(sequence, index, status, 0, part_now_ns(part));
 }
 
@@ -79,6 +84,9 @@ static bool run_keeper(struct part *part)
 {
     struct sim_task *task = &part->task;
     int64_t now_ns = part_now_ns(part);
+    if (!sim_watchdog_admit(part)) {
+        return false;
+    }
     if (task->sequence.items[DISK].action != ACTION_NONE &&
         host_is_due(part->host, task->disk_ns)) {
         finish_action(part, DISK);
@@ -88,6 +96,11 @@ static bool run_keeper(struct part *part)
         if (step.index == DISK && step.action != ACTION_CANCEL) {
             bool hangs = step.action == ACTION_START && part_has(part, FAULT_HANG);
             task->disk_ns = now_ns + (hangs ? HANG_NS : DISK_NS);
+            if (step.action == ACTION_START) {
+                sim_watchdog_mount(part->host);
+            } else if (step.action == ACTION_STOP) {
+                task->disk_ns += MIN(part->host->watchdog.stop_ns, DISK_TIMEOUT_NS);
+            }
             host_wake_at(part->host, task->disk_ns);
         } else if (step.action != ACTION_CANCEL) {
             finish_action(part, step.index);
@@ -107,6 +120,7 @@ void sim_task_start(struct part *part)
         start_job(part);
         return;
     }
+    part->task.is_admitted = false;
     part->task.sequence =
         (struct sequence){.mode = SEQUENCE_LEADING,
                           .grace_ns = config->grace_ns >= 0 ? config->grace_ns : config->gap_ns};

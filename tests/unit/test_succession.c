@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+// The clauses of the watchdog's rule (L12) that random worlds rarely reach.
+#include "ctl/service/sequence.h"
+#include "placement/succession.h"
+#include "util/time_units.h"
+
+#include <check.h>
+#include <stdlib.h>
+
+static struct succession state;
+static int64_t now_ns;
+
+static uint64_t step(enum succession_input_type type, uint64_t epoch)
+{
+    return succession_step(&state, (struct succession_input){type, epoch, now_ns + 3 * NS_PER_S, 5},
+                           false, now_ns);
+}
+
+static void lead_and_step_down(void)
+{
+    state = (struct succession){0};
+    step(SUCCESSION_TIMEOUT, 0);
+    step(SUCCESSION_STEADY, 10);
+    now_ns += 20 * NS_PER_S;
+    step(SUCCESSION_STEADY, 10);
+    ck_assert(!succession_must_wait(&state, now_ns));
+    step(SUCCESSION_UNSTEADY, 10);
+    ck_assert(succession_must_wait(&state, now_ns));
+}
+
+START_TEST(only_the_first_successor_gets_a_report)
+{
+    ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 9), 0);
+    ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 11), 11);
+    ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 12), 11);
+}
+END_TEST
+
+START_TEST(a_late_successor_gets_no_report)
+{
+    now_ns += 7 * NS_PER_S;
+    ck_assert_uint_eq(step(SUCCESSION_OTHER_LEADER, 11), 0);
+}
+END_TEST
+
+START_TEST(its_own_successor_does_not_wait)
+{
+    step(SUCCESSION_STEADY, 11);
+    ck_assert(!succession_must_wait(&state, now_ns));
+}
+END_TEST
+
+START_TEST(a_returning_leader_needs_a_report_for_its_epoch)
+{
+    step(SUCCESSION_OTHER_LEADER, 11);
+    step(SUCCESSION_STEADY, 12);
+    step(SUCCESSION_CLEAN_STOP, 10);
+    ck_assert(succession_must_wait(&state, now_ns));
+    step(SUCCESSION_CLEAN_STOP, 12);
+    ck_assert(!succession_must_wait(&state, now_ns));
+}
+END_TEST
+
+START_TEST(a_failed_stop_counts_after_the_grace_period)
+{
+    struct sequence sequence = {SEQUENCE_STOPPING, .grace_ns = 90 * NS_PER_S,
+                                .items = {{ITEM_EXTERNAL, .phase = PHASE_ACTIVE}}};
+    ck_assert_int_eq(sequence_next(&sequence, 0).action, ACTION_STOP);
+    sequence_result(&sequence, 0, RESOURCE_FAILED, 0, 0);
+    ck_assert_int_eq(sequence_find_stuck(&sequence, 89 * NS_PER_S), -1);
+    ck_assert_int_eq(sequence_find_stuck(&sequence, 90 * NS_PER_S), 0);
+    ck_assert_int_eq(sequence_next(&sequence, 90 * NS_PER_S).action, ACTION_STOP);
+    sequence_result(&sequence, 0, RESOURCE_STOPPED, 0, 90 * NS_PER_S);
+    ck_assert_int_eq(sequence_find_stuck(&sequence, 90 * NS_PER_S), -1);
+}
+END_TEST
+
+START_TEST(a_command_that_outlives_its_kill_is_stuck)
+{
+    struct sequence sequence = {SEQUENCE_STOPPING,
+                                .items = {{ITEM_PROCESS, .phase = PHASE_ACTIVE}}};
+    for (int second = 1; second <= 31; second++) {
+        ck_assert_int_eq(sequence_next(&sequence, second * NS_PER_S).action, ACTION_KILL);
+        sequence_result(&sequence, 0, RESOURCE_CHANGING, 0, second * NS_PER_S);
+        ck_assert_int_eq(sequence_find_stuck(&sequence, second * NS_PER_S), second < 31 ? -1 : 0);
+    }
+}
+END_TEST
+
+static TCase *add_case(Suite *suite, const char *name)
+{
+    TCase *tests = tcase_create(name);
+    tcase_add_checked_fixture(tests, lead_and_step_down, NULL);
+    suite_add_tcase(suite, tests);
+    return tests;
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("succession");
+    TCase *tests = add_case(suite, "L12: watchdog");
+    tcase_add_test(tests, only_the_first_successor_gets_a_report);
+    tcase_add_test(tests, a_late_successor_gets_no_report);
+    tcase_add_test(tests, its_own_successor_does_not_wait);
+    tcase_add_test(tests, a_returning_leader_needs_a_report_for_its_epoch);
+    tcase_add_test(tests, a_failed_stop_counts_after_the_grace_period);
+    tcase_add_test(tests, a_command_that_outlives_its_kill_is_stuck);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
