@@ -219,11 +219,11 @@ static void follow_takeover(struct tenures *tenures, int64_t now_ns)
         tenures->up_ns = now_ns;
     }
     if (!read_account(tenures, previous, now_ns) && !previous->is_silent && group->is_steady) {
-        char unused[1];
         if (now_ns - tenures->taken_ns < ACCOUNT_NS) {
             return;
         }
         if (group->strict != NULL) {
+            char unused[1];
             actor_strict_members(group->strict, examine_member, tenures, unused, sizeof unused);
         }
     }
