@@ -70,6 +70,8 @@ static void print_group(const struct settings *settings, const struct group_sett
                      group->takeover == ACTOR_TAKEOVER_AT_ONCE;
     int64_t prompt_ns = actor_config_steady_time(config, ACTOR_TIME_FAILOVER_PROMPT);
     int64_t silent_ns = actor_config_steady_time(config, ACTOR_TIME_FAILOVER_SILENT);
+    int64_t watchdog_ns = services_watchdog_wait_ns(settings, group->name);
+    silent_ns += watchdog_ns;
     double heartbeat = seconds(actor_config_steady_time(config, ACTOR_TIME_HEARTBEAT));
     struct actor_times times;
     actor_config_times(config, &times);
@@ -82,6 +84,10 @@ static void print_group(const struct settings *settings, const struct group_sett
         print_failover(is_prompt && voters == 0 ? prompt_ns : silent_ns, silent_ns, prompt_ns);
     } else {
         printf("  no steady leader under the profile minimal; `never = false` enables it\n");
+    }
+    if (watchdog_ns > 0) {
+        printf("  the first two bounds include %g s for the old leader's watchdog\n",
+               seconds(watchdog_ns));
     }
     check_voting_print(settings, group);
     printf("  idle packets: %.1f per second%s\n",

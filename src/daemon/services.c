@@ -6,6 +6,10 @@
 #include "ocf_metadata.h"
 #include "os/ip_prefix.h"
 #include "os/path.h"
+#include "os/watchdog_device.h"
+#include "util/watchdog_times.h"
+
+#include "asyncactor/voting.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -92,6 +96,13 @@ static json_t *load(const struct raw_value *section)
     }
     adapt_addresses(resources);
     return service;
+}
+
+// Returns -1 if the service has no watchdog.
+static int watchdog_number(const json_t *service, const char *key)
+{
+    const json_t *number = json_object_get(json_object_get(service, "watchdog"), key);
+    return number != NULL ? (int)json_integer_value(number) : -1;
 }
 
 // --- What the host must have ---------------------------------------------------------------------
@@ -213,6 +224,11 @@ static void check_host(const json_t *service, const struct raw_value *section,
 {
     const json_t *resources = json_object_get(service, "resources");
     const json_t *tests = json_object_get(service, "ready");
+    int device = watchdog_number(service, "device");
+    const char *defect = device >= 0 ? watchdog_device_defect(device) : NULL;
+    if (defect != NULL) {
+        diagnostics_add(errors, section->where, "watchdog /dev/watchdog%d: %s", device, defect);
+    }
     bool follows_ocf = false;
     for (size_t i = 0; i < json_array_size(resources); i++) {
         check_resource(json_array_get(resources, i), follows_ocf, origin_of(section, i).text,
@@ -298,6 +314,36 @@ static void check_restart_policy(const json_t *resource, const char *where,
     free(text);
 }
 
+static void check_fencing(const json_t *service, const struct raw_value *section,
+                          struct diagnostics *warnings)
+{
+    const json_t *resources = json_object_get(service, "resources");
+    int device = watchdog_number(service, "device");
+    if (device >= 0 && watchdog_device_is_software(device)) {
+        diagnostics_add(warnings, section->where,
+                        "watchdog /dev/watchdog%d is softdog, which cannot reset a kernel that "
+                        "hangs; use a hardware device",
+                        device);
+    }
+    for (size_t i = 0; device < 0 && i < json_array_size(resources); i++) {
+        if (is_kind(json_array_get(resources, i), "ocf")) {
+            diagnostics_add(warnings, origin_of(section, i).text,
+                            "after a lost lease, ocf %s is only asked to stop, and may be active "
+                            "on two hosts; add a watchdog if that can damage data",
+                            text_of(json_array_get(resources, i), "name"));
+            return;
+        }
+    }
+}
+
+int64_t services_watchdog_wait_ns(const struct settings *settings, const char *group)
+{
+    json_t *service = load(raw_values_service_of(settings->raw_values, group));
+    int timeout_s = watchdog_number(service, "timeout");
+    json_decref(service);
+    return timeout_s > 0 ? watchdog_wait_ns(timeout_s) : 0;
+}
+
 void services_inspect(const struct settings *settings, struct diagnostics *warnings)
 {
     for (int i = 0; i < settings->group_count; i++) {
@@ -305,6 +351,7 @@ void services_inspect(const struct settings *settings, struct diagnostics *warni
             raw_values_service_of(settings->raw_values, settings->groups[i].name);
         json_t *service = load(section);
         const json_t *resources = json_object_get(service, "resources");
+        check_fencing(service, section, warnings);
         for (size_t j = 0; j < json_array_size(resources); j++) {
             const json_t *resource = json_array_get(resources, j);
             if (is_kind(resource, "container")) {
@@ -365,6 +412,21 @@ static void check_file_mode(const struct raw_values *raw_values, struct diagnost
     }
 }
 
+// Without votes, a host that is cut off would keep its lease, and so feed its watchdog.
+static void check_votes(const struct settings *settings, const json_t *service,
+                        const struct raw_value *section, struct diagnostics *errors)
+{
+    if (watchdog_number(service, "device") < 0) {
+        return;
+    }
+    const struct group_settings *group = settings_group(settings, section->group);
+    if (group != NULL && actor_config_voters(group->config) == 0) {
+        diagnostics_add(
+            errors, section->where,
+            "watchdog needs a vote on the leader; set voters, and for a pair also witness");
+    }
+}
+
 void services_check(const struct settings *settings, const struct settings *running,
                     struct diagnostics *errors)
 {
@@ -377,6 +439,7 @@ void services_check(const struct settings *settings, const struct settings *runn
             running != NULL ? raw_values_service_of(running->raw_values, group) : NULL;
         json_t *service = load(section);
         claim_all(owners, service, section, errors);
+        check_votes(settings, service, section, errors);
         if (section != NULL && settings_group(settings, group) != NULL &&
             (old == NULL || strcmp(old->text, section->text) != 0)) {
             check_host(service, section, errors);
@@ -436,6 +499,7 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
         struct diagnostics lacks = {0};
         json_t *service = load(section);
         claim_all(owners, service, section, errors);
+        check_votes(settings, service, section, errors);
         check_host(service, section, &lacks);
         if (raw_values->unsafe_file[0] == '\0') {
             add_advertised_timeouts(service);

@@ -12,8 +12,12 @@ void services_check(const struct settings *settings, const struct settings *runn
                     struct diagnostics *errors);
 
 // Adds a warning for each OCF parameter that is unknown, or required and missing, and for each
-// container with a restart policy. Runs the OCF agents and the engines, and therefore blocks.
+// container with a restart policy, and of weak fencing. Runs the OCF agents and the engines, and
+// therefore blocks.
 void services_inspect(const struct settings *settings, struct diagnostics *warnings);
+
+// Returns how long a successor waits for the watchdog of the group's service, or 0 without one.
+int64_t services_watchdog_wait_ns(const struct settings *settings, const char *group);
 
 // Prints one line for each resource of the group's service.
 void services_describe(const struct settings *settings, const char *group);

@@ -334,7 +334,7 @@ static void copy_key(struct scan *scan)
     if (follows_value && strcmp(key, "group") != 0 && !starts_with(next, "/*") &&
         (*next == '\0' || strchr("=+{(", *next) == NULL) && strcmp(key, "on") != 0 &&
         strcmp(key, "check") != 0 && strcmp(key, "tls") != 0 && strcmp(key, "ocf") != 0 &&
-        strcmp(key, "service") != 0 && strcmp(key, "ready") != 0) {
+        strcmp(key, "service") != 0 && strcmp(key, "ready") != 0 && strcmp(key, "watchdog") != 0) {
         report_error(scan, scan->line, "unexpected text after the value of %s; %s", scan->key,
                      advice_for(scan->key));
     }

@@ -6,7 +6,7 @@
 #include "hook_spec.h"
 #include "os/ip_prefix.h"
 #include "spelling.h"
-#include "util/time_units.h"
+#include "util/watchdog_times.h"
 
 #include <jansson.h>
 #include <net/if.h>
@@ -67,6 +67,7 @@ cfg_opt_t service_section_option(void)
                                 TEXT_KEY("timeout"), TEXT_KEY("fall"), CFG_END()};
     static cfg_opt_t ready[] = {LIST_KEY("exec"), TEXT_KEY("http"), TEXT_KEY("interval"),
                                 TEXT_KEY("timeout"), CFG_END()};
+    static cfg_opt_t watchdog[] = {TEXT_KEY("device"), TEXT_KEY("timeout"), CFG_END()};
     static cfg_opt_t service[] = {
         LIST_KEY("vip"),
         TEXT_KEY("device"),
@@ -80,6 +81,7 @@ cfg_opt_t service_section_option(void)
         TEXT_KEY("user"),
         CFG_SEC("check", check, CFGF_MULTI),
         CFG_SEC("ready", ready, CFGF_MULTI),
+        CFG_SEC("watchdog", watchdog, CFGF_MULTI),
         LIST_KEY("compare"),
         TEXT_KEY("compare-arguments"),
         TEXT_KEY("compare-hosts"),
@@ -90,6 +92,7 @@ cfg_opt_t service_section_option(void)
     record_lines(ocf);
     record_lines(check);
     record_lines(ready);
+    record_lines(watchdog);
     record_lines(service);
     return (cfg_opt_t)CFG_SEC("service", service, CFGF_MULTI);
 }
@@ -98,11 +101,12 @@ const char *service_section_keys(const char *name)
 {
     return strcmp(name, "service") == 0
                ? "vip, device, vip-after, ocf, container, engine, unit, "
-                 "exec, shards, user, check, ready, compare, "
+                 "exec, shards, user, check, ready, watchdog, compare, "
                  "compare-arguments, compare-hosts, wait-for-all, startup, grace"
-           : strcmp(name, "ocf") == 0   ? "agent, params, interval, timeout"
-           : strcmp(name, "ready") == 0 ? "exec, http, interval, timeout"
-                                        : NULL;
+           : strcmp(name, "ocf") == 0      ? "agent, params, interval, timeout"
+           : strcmp(name, "watchdog") == 0 ? "device, timeout"
+           : strcmp(name, "ready") == 0    ? "exec, http, interval, timeout"
+                                           : NULL;
 }
 
 // --- Values --------------------------------------------------------------------------------------
@@ -508,6 +512,33 @@ static void add_shards(struct builder *builder, cfg_t *service, json_t *definiti
     json_object_set_new(definition, "shards", text);
 }
 
+// /dev/watchdog is another name for /dev/watchdog0.
+static json_t *watchdog_of(struct builder *builder, cfg_t *service)
+{
+    static const char prefix[] = "/dev/watchdog";
+    cfg_t *section = cfg_getnsec(service, "watchdog", 0);
+    const char *path = text_of(section, "device") != NULL ? text_of(section, "device") : prefix;
+    const char *number = strncmp(path, prefix, strlen(prefix)) == 0 ? path + strlen(prefix) : "?";
+    double timeout_s = seconds_of(builder, section, "timeout", 0, 5);
+    if (cfg_size(service, "watchdog") > 1 || cfg_size(service, "shards") > 0) {
+        locate(builder, service, "watchdog", 0);
+        refuse(builder, "a service can have only one watchdog, and none with shards");
+    }
+    if (strlen(number) > 2 || strspn(number, "0123456789") != strlen(number)) {
+        locate(builder, section, "device", 0);
+        refuse(builder, "watchdog: device must be /dev/watchdog, or that with a number");
+    }
+    if (timeout_s < WATCHDOG_TIMEOUT_MIN_S || timeout_s > WATCHDOG_TIMEOUT_MAX_S ||
+        timeout_s > (int)timeout_s) {
+        locate(builder, section, "timeout", 0);
+        refuse(builder, "watchdog: timeout must be %d to %d whole seconds", WATCHDOG_TIMEOUT_MIN_S,
+               WATCHDOG_TIMEOUT_MAX_S);
+        return NULL;
+    }
+    return json_pack("{s:i, s:i}", "device", (int)strtol(number, NULL, 10), "timeout",
+                     (int)timeout_s);
+}
+
 char *service_section_json(cfg_t *section, int end_line, struct service_report *report)
 {
     struct builder builder = {.resources = json_array(), .report = report, .line = end_line};
@@ -523,6 +554,9 @@ char *service_section_json(cfg_t *section, int end_line, struct service_report *
     add_shards(&builder, section, service);
     json_object_set_new(service, "wait_for_all",
                         json_boolean(switch_of(&builder, section, "wait-for-all", false)));
+    if (cfg_size(section, "watchdog") > 0) {
+        json_object_set_new(service, "watchdog", watchdog_of(&builder, section));
+    }
     char *text = report->error[0] == '\0' ? json_dumps(service, JSON_COMPACT) : NULL;
     json_decref(service);
     if (text == NULL) {

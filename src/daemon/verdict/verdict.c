@@ -32,6 +32,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "start, enable or repair enough members; `actorctl why` shows the election"},
     [CAUSE_VOTING_UNSAFE] = {"voting-unsafe", LEVEL_FAILED, false,
                              "act before the network splits; see Voting in doc/failures.md"},
+    [CAUSE_WATCHDOG_MISSING] =
+        {"watchdog-missing", LEVEL_FAILED, false,
+         "upgrade that host and give its service a `watchdog`, or disable it"},
     [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
                              "stop it by hand, because it may run on two hosts; see `journalctl -u "
                              "actord-serve` there"},

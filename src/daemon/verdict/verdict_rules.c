@@ -378,6 +378,29 @@ static void assess_differences(const struct facts *facts, struct causes *causes)
 
 // --- Members and links ---------------------------------------------------------------------------
 
+// A host without a watchdog is not reset, and one of release 0.4.0 does not wait for a reset
+// either.
+static void assess_watchdogs(const struct facts *facts, struct causes *causes)
+{
+    const struct host_record *with = NULL, *without = NULL;
+    FOR_HOSTS(host, facts)
+    {
+        if (host->presence != HOST_PRESENT) {
+            continue;
+        }
+        if (host->condition.watchdog_s > 0) {
+            with = host;
+        } else if (!host->condition.is_disabled && host_runners(host, facts->now_ns) > 0) {
+            without = host;
+        }
+    }
+    if (with != NULL && without != NULL) {
+        causes_add(causes, CAUSE_WATCHDOG_MISSING,
+                   "%s has a watchdog and %s has none, so the service can run on both", with->name,
+                   without->name);
+    }
+}
+
 static void assess_hosts(const struct facts *facts, struct causes *causes)
 {
     int switched_off = 0; // disabled hosts explain as many silent peers
@@ -464,6 +487,7 @@ void verdict_assess(const struct facts *facts, struct causes *causes)
         return; // this node knows nothing about the others
     }
     assess_hosts(facts, causes);
+    assess_watchdogs(facts, causes);
     assess_leader(facts, &service, causes);
     assess_service(facts, &service, causes);
     assess_shards(facts, causes);
