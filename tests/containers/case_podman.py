@@ -201,6 +201,9 @@ def podman_misses_the_end(world: World) -> None:
     pair.first, pair.second = pair.second, pair.first
     pair.hand_over()
     world.wait("the second start", 20, lambda: pair.errors(pair.second).count("box has started") == 2)
+    for name in (pair.first, pair.second):
+        pair.servers[name].terminate()
+        pair.servers[name].wait(deadline(10))
 
 
 @case(seconds=25, timing=STEADY)
