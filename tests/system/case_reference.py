@@ -123,6 +123,8 @@ def stream_events() -> dict[str, set[str]]:
         events[name] = set().union(*packed_objects(body(daemon, "hook_event_new") + body(daemon, function)))
     events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/output/stdout.c"), "format_lost")))
     events["state"] |= added_keys(body(api, "get_events")).union(*packed_objects(body(api, "agent_json")))
+    events["verdict"] |= added_keys(body(daemon, "verdict_mode_describe"))
+    events["verdict"].update(*packed_objects(body(daemon, "monitor_verdict_json")))
     for name in re.findall(r'\bsend_lock_event\(lock_client, "([\w-]+)"', api):
         events[name] = next(set(members) for members in packed_objects(api) if {"event", "lock"} <= set(members))
     return events
