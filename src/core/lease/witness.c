@@ -122,6 +122,7 @@ void witness_input(struct engine *e, const struct input *input, struct effects *
     } else if (input->type == INPUT_WITNESS_PROBE) {
         witness->is_unreachable = input->number == WITNESS_UNREACHABLE;
         witness->has_moved |= input->number == WITNESS_MOVED;
+        witness->attempts += input->number == WITNESS_MOVED; // spoils a test in progress
         if (input->number == WITNESS_MOVED && is_open) {
             disconnect(e, fx);
         }
