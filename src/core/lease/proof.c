@@ -87,6 +87,9 @@ static void begin_if_due(struct engine *e, struct effects *fx)
     if (e->witness.is_unreachable || e->witness.state == WITNESS_OPENING) {
         return;
     }
+    if (e->now_ns - e->witness.opened_ns < e->params.gap_ns) {
+        return; // the previous attempt may still evict the deputy
+    }
     proof->retry_ns = e->now_ns + (RETRY_FIRST_NS << proof->doublings);
     proof->doublings += proof->doublings < PROOF_DOUBLINGS_MAX;
     proof->taken = proof->connection;
