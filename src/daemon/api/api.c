@@ -2,7 +2,7 @@
 // The local HTTP API (doc/api.md): group status, the event stream and control requests.
 #include "api_state.h"
 #include "auth.h"
-#include "control.h"
+#include "daemon/operate/control.h"
 #include "event_stream.h"
 #include "metrics.h"
 #include "page_route.h"

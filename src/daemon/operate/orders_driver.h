@@ -3,7 +3,7 @@
 #ifndef DAEMON_OPERATE_ORDERS_DRIVER_H
 #define DAEMON_OPERATE_ORDERS_DRIVER_H
 
-#include "daemon/api/control.h"
+#include "daemon/operate/control.h"
 
 // Call when a runner has registered or reported. `has_failed`: its command has failed.
 void orders_driver_notify(struct agent_group *group, bool has_failed);
