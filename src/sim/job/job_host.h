@@ -66,7 +66,7 @@ struct sim_orders {
     struct operation operation;
     int64_t run_epoch;
     int64_t written_ns; // when the write in progress ends; 0: none
-    int queued;
+    int successor, queued;
     struct order_packet {
         int64_t due_ns;
         int sender;
@@ -209,7 +209,7 @@ struct group_view sim_agent_view(const struct host *host);
 
 // Defined in sim_orders.c.
 void sim_orders_start(struct host *host);
-void sim_orders_run(struct host *host);
+int sim_orders_run(struct host *host); // returns the successor of a requested move, or NO_HOST
 
 // Defined in sim_server.c.
 void sim_server_run(struct host *host);

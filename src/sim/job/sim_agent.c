@@ -383,7 +383,10 @@ void sim_agent_run(struct host *host)
     struct sim_agent *agent = &host->agent;
     read_mail(host);
     if (host->fleet->config.prng != NULL) {
-        sim_orders_run(host);
+        int successor = sim_orders_run(host);
+        if (successor != NO_HOST) {
+            sim_agent_hand_over(host, successor);
+        }
     }
     follow_conditions(host);
     if (host->fleet->now_ns >= agent->placer.review_ns) {

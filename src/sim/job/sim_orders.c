@@ -77,7 +77,7 @@ static void receive(struct host *host, const struct order_packet *packet)
     }
     for (int i = 0; i < host->fleet->config.hosts; i++) {
         if (i != host->number && strcmp(request->node, job_host_name(i)) == 0) {
-            sim_agent_hand_over(host, i);
+            own->successor = i;
         }
     }
 }
@@ -132,13 +132,14 @@ static void operate(struct host *host, const struct orders_view *view,
     host_wake_at(host, view->now_ns + OPERATION_POLL_MS * NS_PER_MS);
 }
 
-void sim_orders_run(struct host *host)
+int sim_orders_run(struct host *host)
 {
     struct sim_orders *own = &host->agent.orders;
     struct orders_message message = {0};
     if (host->agent.is_link_down) {
         orders_inquire(&own->state);
     }
+    own->successor = NO_HOST;
     read_packets(host);
     store(host);
     const struct orders_view view = view_of(host);
@@ -150,6 +151,7 @@ void sim_orders_run(struct host *host)
         broadcast(host, &message);
     }
     host_wake_at(host, orders_next_ns(&own->state, &view));
+    return own->successor;
 }
 
 void sim_orders_start(struct host *host)
