@@ -372,12 +372,12 @@ static void control(struct api *api, const struct request *request, control_fn *
     }
 }
 
-#define CONTROL(name)                                                    \
-    static void put_##name(void *context, const struct request *request, \
-                           struct response *response)                    \
-    {                                                                    \
-        control(context, request, control_##name, response);             \
+#define CONTROL_ROUTE(name, handler)                                                          \
+    static void name(void *context, const struct request *request, struct response *response) \
+    {                                                                                         \
+        control(context, request, handler, response);                                         \
     }
+#define CONTROL(name) CONTROL_ROUTE(put_##name, control_##name)
 
 CONTROL(value)
 CONTROL(enabled)
@@ -426,15 +426,9 @@ static void get_lock(void *context, const struct request *request, struct respon
     }
 }
 
-static void put_runner(void *context, const struct request *request, struct response *response)
-{
-    control(context, request, registration_report, response);
-}
+CONTROL_ROUTE(put_runner, registration_report)
 
-static void put_resources(void *context, const struct request *request, struct response *response)
-{
-    control(context, request, registration_resources, response);
-}
+CONTROL_ROUTE(put_resources, registration_resources)
 
 static void serve_shards(void *context, const struct request *request, struct response *response)
 {
@@ -442,20 +436,11 @@ static void serve_shards(void *context, const struct request *request, struct re
     shard_route_serve(find_group(context, name, response), request, response);
 }
 
-static void put_obstacle(void *context, const struct request *request, struct response *response)
-{
-    control(context, request, registration_obstacle, response);
-}
+CONTROL_ROUTE(put_obstacle, registration_obstacle)
 
-static void post_call(void *context, const struct request *request, struct response *response)
-{
-    control(context, request, strict_routes_call, response);
-}
+CONTROL_ROUTE(post_call, strict_routes_call)
 
-static void post_strict(void *context, const struct request *request, struct response *response)
-{
-    control(context, request, strict_routes_change, response);
-}
+CONTROL_ROUTE(post_strict, strict_routes_change)
 
 static void post_reload(void *context, const struct request *request, struct response *response)
 {

@@ -109,12 +109,12 @@ static void control(struct driver *driver, control_fn *handler, json_t *body)
 
 static void move(struct driver *driver)
 {
-    char detail[SENTENCE_BYTES] = "";
     const struct order_host *issuer = orders_find(&driver->orders, driver->requester);
     bool is_drill = issuer != NULL && host_reports(issuer, REPORT_DRILLING);
     bool is_here = strcmp(driver->request.node, driver->orders.hosts[0].name) == 0;
     control(driver, control_steady, json_string(driver->request.node));
     if (driver->orders.response.error[0] == '\0' && !is_here) {
+        char detail[SENTENCE_BYTES] = "";
         sentence_add(detail, "", "ordered on %s", driver->requester);
         incidents_expect(driver->group, is_drill ? INCIDENT_DRILL : INCIDENT_MOVE, detail);
     }

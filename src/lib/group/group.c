@@ -90,6 +90,16 @@ static void release_shards(struct actor *actor)
     }
 }
 
+static void update_retention(struct actor *actor, bool releases)
+{
+    struct input input = {.type = INPUT_RETAIN, .now_ns = clock_boottime_ns()};
+    if (releases) {
+        driver_step(actor, &input);
+    }
+    input.number = actor->retains_lease;
+    driver_step(actor, &input);
+}
+
 static void run_request(struct actor *actor, enum request_type request)
 {
     const struct request_args *args = actor->args;
@@ -146,12 +156,8 @@ static void run_request(struct actor *actor, enum request_type request)
         break;
     case REQUEST_RETAIN:
     case REQUEST_RELEASE:
-        input.type = INPUT_RETAIN;
-        if (request == REQUEST_RELEASE) {
-            driver_step(actor, &input);
-        }
-        input.number = actor->retains_lease;
-        break;
+        update_retention(actor, request == REQUEST_RELEASE);
+        return;
     case REQUEST_SERVING:
         input.type = INPUT_SERVING;
         input.number = actor->voting->is_serving;
