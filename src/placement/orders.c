@@ -32,9 +32,9 @@ static int64_t request_life_ns(const struct orders_view *view)
 
 void orders_copy_name(char to[ORDERS_NAME_BYTES], const char *from)
 {
-    size_t len = MIN(strlen(from), ORDERS_NAME_BYTES - 1);
-    memcpy(to, from, len);
-    memset(to + len, 0, ORDERS_NAME_BYTES - len);
+    memset(to, 0, ORDERS_NAME_BYTES);
+    memcpy(to, from, MIN(strlen(from) + 1, ORDERS_NAME_BYTES));
+    to[ORDERS_NAME_BYTES - 1] = '\0';
 }
 
 void orders_init(struct orders *orders, const char *node, const struct mode *mode, int64_t now_ns)

@@ -85,9 +85,9 @@ int resource_run_command(const void *context)
 {
     const struct resource *resource = context;
     const char *words[RESOURCE_WORDS_MAX + 1];
-    char until[40];
     read_words(resource, words);
     if (resource->view != NULL) {
+        char until[40];
         snprintf(until, sizeof until, "%.3f", (double)resource->view->until_ns / 1e9);
         setenv("ACTOR_UNTIL", until, 1);
     }
