@@ -58,13 +58,14 @@ static const char *unknown_event_error(const char *word)
     const char *similar = NULL;
     int minimum = EDIT_DISTANCE_UNRELATED;
     char all[512] = "";
-    for (int type = 0; event_name(type) != NULL; type = next_event(type)) {
-        int difference = edit_distance(word, event_name(type));
+    const char *name = NULL;
+    for (int type = 0; (name = event_name(type)) != NULL; type = next_event(type)) {
+        int difference = edit_distance(word, name);
         if (difference < minimum) {
-            similar = event_name(type);
+            similar = name;
             minimum = difference;
         }
-        snprintf(all + strlen(all), sizeof all - strlen(all), "%s, ", event_name(type));
+        snprintf(all + strlen(all), sizeof all - strlen(all), "%s, ", name);
     }
     return similar != NULL ? format_error("unknown event %s; did you mean %s?",
                                           printable_text(word).text, similar)
