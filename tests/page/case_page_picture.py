@@ -7,11 +7,14 @@ import case_manual_recipes as recipes
 import site_of_hosts
 from browser import Browser
 from case_ctl import on_terminal
-from cases import case
+from cases import CASES, case
 from clock import Skip, check
 from ctl import ACTORCTL, ctl
 from processes import Broker, free_port
 from world import STEADY, World
+
+# The imports have registered cases that belong to tests/system.
+CASES[:] = [each for each in CASES if each.function.__module__.startswith("case_page")]
 
 DNS_PAIR = """transport = "udp://239.255.77.77?iface=eth0"
 status-listen = "127.0.0.1:8080"
