@@ -93,17 +93,19 @@ bool runner_table_report(struct runner_entry *runner, const struct group_view *g
                          enum runner_report report)
 {
     bool is_outcome = !runner->is_once && (report == RUNNER_FINISHED || report == RUNNER_FAILED);
-    if (report == RUNNER_STARTED && !runner->has_started) { // the role may have ended meanwhile
+    bool is_start = report == RUNNER_ADDING || report == RUNNER_STARTED;
+    if (is_start && !runner->has_started) { // the role may have ended meanwhile
         runner->stop_by_ns =
             MAX(runner->stop_by_ns, group->now_ns + grace_ns(runner, group) + group->gap_ns);
     }
     runner->is_unresponsive = false;
     runner->confirm_by_ns = 0;
-    runner->has_started = report == RUNNER_STARTED;
+    runner->has_started = is_start;
+    runner->is_adding = report == RUNNER_ADDING;
     if (report == RUNNER_STOPPED) {
         runner->is_restarting = false;
         runner->is_engaged = group->is_steady; // a new leadership may have restarted the command
-    } else if (report != RUNNER_STARTED) {
+    } else if (!is_start) {
         *runner = (struct runner_entry){0};
     }
     return is_outcome;

@@ -34,6 +34,7 @@ struct group_view {
 };
 
 enum runner_report {
+    RUNNER_ADDING,  // like the next, for an address that is not there yet
     RUNNER_STARTED, // the runner has learned that this node leads, and starts its command
     RUNNER_STOPPED, // the runner has learned that the leadership ended, and its command is dead
     // With the following reports the runner itself exits, and its command is dead.
@@ -66,6 +67,7 @@ struct runner_entry {
     bool is_restarting;    // it was sent `restart`, and has not reported the stop
     bool is_engaged;       // the runner was told that this node leads; its command may be running
     bool has_started;      // the runner has reported that it started its command
+    bool is_adding;        // but not that its address is there
     bool is_unresponsive;  // the runner did not report the start of its command in time
     bool is_stalled;       // it has long read no events
     bool is_inert;         // it has stalled, and nothing of its command can act

@@ -4,6 +4,7 @@
 tests/systemd/services.py covers units, and tests/containers covers containers."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import re
@@ -69,6 +70,19 @@ def send_all(pids: set[int], number: int) -> None:
     for pid in sorted(pids):
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
+
+
+def keepers_of(server: int) -> set[int]:
+    keepers = set()
+    for pid in family_of(server):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{pid}/comm").read_text() == "actorctl-keep\n":
+                keepers.add(pid)
+    return keepers
+
+
+def open_files(pid: int) -> list[str]:
+    return [os.path.realpath(link) for link in pathlib.Path(f"/proc/{pid}/fd").iterdir()]
 
 
 class Pair:
@@ -497,11 +511,27 @@ def serve_gives_up_a_frozen_keeper(world: World) -> None:
     """The process that watches the resources is suspended. The service stops in order, and moves."""
     pair = Pair(world, ocf("disk"))
     pair.await_log((pair.first, ["start:disk"], 0))
-    for pid in family_of(pair.servers[pair.first].pid):
-        with contextlib.suppress(OSError):
-            if pathlib.Path(f"/proc/{pid}/comm").read_text() == "actorctl-keep\n":
-                os.kill(pid, signal.SIGSTOP)
+    send_all(keepers_of(pair.servers[pair.first].pid), signal.SIGSTOP)
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0), seconds=15)
+
+
+@case(seconds=25, timing=STEADY)
+def serve_keeps_the_role_of_an_unsupervised_start(world: World) -> None:
+    """Runner and supervisor freeze before the address is added. The keeper goes on, so no other host may start."""
+    pair = Pair(world, ADDRESSES, f'exec = {{ "{world.dir}/command" }}')
+    pair.await_log((pair.first, ["start:exec"], 2))
+    pair.await_ok()
+    server = pair.servers[pair.second].pid
+    older = set(family_of(server))
+    locks = {path for path in open_files(server) if path.endswith(".lock")}
+    with open(locks.pop(), "r+") as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX, 1, 2)  # LOCK_RESOURCES, for which the keeper waits
+        ctl(pair.agents[pair.first], "handover", "--steady")
+        world.wait("the keeper", 10, lambda: keepers_of(server))
+        send_all(older, signal.SIGSTOP)
+    pair.await_log((pair.first, ["stop:exec"], 2), (pair.second, ["start:exec"], 2))
+    pair.await_cause(pair.first, "service-down", "does not respond")
+    check(pair.log.read_text() == "", pair.log.read_text())
 
 
 @case(seconds=45, timing=STEADY)

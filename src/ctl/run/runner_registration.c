@@ -73,7 +73,8 @@ void runner_registration_event(struct runner_registration *registration, const j
 void runner_registration_disconnect(struct runner_registration *registration)
 {
     registration->group[0] = '\0';
-    registration->has_started = registration->is_held_back = registration->is_paused = false;
+    registration->has_started = registration->is_adding = false;
+    registration->is_held_back = registration->is_paused = false;
 }
 
 // Returns the response, which the caller frees, or NULL if there is none.
@@ -146,8 +147,11 @@ void runner_registration_update(struct runner_registration *registration, const 
     }
     if (has_role && is_ready && !registration->has_started) {
         registration->has_started = report(registration, agent, "started");
+    } else if (has_role && !registration->has_started && !registration->is_adding) {
+        // Without this report, the agent would move the role if this process froze after the start.
+        registration->is_adding = report(registration, agent, "adding");
     } else if (!has_role && !is_running && registration->owes_stop) {
-        registration->has_started = false;
+        registration->has_started = registration->is_adding = false;
         registration->owes_stop = !report(registration, agent, "stopped");
     }
 }

@@ -19,6 +19,7 @@ struct runner_registration {
     char id[32];
     char query[352];   // query parameters for the event stream
     char group[65];    // group for which the agent confirmed the registration, or ""
+    bool is_adding;    // "adding" was reported on this connection
     bool has_started;  // the agent has been told that the command started
     bool is_held_back; // the agent orders a service not to start yet, or an address to stay
     bool is_paused;    // the operator has paused the service

@@ -98,7 +98,7 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
 {
     static const char *const states[] = {
         [RUNNER_STARTED] = "started",   [RUNNER_STOPPED] = "stopped", [RUNNER_LEFT] = "left",
-        [RUNNER_FINISHED] = "finished", [RUNNER_FAILED] = "failed",
+        [RUNNER_FINISHED] = "finished", [RUNNER_FAILED] = "failed",   [RUNNER_ADDING] = "adding",
     };
     const char *id = json_string_value(json_object_get(body, "id"));
     const char *state = json_string_value(json_object_get(body, "state"));
@@ -113,7 +113,7 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         if (runners_report(group, id, (enum runner_report)i)) {
             orders_driver_notify(group, serves && i == RUNNER_FAILED);
             holds_review(group);
-            if (group->agent->publish != NULL) {
+            if (group->agent->publish != NULL && i != RUNNER_ADDING) {
                 group->agent->publish(group,
                                       json_pack("{s:s, s:s, s:s, s:s}", "event", "runner", "group",
                                                 group->settings->name, "id", id, "state", state));
@@ -125,8 +125,8 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         return;
     }
     response_error(response, 400,
-                   "the body must be {\"id\": ID, \"state\": WORD} (allowed words: started, "
-                   "stopped, left, finished, failed)");
+                   "the body must be {\"id\": ID, \"state\": WORD} (allowed words: adding, "
+                   "started, stopped, left, finished, failed)");
 }
 
 void registration_obstacle(struct agent_group *group, const json_t *body, struct response *response)

@@ -21,7 +21,7 @@ static struct runner_summary summarize_runners(const struct agent_group *group)
         if (!item->is_once) {
             all.count++;
             all.servers += strcmp(item->name, "serve") == 0;
-            all.started += item->has_started;
+            all.started += item->has_started && !item->is_adding;
             all.restarting += item->is_restarting;
             all.outdated += !item->takes_orders;
         }

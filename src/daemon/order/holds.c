@@ -47,7 +47,7 @@ static void review(struct agent_group *group, bool has_just_ended)
     for (struct runner_entry *runner = NULL; (runner = runners_next(group, runner)) != NULL;) {
         bool is_address = runner->order == RUNNER_ADDRESS;
         has_addresses |= is_address;
-        facts.missing_addresses += is_address && !runner->has_started;
+        facts.missing_addresses += is_address && (!runner->has_started || runner->is_adding);
         facts.active_services += !is_address && runner->is_engaged;
     }
     bool delays_start = order_delays_start(&facts, clock_boottime_ns());
