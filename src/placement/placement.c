@@ -97,7 +97,7 @@ void placement_forgive(struct placement *placement)
     placement->self.troubles &= ~(TROUBLE_FAILED | TROUBLE_FAILED_START);
     placement->failures = 0;
     placement->self.backoff_end_ns = 0;
-    placement->has_counted = false;
+    placement->has_counted = placement->was_interrupted = false;
 }
 
 static void forgive_if_stable(struct placement *placement, int64_t now_ns)
@@ -156,7 +156,8 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
     update_times(placement, now_ns);
 }
 
-void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns)
+void placement_command_ended(struct placement *placement, bool has_failed, bool is_external,
+                             int64_t now_ns)
 {
     forgive_if_stable(placement, now_ns);
     if (!has_failed) {
@@ -174,7 +175,10 @@ void placement_command_ended(struct placement *placement, bool has_failed, int64
         placement->failures = MIN(placement->failures + 1, DOUBLINGS_MAX + 1);
     }
     placement->has_counted = true;
-    placement->self.troubles |= TROUBLE_FAILED | (placement->has_run ? 0 : TROUBLE_FAILED_START);
+    // One early kill or lost cable does not show that the host cannot start the service.
+    bool may_start = placement->has_run || (is_external && !placement->was_interrupted);
+    placement->was_interrupted = !placement->has_run;
+    placement->self.troubles |= TROUBLE_FAILED | (may_start ? 0 : TROUBLE_FAILED_START);
     placement->self.backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
 }
 

@@ -36,16 +36,17 @@ struct placement {
     int finished; // commands that have exited with status 0 in this leadership term
     int failures; // consecutive leadership terms in which a command has failed
     bool is_leader;
-    bool is_departing;   // the agent is stopping, so any member with a runner is better
-    bool is_broken;      // a command has failed in this term, and no runner has registered since
-    bool has_counted;    // `failures` already counts the current leadership term
-    bool has_run;        // the service has been up for 10 s since it was last started here
-    bool is_ranked;      // the members have had the time to report their optional checks
-    int64_t serving_ns;  // since when this node has led and run all its commands, or 0
-    int64_t up_ns;       // since when all resources have run too, or 0
-    int64_t passing_ns;  // this node was elected although it is not ready, and passes the role on
-                         // until then
-    int64_t degraded_ns; // since when some commands cannot run here, ignoring short recoveries
+    bool is_departing;    // the agent is stopping, so any member with a runner is better
+    bool is_broken;       // a command has failed in this term, and no runner has registered since
+    bool has_counted;     // `failures` already counts the current leadership term
+    bool has_run;         // the service has been up for 10 s since it was last started here
+    bool was_interrupted; // the last start ended early, and the service has not run for 10 s since
+    bool is_ranked;       // the members have had the time to report their optional checks
+    int64_t serving_ns;   // since when this node has led and run all its commands, or 0
+    int64_t up_ns;        // since when all resources have run too, or 0
+    int64_t passing_ns;   // this node was elected although it is not ready, and passes the role on
+                          // until then
+    int64_t degraded_ns;  // since when some commands cannot run here, ignoring short recoveries
 };
 
 #define FOR_MEMBERS(member, placement)                         \
@@ -68,7 +69,8 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
 
 // Records that a runner is exiting because its command has ended by itself. Call
 // placement_set_runners() next.
-void placement_command_ended(struct placement *placement, bool has_failed, int64_t now_ns);
+void placement_command_ended(struct placement *placement, bool has_failed, bool is_external,
+                             int64_t now_ns);
 
 // Forgets the failures and the backoff of this node.
 void placement_forgive(struct placement *placement);

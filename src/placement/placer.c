@@ -548,7 +548,7 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
     case PLACER_COMMAND_FINISHED:
     case PLACER_COMMAND_FAILED:
         placement_command_ended(&placer->placement, input->type == PLACER_COMMAND_FAILED,
-                                group->now_ns);
+                                input->is_external, group->now_ns);
         count_runners(placer, table, group);
         announce_now(placer);
         break;

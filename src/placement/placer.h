@@ -67,7 +67,7 @@ enum placer_input_type {
     PLACER_ASK,             // request the announcement of a member; field: node ("": of all)
     PLACER_RELOAD,          // the operator has reloaded the agent
     PLACER_COMMAND_FINISHED,
-    PLACER_COMMAND_FAILED,
+    PLACER_COMMAND_FAILED, // fields: is_external
     // Events of the group.
     PLACER_STEADY, // fields: epoch, until_ns
     PLACER_UNSTEADY,
@@ -84,6 +84,7 @@ struct placer_input {
     uint32_t members;
     int failures;
     uint64_t epoch;
+    bool is_external; // the cause lay outside the service
     int64_t until_ns;
     struct announcement announcement;
 };

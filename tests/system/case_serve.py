@@ -534,6 +534,18 @@ def serve_keeps_the_role_of_an_unsupervised_start(world: World) -> None:
     check(pair.log.read_text() == "", pair.log.read_text())
 
 
+@case(seconds=35, timing=STEADY)
+def serve_forgives_an_interrupted_start(world: World) -> None:
+    """A kill ends the service just after its start. After the backoff, the host is a standby again."""
+    pair = Pair(world, 'vip = "10.77.0.99/24"', f'exec = {{ "{world.dir}/command" }}')
+    pair.await_log((pair.first, ["start:exec"], 1))
+    os.kill(int((world.dir / f"{pair.first}.pid").read_text().split()[0]), signal.SIGKILL)
+    pair.await_log((pair.second, ["start:exec"], 1))
+    leader = pair.agents[pair.second]
+    world.wait("the backoff", 10, lambda: "backoff" in ctl(leader, "check").stdout)
+    world.wait("a standby", 20, lambda: "1 standby can take over" in ctl(leader, "check").stdout)
+
+
 @case(seconds=45, timing=STEADY)
 def serve_tests_the_standby(world: World) -> None:
     """A hand-over tests the standby first. One that is not ready is named and avoided, but serves in an emergency."""

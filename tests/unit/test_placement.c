@@ -57,7 +57,7 @@ static void lead_with(int runners)
 
 static void end_command(bool has_failed)
 {
-    placement_command_ended(placement, has_failed, now_ns);
+    placement_command_ended(placement, has_failed, false, now_ns);
     placement_set_runners(placement, placement->self.runners - 1, now_ns);
 }
 
@@ -546,6 +546,18 @@ START_TEST(failed_start_is_remembered_until_a_repair)
 }
 END_TEST
 
+START_TEST(only_a_repeated_interruption_is_a_failed_start)
+{
+    lead_with(1);
+    placement_command_ended(placement, true, true, now_ns);
+    ck_assert_int_eq(placement->self.troubles, TROUBLE_FAILED);
+    placement_set_leader(placement, false, now_ns);
+    lead_with(1);
+    placement_command_ended(placement, true, true, now_ns);
+    ck_assert_int_eq(placement->self.troubles, TROUBLE_FAILED | TROUBLE_FAILED_START);
+}
+END_TEST
+
 // The role ends at once. The runner is frozen, or its report was still on its way.
 START_TEST(grace_period_needs_a_reported_start)
 {
@@ -635,6 +647,7 @@ int main(void)
     tcase_add_test(tests, missing_runner_is_named_only_if_all_have_names);
     tcase_add_test(tests, hand_over_is_refused_during_backoff_and_without_readiness);
     tcase_add_loop_test(tests, optional_check_moves_nothing_to_a_host_that_has_failed, 0, 2);
+    tcase_add_test(tests, only_a_repeated_interruption_is_a_failed_start);
     tcase_add_loop_test(tests, failed_start_is_remembered_until_a_repair, 0, 3);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

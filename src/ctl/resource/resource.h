@@ -36,6 +36,7 @@ struct resource {
     bool is_hung;                     // a check has failed, and the service sets no `grace`
     bool is_unanswered;               // the last probe has not reached its manager
     bool has_run;                     // a start has succeeded
+    bool has_external_fault;          // see struct task_failure
     int restarts;                     // its manager's count of automatic restarts
     int64_t interval_ns;              // time until the next monitor on the leader
     int64_t timeout_ns;               // for each start, monitor and stop; 0: none

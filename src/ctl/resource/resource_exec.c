@@ -135,6 +135,8 @@ static bool has_ended(struct resource *resource)
                          has_exited ? WEXITSTATUS(report.status) : WTERMSIG(report.status));
     }
     if ((is_gone || report.kind == REPORT_ENDED) && supervisor->fd >= 0) {
+        resource->has_external_fault =
+            is_gone || (WIFSIGNALED(report.status) && WTERMSIG(report.status) == SIGKILL);
         shutdown(supervisor->fd, SHUT_RDWR);
         close(supervisor->fd);
         supervisor->fd = -1;

@@ -44,13 +44,15 @@ static enum resource_status hold(struct resource *resource)
     int64_t next_ns = address_set_hold(&resource->addresses, resource->view->until_ns);
     resource->interval_ns = next_ns - clock_boottime_ns();
     resource->interval_ns = resource->interval_ns > NS_PER_MS ? resource->interval_ns : NS_PER_MS;
+    resource->has_external_fault =
+        next_ns == 0 && address_set_check(&resource->addresses, resource->cause) != 0;
     return next_ns != 0 ? RESOURCE_RUNNING : RESOURCE_FAILED;
 }
 
 static enum resource_status start(struct resource *resource)
 {
-    return address_set_check(&resource->addresses, resource->cause) == 0 ? hold(resource)
-                                                                         : RESOURCE_FAILED;
+    resource->has_external_fault = address_set_check(&resource->addresses, resource->cause) != 0;
+    return resource->has_external_fault ? RESOURCE_FAILED : hold(resource);
 }
 
 static void halt(struct resource *resource)

@@ -163,9 +163,9 @@ void runner_registration_end(const struct runner_registration *registration,
     if (registration->group[0] != '\0' && registration->owes_stop) {
         int64_t ago_ns = failure->time_ns != 0 ? clock_boottime_ns() - failure->time_ns : 0;
         json_t *json =
-            json_pack("{ss ss so* so* sI}", "id", registration->id, "state", outcome, "resource",
+            json_pack("{ss ss so* so* sI sb}", "id", registration->id, "state", outcome, "resource",
                       shortened(failure->resource), "cause", shortened(failure->cause), "ago",
-                      (json_int_t)(ago_ns / NS_PER_MS));
+                      (json_int_t)(ago_ns / NS_PER_MS), "external", failure->is_external);
         char *body = json_dumps(json, 0);
         if (body != NULL) {
             put(agent, registration->group, "runner", body);

@@ -3,6 +3,7 @@
 #include "task.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -33,6 +34,7 @@ struct task_failure task_failure_of(const struct task *task, int status)
         snprintf(failure.cause, sizeof failure.cause, "exit status %d", WEXITSTATUS(status));
     } else {
         snprintf(failure.cause, sizeof failure.cause, "signal %d", WTERMSIG(status));
+        failure.is_external = WTERMSIG(status) == SIGKILL;
     }
     return failure;
 }

@@ -13,6 +13,7 @@
 struct task_failure {
     int64_t time_ns; // 0: the task has not described a failure
     char resource[160], cause[200];
+    bool is_external; // a SIGKILL or a lost network, which says nothing about the service
 };
 
 // What a running task can see of the role, in memory that it shares with the runner.

@@ -277,6 +277,7 @@ static void log_finding(const struct executor *executor, const struct resource *
                  resource->kind == &check_kind ? "" : resource->name);
         snprintf(failure->cause, sizeof failure->cause, "%s%s%.160s", texts[finding][0],
                  has_cause ? ", " : "", resource->cause);
+        failure->is_external = resource->has_external_fault;
         failure->time_ns = clock_boottime_ns();
     }
     if (finding != FINDING_NONE) {

@@ -110,7 +110,8 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         if (serves && i >= RUNNER_LEFT && i <= RUNNER_FAILED) {
             incidents_runner_ended(group, i == RUNNER_FAILED, body);
         }
-        if (runners_report(group, id, (enum runner_report)i)) {
+        if (runners_report(group, id, (enum runner_report)i,
+                           json_is_true(json_object_get(body, "external")))) {
             orders_driver_notify(group, serves && i == RUNNER_FAILED);
             holds_review(group);
             if (group->agent->publish != NULL && i != RUNNER_ADDING) {

@@ -543,7 +543,8 @@ void runners_disconnect(struct agent *agent, const void *connection)
     }
 }
 
-bool runners_report(struct agent_group *group, const char *id, enum runner_report report)
+bool runners_report(struct agent_group *group, const char *id, enum runner_report report,
+                    bool is_external)
 {
     struct runner_entry *runner =
         runner_table_find(&group->agent->runners->table, group->settings->name, id);
@@ -552,7 +553,7 @@ bool runners_report(struct agent_group *group, const char *id, enum runner_repor
     }
     char leader[65];
     const struct group_view view = view_of(group, leader);
-    struct placer_input input = {.type = PLACER_RUNNERS_CHANGED};
+    struct placer_input input = {.type = PLACER_RUNNERS_CHANGED, .is_external = is_external};
     if (runner_table_report(runner, &view, report)) {
         input.type = report == RUNNER_FAILED ? PLACER_COMMAND_FAILED : PLACER_COMMAND_FINISHED;
         if (state_of(group) != NULL) {

@@ -28,7 +28,8 @@ void runners_disconnect(struct agent *agent, const void *connection);
 
 // Records what an `actorctl run` process reports about its command. Returns false if no process
 // with this ID is registered in the group.
-bool runners_report(struct agent_group *group, const char *id, enum runner_report report);
+bool runners_report(struct agent_group *group, const char *id, enum runner_report report,
+                    bool is_external);
 
 // Returns how many local `actorctl run` processes of the group are able to run their command.
 int runners_count(const struct agent_group *group);
