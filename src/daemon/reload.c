@@ -136,25 +136,25 @@ static void check_settings(const struct settings *current, struct settings *next
     }
 }
 
-static void protect_services(struct reload *reload)
+static void protect_services(struct agent *agent, const struct settings *current,
+                             const struct settings *next, struct reload_report *report)
 {
-    for (struct agent_group *group = agent_next_group(reload->agent, NULL); group != NULL;
-         group = agent_next_group(reload->agent, group)) {
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
         const char *name = group->settings->name;
-        bool stops =
-            reload->report.restart_cause != NULL || must_leave(reload->current, reload->next, name);
+        bool stops = report->restart_cause != NULL || must_leave(current, next, name);
         const struct service_state *service = runners_service(group);
         if (stops && service->is_active && service->may_outlive &&
             !service_state_is_reported(service, clock_boottime_ns())) {
-            diagnostics_add(&reload->report.errors, name,
+            diagnostics_add(&report->errors, name,
                             "this change would move a service that nothing can stop; start "
                             "`actorctl serve` first");
         }
-        stops |= raw_values_service_of(reload->current->raw_values, name) != NULL &&
-                 raw_values_service_of(reload->next->raw_values, name) == NULL;
+        stops |= raw_values_service_of(current->raw_values, name) != NULL &&
+                 raw_values_service_of(next->raw_values, name) == NULL;
         if (stops && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
             diagnostics_add(
-                &reload->report.errors, name,
+                &report->errors, name,
                 "this change would stop the paused service; run `actorctl resume` first");
         }
     }
@@ -165,7 +165,7 @@ static void validate(struct reload *reload)
     struct reload_report *report = &reload->report;
     struct diagnostics *errors = &report->errors;
     check_settings(reload->current, reload->next, report);
-    protect_services(reload);
+    protect_services(reload->agent, reload->current, reload->next, report);
     if (errors->count == 0) {
         modules_prepare(reload->agent, reload->next, errors);
     }
@@ -324,11 +324,12 @@ void reload_begin(struct reload *reload, struct settings *next)
     }
 }
 
-void reload_preview(const struct settings *current, struct settings *next,
-                    struct reload_report *report)
+void reload_preview(struct agent *agent, struct settings *next, struct reload_report *report)
 {
+    const struct settings *current = agent->settings;
     if (next != NULL) {
         check_settings(current, next, report);
+        protect_services(agent, current, next, report);
     }
     if (next == NULL || report->errors.count > 0) {
         report->restart_cause = NULL;

@@ -26,8 +26,7 @@ void reload_begin(struct reload *reload, struct settings *next);
 
 // Reports what a reload would do, except for errors that only show when a listener is opened, a
 // key is read or a group is joined. Takes `next` as reload_begin() does.
-void reload_preview(const struct settings *current, struct settings *next,
-                    struct reload_report *report);
+void reload_preview(struct agent *agent, struct settings *next, struct reload_report *report);
 
 // Runs the reload until it ends or has to wait. Returns true if it has ended and `report` holds the
 // result. Otherwise call again after agent->await_stop() has been called.

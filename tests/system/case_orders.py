@@ -73,6 +73,7 @@ def pause_allows_work_by_hand(world: World) -> None:
     group.order(second, "disable", "--node", first, status=1, says="would stop the paused")
     with open(world.dir / f"{first}.conf", "a", encoding="ascii") as file:
         file.write("prefer = 7\n")
+    group.order(first, "reload", "--dry-run", status=1, says="would stop the paused")
     group.order(first, "reload", status=1, says="would stop the paused")
     (world.dir / "sick").touch()
     (world.dir / f"{first}.runs").rename(world.dir / f"{second}.runs")

@@ -254,6 +254,19 @@ static bool apply_services(struct server *server, bool is_changed)
     return has_any;
 }
 
+static void describe_reload(const struct server *server, const char *group,
+                            const json_t *definition, json_t *changes)
+{
+    const struct entry *entry = find_entry(server, group);
+    size_t first = json_array_size(changes);
+    reload_plan_describe(group, find_service(server, server->services, group), definition, changes);
+    if (json_array_size(changes) > first && entry != NULL && entry->service != NULL &&
+        entry->service->is_paused) {
+        json_array_insert_new(changes, first,
+                              json_sprintf("group %s: wait for `actorctl resume`", group));
+    }
+}
+
 // Returns what a reload to `services`, which may be NULL, does: the lists "changes" and "errors".
 static json_t *plan_reload(const struct server *server, const json_t *services)
 {
@@ -272,8 +285,7 @@ static json_t *plan_reload(const struct server *server, const json_t *services)
         json_object_foreach(json_object_get(services, "services"), group, definition)
         {
             if (find_service(server, services, group) != NULL) {
-                reload_plan_describe(group, find_service(server, server->services, group),
-                                     definition, changes);
+                describe_reload(server, group, definition, changes);
             }
         }
     }
