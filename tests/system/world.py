@@ -6,6 +6,7 @@ import contextlib
 import dataclasses
 import math
 import pathlib
+import re
 import signal
 import subprocess
 import tempfile
@@ -183,7 +184,9 @@ class World:
         for node in self.nodes:
             check(-(node.process.poll() or 0) not in CRASH_SIGNALS,
                   f"{node.name} has crashed, with status {node.process.returncode}")
-            check(not node.said(SANITIZER_REPORT), f"a sanitizer has reported an error in {node.name}")
+            if node.said(SANITIZER_REPORT):
+                report = [line for line in node.log if re.search(rf"{SANITIZER_REPORT}|^ +#[0-7] ", line)]
+                raise Failure(f"a sanitizer has reported an error in {node.name}: {report[:10]}")
         for inner in self.inners:
             inner.check_no_crash()
 

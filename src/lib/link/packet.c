@@ -13,7 +13,7 @@ enum { NAMES_MIN = 4 };
 size_t packet_max(const struct actor_link *link, const char *group)
 {
     size_t seal = link->seal != NULL ? SEAL_OVERHEAD_BYTES : 0, max = MESSAGE_MAX_BYTES;
-    if (link->ops->packet_max != NULL) {
+    if (link->ops->packet_max != NULL && link->state != LINK_CLOSED) {
         size_t limit = link->ops->packet_max(link->transport, group);
         max = limit < max ? limit : max;
     }
