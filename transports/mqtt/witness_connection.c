@@ -27,6 +27,7 @@ struct witness {
     unsigned generation; // of the current connection or attempt; 0: none
     bool is_closing;
     char topic[160];
+    char tried[64]; // the address of that attempt
 };
 
 static struct witness *witness_of(struct actor_transport *transport)
@@ -45,6 +46,10 @@ static void handle(struct witness *witness, const struct mqtt_item *item)
 {
     const struct actor_transport_config *config = &witness->config;
     char reason[2 * MQTT_REASON_MAX];
+    if (item->type == MQTT_CONNECT) {
+        snprintf(witness->probe.unanswered, sizeof witness->probe.unanswered, "%s",
+                 item->code < 0 ? witness->tried : "");
+    }
     if (item->type == MQTT_CONNECT && item->code == 0) {
         snprintf(witness->probe.address, sizeof witness->probe.address, "%s", item->text);
         config->host_ops->up(config->host);
@@ -146,6 +151,7 @@ int mqtt_witness_connect(struct actor_transport *transport, const char *group)
     (void)group;
     if (witness->probe.config != NULL) {
         memcpy(params.address, witness->probe.address, sizeof params.address);
+        memcpy(witness->tried, params.address, sizeof witness->tried);
     }
     witness->generation = mqtt_worker_connect(witness->worker, &params);
     if (witness->generation == 0) {

@@ -24,7 +24,7 @@ static void on_resolved(void *context, int error, struct addrinfo *found)
     }
 }
 
-// Stays with an address that accepts connections, until the name has lost it and the host agrees.
+// Stays with an address that works, until the name has lost it and the host agrees.
 static const struct mqtt_address *choose_target(struct witness_probe *probe)
 {
     const struct mqtt_addresses *addresses = &probe->addresses;
@@ -33,7 +33,8 @@ static const struct mqtt_address *choose_target(struct witness_probe *probe)
         mqtt_address_format(&addresses->list[i], text, sizeof text);
         if (strcmp(text, probe->target) == 0) {
             probe->misses = 0;
-            return &addresses->list[(i + probe->has_failed) % addresses->count];
+            bool has_failed = probe->has_failed || strcmp(text, probe->unanswered) == 0;
+            return &addresses->list[(i + has_failed) % addresses->count];
         }
     }
     bool works = probe->target[0] != '\0' && !probe->has_failed;

@@ -20,8 +20,9 @@ struct witness_probe {
     struct mqtt_address last; // `target` as a socket address
     unsigned misses;          // probes in a row for which the name has lacked it
     bool has_failed, may_move;
-    char target[64];  // the address of the last probe
-    char address[64]; // the address for the vote's connection; "": none has worked yet
+    char target[64];     // the address of the last probe
+    char address[64];    // the address for the vote's connection; "": none has worked yet
+    char unanswered[64]; // the address at which the last login got no answer, or ""
 };
 
 // Reports each result to the host's probed(). `config` must outlive the probe.
