@@ -20,6 +20,7 @@
 #define POLL_NS (100 * NS_PER_MS)
 
 enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000, GIVE_UP_MS = 86400000 };
+enum { DISCONNECTS_MAX = 3 }; // some brokers disconnect a client whose publication they deny
 
 struct recipient {
     struct recipient *next;
@@ -31,6 +32,7 @@ struct recipient {
     uint64_t done, current; // tickets: the last that has ended, and the one in flight or 0
     bool is_last_attempt;
     uint64_t outages; // of the brokers, at the publication
+    int disconnects;  // publications in a row that have ended in an outage
     int64_t started_ns, retry_ns;
     struct backoff backoff;
     char error[200];
@@ -105,7 +107,10 @@ static void publish(struct recipient *to, const char *json)
     snprintf(topic, sizeof topic, "%s/%s/incident", actor_link_prefix(link_of(to)),
              to->group->settings->name);
     to->outages = events_link_brokers(link_of(to)).outages;
-    if (actor_link_publish(link_of(to), topic, json, strlen(json), false) != ACTOR_OK) {
+    if (to->disconnects == DISCONNECTS_MAX) {
+        to->is_last_attempt = true;
+        finish(to, "the broker seems to deny it; allow it in the ACL, and reload");
+    } else if (actor_link_publish(link_of(to), topic, json, strlen(json), false) != ACTOR_OK) {
         finish(to, "the broker is unreachable");
     }
 }
@@ -115,8 +120,16 @@ static void confirm_publication(struct recipient *to)
 {
     int64_t proven_ns = actor_link_proven(link_of(to));
     if (events_link_brokers(link_of(to)).outages != to->outages) {
+        if (++to->disconnects == DISCONNECTS_MAX) {
+            log_printf(
+                ACTOR_LOG_WARNING,
+                "group %s: the broker disconnects after each incident, so no more are published -> "
+                "allow the topic `incident` in its ACL, and run `actorctl reload`",
+                to->group->settings->name);
+        }
         finish(to, "the broker is unreachable");
     } else if (proven_ns == 0 || proven_ns >= to->started_ns) {
+        to->disconnects = 0;
         finish(to, NULL);
     }
 }
@@ -285,6 +298,7 @@ static bool add_recipient(struct notifier *notifier, struct recipient **old,
     if (to != NULL) {
         *old = to->next;
         to->number = number;
+        to->disconnects = 0;
         to->next = notifier->recipients;
         notifier->recipients = to;
     }
