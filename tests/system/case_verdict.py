@@ -94,6 +94,7 @@ def verdict_in_every_output(world: World) -> None:
     for command, first, words in (
         ("status", "g: failed", alone["remedy"]),
         ("why", "g: failed", "This node is the steady"),
+        ("why", "g: failed", "no-standby"),
         ("members", "GROUP", "echo `id`"),
     ):
         lines = on_terminal(ACTORCTL, "--socket", node.socket, command)
