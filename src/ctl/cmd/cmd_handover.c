@@ -62,16 +62,18 @@ static void show_progress(const json_t *group, double waited_s, char shown[stati
     }
 }
 
-// A resource that cannot be stopped holds the role until the operator acts.
+// A resource that cannot be stopped, or has lost `serve`, holds the role until the operator acts.
 static bool is_stopping(const json_t *group)
 {
-    const json_t *resources = json_object_get(json_object_get(group, "service"), "resources");
+    const json_t *service = json_object_get(group, "service");
+    const json_t *resources = json_object_get(service, "resources");
     for (size_t i = 0; i < json_array_size(resources); i++) {
         if (strcmp(text_of(json_array_get(resources, i), "state"), "stuck") == 0) {
             return false;
         }
     }
-    return json_is_true(json_object_get(group, "stopping"));
+    return json_is_true(json_object_get(group, "stopping")) &&
+           !json_is_true(json_object_get(service, "unattended"));
 }
 
 int cmd_handover_steady(const struct agent *agent, const struct args *args)

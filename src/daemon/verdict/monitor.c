@@ -155,12 +155,12 @@ static json_t *service_json(const struct agent_group *group, const struct servic
     }
     const struct service_state *own = runners_service(group);
     const char *node = service->is_running ? service->leader->name : NULL;
-    return json_pack(
-        "{s:s?, s:s?, s:b, s:o, s:o}", "node", node, "testing", runners_tested_successor(group),
-        "starting", node != NULL && service->leader->condition.is_starting, "runners",
-        runners_names(node != NULL ? service->leader->names : ""), "resources",
-        service_state_is_reported(own, clock_boottime_ns()) ? json_incref(own->resources)
-                                                            : json_array());
+    bool is_reported = service_state_is_reported(own, clock_boottime_ns());
+    return json_pack("{s:s?, s:b, s:s?, s:b, s:o, s:o}", "node", node, "unattended",
+                     own->is_active && !is_reported, "testing", runners_tested_successor(group),
+                     "starting", node != NULL && service->leader->condition.is_starting, "runners",
+                     runners_names(node != NULL ? service->leader->names : ""), "resources",
+                     is_reported ? json_incref(own->resources) : json_array());
 }
 
 void monitor_describe(const struct agent_group *group, json_t *state)
