@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The history, and the delivery of incidents."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -11,6 +12,7 @@ from clock import Skip, check, check_duration, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
 from http_servers import Server
 from processes import Node
+from proxy import Proxy
 from site_of_hosts import DEFAULTS, DISK, Site
 from world import STEADY, World
 
@@ -88,6 +90,36 @@ def incident_outlasts_its_sender(world: World) -> None:
     check(mail.read_text().split()[:2] == ["disabled", "silent"], mail.read_text())
     check(not {"incident", "health"} & set(star.read_text().split()), star.read_text())
     check(ctl(old, "notify", "--test").stdout == "hook 1: delivered\nhook 2: delivered\n", "the test fails")
+
+
+class DenyingProxy(Proxy):
+    """Disconnects a client that publishes an incident, as some brokers enforce an ACL."""
+
+    denies = True
+
+    def forward(self, pair, source, sink):
+        with contextlib.suppress(OSError):
+            while (data := source.recv(65536)) and not (self.denies and b"actor/g/incident" in data):
+                sink.sendall(data)
+        pair.close()
+
+
+@case(seconds=15, timing=STEADY)
+def incident_topic_is_denied(world: World) -> None:
+    """The agent gives up a topic for which the broker disconnects it, and uses it again after a reload."""
+    proxy = DenyingProxy(world.start_broker().port)
+    world.stack.callback(proxy.close)
+    tap = world.tap("actor/g/incident")
+    world.urls = {"a": proxy.url}
+    node = stored(world, "a")
+    world.await_event("steady", 10)
+    check(api.ask(node.socket, "/v1/groups/g/notify", "POST", "first")[0] == 200, "the test is refused")
+    await_entry(world, node, detail="first", sent=True)
+    check(node.said("allow the topic `incident` in its ACL") and not tap.heard, node.log)
+    proxy.denies = False
+    check(ctl(node, "reload").returncode == 0, "the reload has failed")
+    api.ask(node.socket, "/v1/groups/g/notify", "POST", "second")
+    world.wait("message", 20, lambda: tap.heard)
 
 
 @case(seconds=5, timing=STEADY)

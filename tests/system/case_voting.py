@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Voting with real agents and a real witness (PROTOCOL.md U1 to U9). tests/failover has the faults of a network."""
 import itertools
+import os
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 from typing import Sequence
@@ -11,7 +13,7 @@ import manual
 import referee
 from case_tls import Authority
 from cases import case
-from clock import check, deadline, now
+from clock import Skip, check, deadline, now
 from ctl import ask, ctl, require_ctl, start_agent
 from processes import ROOT, Broker, Node, free_port
 from world import STEADY, World
@@ -90,6 +92,24 @@ def voting_tls(world: World) -> None:
     await_renewal_beyond_lease(world, leader, killed)
     stamps = [event.mono for event in world.events("steady", killed - 1, leader)]
     world.note(f"at most {max(b - a for a, b in itertools.pairwise(stamps)):.2f} s between two renewals")
+
+
+@case(seconds=25, timing=STEADY)
+def voting_witness_with_a_mute_address(world: World) -> None:
+    """The first address of the witness's name accepts connections, but never answers. The voters use the second."""
+    if os.geteuid() != 0:
+        raise Skip("replacing /etc/hosts needs root")
+    port = world.stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
+    world.start_broker("allow_anonymous true", f"listener {port} 127.0.0.2")
+    world.url = f"local:{world.dir}/bus"
+    (world.dir / "hosts").write_text("127.0.0.1 witness.test\n127.0.0.2 witness.test\n")
+    script = 'mount --bind "$0" /etc/hosts && RESOLV_MULTI=on exec "$@"'
+    prefix = ("unshare", "--mount", "sh", "-c", script, str(world.dir / "hosts"))
+    url = f"mqtt://witness.test:{port}"
+    nodes = [start_agent(world, name, *PAIR, "--witness", url, prefix=prefix) for name in "ab"]
+    await_causes(world, nodes, seconds=8 * WAIT)
+    leader, peer = await_roles(world, nodes)
+    await_renewal_beyond_lease(world, leader, peer.kill())
 
 
 @case(seconds=30, timing=STEADY)
