@@ -603,6 +603,17 @@ START_TEST(crash_loop_gives_way_unless_a_resource_needs_the_lease)
 }
 END_TEST
 
+START_TEST(paused_leader_does_not_give_way)
+{
+    group.start_wait_ns = 5 * S;
+    group.is_pinned = _i == 1;
+    lead_with(1);
+    end_command(true);
+    review_at(1000);
+    ck_assert(placer.gives_way == !group.is_pinned);
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tests = tcase_create(name);
@@ -616,6 +627,7 @@ int main(void)
     Suite *suite = suite_create("placement");
     TCase *tests = add_case(suite, "L10: runners");
     tcase_add_test(tests, crash_loop_gives_way_unless_a_resource_needs_the_lease);
+    tcase_add_loop_test(tests, paused_leader_does_not_give_way, 0, 2);
     tcase_add_test(tests, a_leader_without_a_runner_chooses_the_best_standby);
     tcase_add_test(tests, leader_does_not_wait_if_the_standby_has_long_had_its_runner);
     tcase_add_test(tests, leader_leaves_for_a_member_with_a_runner_that_it_never_had);

@@ -646,6 +646,39 @@ START_TEST(deputy_must_return_at_its_first_attempt)
 }
 END_TEST
 
+START_TEST(deputy_at_a_new_address_reports_no_first_attempt)
+{
+    start("ma");
+    uint32_t connections[4];
+    for (int i = 0; i < 4; i++) {
+        at(s, 2 + 2 * i);
+        for (int beats = 0; beats < 2; beats++) {
+            struct message beat = from("a", MESSAGE_BEAT);
+            beat.lease.deputy = name_of("m");
+            hear(beat);
+            witness(INPUT_WITNESS_UP);
+        }
+        connections[i] = sent_connection(s);
+        probe(WITNESS_MOVED);
+    }
+    ck_assert_uint_ne(connections[2], 0);
+    ck_assert_uint_gt(connections[3], connections[2] + 1);
+}
+END_TEST
+
+START_TEST(test_begins_a_gap_after_the_last_attempt)
+{
+    begin_test();
+    witness(INPUT_WITNESS_DOWN);
+    probe(WITNESS_MOVED);
+    forget(s);
+    deputy_has(1, 0.6);
+    ck_assert(!happened("witness connect"));
+    deputy_has(1, 1.2);
+    expect_line(s, "witness connect");
+}
+END_TEST
+
 START_TEST(refused_tests_become_rarer)
 {
     begin_test();
@@ -806,6 +839,8 @@ int main(void)
     tcase_add_test(c, loss_of_both_connections_proves_nothing);
     tcase_add_test(c, leader_must_lose_its_connection_in_time);
     tcase_add_test(c, deputy_must_return_at_its_first_attempt);
+    tcase_add_test(c, deputy_at_a_new_address_reports_no_first_attempt);
+    tcase_add_test(c, test_begins_a_gap_after_the_last_attempt);
     tcase_add_test(c, refused_tests_become_rarer);
     tcase_add_test(c, test_without_result_is_repeated);
     tcase_add_loop_test(c, deputy_counts_the_witness_unless_the_leader_reports_its_failure, 0, 2);
