@@ -50,10 +50,11 @@ def run(world: World, node: Node, script: str) -> str:
     return done.stdout
 
 
-def start_script(world: World, name: str, script: str) -> Node:
-    """Starts a script whose last command is an agent."""
-    agent = f"exec {ACTORD} -n {name} --events --listen {world.dir}/{name}.sock -g"
-    return world.spawn(name, ["sh", "-ec", replace(script, {BROKER: world.url, "actord -g": agent})])
+def start_configured(world: World, settings: str, *options: str) -> Node:
+    config = world.dir / "a.conf"
+    config.write_text(settings)
+    command = [str(ACTORD), "-c", str(config), "-n", "a", "-t", world.url, "--listen", f"{world.dir}/a.sock"]
+    return world.spawn("a", [*command, "--events", *options])
 
 
 def start_member(world: World, name: str) -> Node:
@@ -129,7 +130,10 @@ def manual_dnsmasq(world: World) -> None:
         f"{program} --conf-file=/dev/null --no-resolv --no-hosts --listen-address=127.0.0.1 --bind-interfaces "
         f"--port={port} --pid-file={pid_file} --user={getpass.getuser()}"
     )
-    start_script(world, "a", replace(manual.block("directory-dnsmasq"), {"dnsmasq": server, "/run/actord": world.dir}))
+    settings, script = (replace(text, {"/var/lib/actord": world.dir}) for text in manual.blocks("directory-dnsmasq"))
+    script = replace(script, {"dnsmasq --": f"{server} --", "-o actord": f"-o {getpass.getuser()}"})
+    subprocess.run(["sh", "-ec", script], check=True, timeout=deadline(20))
+    start_configured(world, settings)
     world.node("gw-03", "--address", "10.1.2.3", groups=["consumers"])
 
     def is_resolved() -> bool:
@@ -145,8 +149,8 @@ def manual_scheduler(world: World) -> None:
     """An agent stores its entry in Redis and reports its address to a producer."""
     redis, producer = start_redis(world), Server(world.changed)
     world.stack.callback(producer.close)
-    hosts = {"redis://127.0.0.1": redis.url, "http://producer.example/ip": f"{producer.url} --address 10.1.2.3"}
-    start_script(world, "a", "UUID=first\n" + replace(manual.block("directory-scheduler"), hosts))
+    hosts = {"redis://127.0.0.1": redis.url, "http://producer.example/ip": producer.url, "UUID": "first"}
+    start_configured(world, replace(manual.block("directory-scheduler"), hosts), "--address", "10.1.2.3")
     world.wait("entry in Redis", 10, lambda: redis.peers("consumers").get("first", {}).get("ip") == "10.1.2.3")
     world.wait("notification", 10, lambda: producer.told)
     check(producer.told[0][1] == {"uuid": "first", "ip": "10.1.2.3"}, producer.told)
@@ -156,7 +160,7 @@ def manual_scheduler(world: World) -> None:
 def manual_bloc(world: World) -> None:
     """A bloc client gets an index."""
     port = free_port()
-    start_script(world, "a", replace(manual.block("directory-bloc"), {"0.0.0.0:8989": f"127.0.0.1:{port}"}))
+    start_configured(world, replace(manual.block("directory-bloc"), {"0.0.0.0:8989": f"127.0.0.1:{port}"}))
 
     def has_index() -> bool:
         with contextlib.suppress(OSError):
