@@ -3,7 +3,6 @@
 
 import itertools
 import re
-import shlex
 
 import manual
 from cases import case
@@ -57,12 +56,13 @@ def unicast_addresses_go_to_the_state_directory(world: World) -> None:
 
 @case(seconds=20)
 def turns_only_group_publishes_one_packet_a_turn(world: World) -> None:
-    """With the manual's options, the broker soon carries nothing but one beacon in each turn."""
+    """With the manual's settings, the broker soon carries nothing but one beacon in each turn."""
     world.timing = Timing(3.0, 0.75)
     world.start_broker()
     tap = world.tap()
-    words = shlex.split(manual.block("turns-only"))
-    world.group("abcde", *words[words.index("mqtt://broker.example") + 1 :])
+    config = world.dir / "turns.conf"
+    config.write_text(manual.block("turns-only"))
+    world.group("abcde", "-c", str(config))
 
     def is_quiet() -> bool:
         last = tap.heard[-4:]
