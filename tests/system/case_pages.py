@@ -23,7 +23,16 @@ from world import World
 PROMPT = re.compile(r"(\w+)\$ (.*)")
 UNSUPPORTED = "not supported"
 
-# The examples of PySyncObj's README, continuing the page's block, and that of consensual in C.
+# The examples of PySyncObj's README, and that of consensual in C.
+PYSYNCOBJ_START = """\
+serverA$ actord -g demo --strict none --strict-expect 3 &
+serverB$ actord -g demo --strict none --strict-expect 3 &
+serverC$ actord -g demo --strict none --strict-expect 3 &
+serverA$ actorctl call counter/visits add 10
+10
+serverC$ actorctl read counter/visits get
+10
+"""
 PYSYNCOBJ_EXAMPLES = """\
 serverA$ actorctl call counter/counter1 set 42
 42
@@ -177,14 +186,16 @@ def play(world: World, *blocks: str) -> None:
 
 @case(seconds=15)
 def from_pysyncobj(world: World) -> None:
-    """The README's examples of PySyncObj, as doc/migrating.md has them."""
-    play(world, manual.block("migrating-pysyncobj"), PYSYNCOBJ_EXAMPLES)
+    """The README's examples of PySyncObj, with the replacements that doc/migrating.md lists."""
+    play(world, PYSYNCOBJ_START, PYSYNCOBJ_EXAMPLES)
 
 
 @case(seconds=15)
 def from_consensual(world: World) -> None:
     """The README's example of consensual, as doc/migrating.md has it."""
-    play(world, manual.block("migrating-consensual"), CONSENSUAL_EXAMPLE)
+    settings, session = manual.blocks("migrating-consensual")
+    setup = "".join(f"{host}$ echo '{settings.strip()}' >demo.conf\n" for host in ("one", "two"))
+    play(world, setup, session, CONSENSUAL_EXAMPLE)
 
 
 @case(seconds=12)
