@@ -170,7 +170,7 @@ def manual_recipe_programs(world: World) -> None:
         host.config.write_text(f'transport = "{world.url}"\ngroup jobs {{ }}\n')
         host.install("worker", f"while :; do echo {host.name} >>{logs['run']}; sleep 0.2; done")
         host.start_agent()
-        host.start(manual.block("recipe-run"))
+        host.start("actorctl -g jobs run -- /usr/local/bin/worker")
         label = f"sed -u s/working/{host.name}/ >>{logs['events']}"
         host.start(f"bash -c 'exec {sys.executable} {world.dir}/events.py {host.socket} > >({label})'")
     old = await_leader(world, hosts, "jobs")
