@@ -139,14 +139,15 @@ def manual_run_and_cron(world: World) -> None:
 def manual_hooks(world: World) -> None:
     """The hooks start the service on the leader, and stop it before the successor starts."""
     log = world.dir / "gateway.log"
-    places = {"mqtt://broker.example": world.start_broker().url}
-    hosts = [Host(world, name, places) for name in "ab"]
+    broker = world.start_broker()
+    hosts = [Host(world, name) for name in "ab"]
     for host in hosts:
         # An idempotent service: it logs only the changes of its state.
         start = f"mkdir {host.directory}/running && echo start {host.name} >>{log}"
         stop = f"rmdir {host.directory}/running && echo stop {host.name} >>{log}"
         host.install("gateway", f"case $1 in start) {start};; stop) {stop};; esac; exit 0")
-        host.start_agent(manual.block("service-hooks"))
+        host.config.write_text(host.adapt(manual.block("service-hooks")))
+        host.start_agent(f"actord -t {broker.url}")
     old = await_leader(world, hosts, "gateway")
     (new,) = set(hosts) - {old}
     await_lines(world, log, 1)
@@ -161,7 +162,8 @@ def manual_lock(world: World) -> None:
     host = Host(world, "a")
     host.install("migrate", "! actorctl lock migrate -- true 2>/dev/null && echo $ACTOR_TERM")
     host.start_agent(f"actord -g jobs -t {world.url} --strict none --strict-expect 1")
-    first, second = (int(host.run(manual.block("service-lock"))) for _ in range(2))
+    command = "actorctl -g jobs lock --wait --timeout 60 migrate -- /usr/local/bin/migrate"
+    first, second = (int(host.run(command)) for _ in range(2))
     check(first < second, f"the tokens are {first} and {second}")
 
 
