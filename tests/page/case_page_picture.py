@@ -51,7 +51,8 @@ def page_picture(world: World) -> None:
         browser.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
 
         def is_healthy() -> bool:
-            return browser.text("state") == "OK" and browser.facts("facts")["Redundancy"][0] == "full"
+            is_ok = browser.text("state") == "OK" and "1 standby can take over" in browser.text("summary")
+            return is_ok and browser.facts("facts")["Redundancy"][0] == "full"
 
         world.wait("a healthy pair", 30, is_healthy)
         check(ctl(first, "handover", "--steady").returncode == 0, "the hand-over has failed")
