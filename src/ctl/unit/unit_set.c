@@ -220,7 +220,7 @@ enum resource_status unit_set_monitor(struct unit_set *set)
         if (is_stopped_by_hand) {
             dprintf(STDERR_FILENO,
                     "actorctl: %s was stopped by hand, so it runs on no host; start it again, or "
-                    "run `actorctl handover --steady`\n",
+                    "run `actorctl move`, or after a pause `actorctl resume`\n",
                     unit->name);
         }
         if (status > worst) {
