@@ -138,7 +138,7 @@ def upgrade_under_pause(pair: Pair) -> None:
     standby.run(pause)
     leader.run(stop)
     leader.run("""cd /var/lib/postgresql/[0-9]*; bin=$(echo /usr/lib/postgresql/*/bin)
-        runuser -u postgres -- $bin/initdb --no-sync new
+        runuser -u postgres -- $bin/initdb --no-sync --locale="$(pg_conftool -s show lc_messages)" new
         runuser -u postgres -- $bin/pg_upgrade --no-sync -b $bin -B $bin -d /etc/postgresql/*/main -D new
         mv main old; mv new main""", 600)
     stays_calm(pair, "paused")
