@@ -57,9 +57,8 @@ int main(int argc, char **argv)
         poll(&input, 1, timeout_ms < 0 || timeout_ms > POLL_MS ? POLL_MS : timeout_ms);
         error = actor_link_dispatch(link);
     }
-    if (!is_stopping) {
-        fprintf(stderr, "shards: %s %s\n", actor_strerror(error), actor_link_config_why(node));
-    }
+    fprintf(stderr, "shards: %s %s\n", is_stopping ? "stopped" : actor_strerror(error),
+            actor_link_config_why(node));
     actor_free(actor);
     actor_link_free(link);
     actor_config_free(group);

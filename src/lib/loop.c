@@ -50,7 +50,7 @@ int actor_link_run(struct actor_link *link)
     if (is_reentered(link)) {
         return ACTOR_ESTATE;
     }
-    if (link->state != LINK_CLOSED) {
+    if (!link->is_finished) {
         run(link, UV_RUN_DEFAULT);
     }
     return link->error;
@@ -88,7 +88,7 @@ int actor_link_timeout_ms(struct actor_link *link)
     // Run one iteration first: libuv adds newly started handles to its epoll set only then.
     uv_update_time(&link->loop);
     run(link, UV_RUN_NOWAIT);
-    return link->state != LINK_CLOSED ? uv_backend_timeout(&link->loop) : 0;
+    return !link->is_finished ? uv_backend_timeout(&link->loop) : 0;
 }
 
 int actor_link_dispatch(struct actor_link *link)
@@ -100,7 +100,7 @@ int actor_link_dispatch(struct actor_link *link)
         return ACTOR_ESTATE;
     }
     run(link, UV_RUN_NOWAIT);
-    return link->state != LINK_CLOSED ? ACTOR_OK : link->error != 0 ? link->error : ACTOR_ESTATE;
+    return !link->is_finished ? ACTOR_OK : link->error != 0 ? link->error : ACTOR_ESTATE;
 }
 
 void *actor_link_loop(struct actor_link *link)
@@ -122,7 +122,7 @@ static void wait_for_input(struct actor_link *link)
 
 static bool should_run(const struct actor_link *link)
 {
-    return !link->stop_requested && link->state != LINK_CLOSED;
+    return !link->stop_requested && !link->is_finished;
 }
 
 static void thread_main(void *context)
@@ -157,7 +157,7 @@ int actor_link_start(struct actor_link *link)
     if (link == NULL) {
         return ACTOR_EINVAL;
     }
-    if (is_reentered(link) || link->has_thread || link->state == LINK_CLOSED ||
+    if (is_reentered(link) || link->has_thread || link->is_finished ||
         event_queue_fd(&link->event_queue) < 0) {
         return ACTOR_ESTATE;
     }
@@ -230,7 +230,7 @@ static int pop_event(struct actor_link *link, const struct actor_event **event)
         return ACTOR_ESTATE;
     }
     *event = event_queue_pop(&link->event_queue);
-    bool has_ended = link->has_thread ? link->has_ended : link->state == LINK_CLOSED;
+    bool has_ended = link->has_thread ? link->has_ended : link->is_finished;
     return *event != NULL            ? 1
            : !has_ended              ? 0
            : link->error != ACTOR_OK ? link->error

@@ -207,20 +207,42 @@ def shards_unprotected(world: World) -> None:
     check(select.select([runner.stderr], [], [], 10)[0] and "MQTT broker" in runner.stderr.readline(), "no warning")
 
 
-@case(seconds=10, timing=Timing(10, 1.5))
-def shards_library_shutdown(world: World) -> None:
-    """The shards of examples/shards.c have their next owner when its shutdown ends."""
-    program = subprocess.Popen([ACTORD.parent / "examples/shards", "c", world.url], stdout=subprocess.DEVNULL)
-    world.stack.callback(program.wait)
+def start_example(world: World) -> tuple[subprocess.Popen, Node]:
+    """examples/shards.c has two of four shards, and is the steady leader."""
+    program = subprocess.Popen([ACTORD.parent / "examples/shards", "c", world.url], stdout=subprocess.DEVNULL,
+                               stderr=subprocess.PIPE, text=True)
+    world.stack.enter_context(program)
     world.stack.callback(program.kill)
     node = start_agent(world, "a", "--shards", "door,yard,gate,roof", groups=("cameras",))
     world.wait("balance", 20, lambda: sorted(map(str, ask(node, "shards")["owners"])) == list("aacc"))
+    world.wait("the program's leadership", 20, lambda: ctl(node, "handover", "--steady", "c").returncode == 0)
+    return program, node
+
+
+@case(seconds=10, timing=Timing(10, 1.5))
+def shards_shutdown_stalled(world: World) -> None:
+    """The hand-over and the close share the 2 s of a shutdown, even if the broker does not respond."""
+    broker = world.start_broker()
+    program, _ = start_example(world)
+    start = broker.freeze()
+    program.terminate()
+    check(select.select([program.stderr], [], [], 10)[0] and "stopped" in program.stderr.readline(), "no end")
+    check_duration(now() - start, 2.3, "the shutdown was slow")
+    broker.thaw()
+
+
+@case(seconds=10, timing=Timing(10, 1.5))
+def shards_library_shutdown(world: World) -> None:
+    """A shutdown ends the leadership at once, and the shards have their next owner when it ends."""
+    program, node = start_example(world)
+    start = now()
     program.terminate()
     check(program.wait(10) == 0, "the program has failed")
     ended = now()
     pause = world.wait("takeover", 10, lambda: [e for e in world.events("shards", after=ended - 1) if e["owned"] == 4])
     world.note(f"taken {pause[0]['mono'] - ended:+.3f} s from the exit")
     check_duration(pause[0]["mono"] - ended, 0.2, "the shards have paused")
+    check_duration(world.await_event("steady", 10, start, node=node).mono - start, 1, "the leadership has moved late")
 
 
 def shards_old_members(world: World) -> None:

@@ -154,6 +154,12 @@ static void emit_event(struct actor *actor, const struct event *event)
         group_shards_emit(actor, event->shards);
         return;
     }
+    struct event stop;
+    if (actor->link->shutdown && event->reason == UNTAG_DISABLED) { // while its shards move
+        stop = *event;
+        stop.reason = UNTAG_STOP;
+        event = &stop;
+    }
     bool was_steady = strcmp(actor->steady_leader, actor->link->config.name) == 0;
     actor->is_unacked &= event->type != EVENT_TAG;
     cache_event(actor, event);

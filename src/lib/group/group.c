@@ -195,30 +195,21 @@ static int64_t gap_ns(const struct link_group *handle)
     return engine_params(((const struct actor *)handle)->engine)->gap_ns;
 }
 
-static bool hand_over(struct link_group *handle)
+static bool may_hand_over(const struct link_group *handle)
 {
-    struct actor *actor = (struct actor *)handle;
-    if (actor->shards == NULL || shards_are_released(actor->engine)) {
+    const struct actor *actor = (const struct actor *)handle;
+    if (actor->shards == NULL || !actor->shards->has_program ||
+        shards_are_released(actor->engine)) {
         return false;
     }
-    // With a program, this node is one of the members.
-    if (shards_members(actor->engine, clock_boottime_ns()) <= actor->shards->has_program) {
-        return false;
-    }
-    if (actor->shards->has_program) {
-        actor->shards->has_program = false;
-        actor->shards->is_handing_over = true;
-        driver_step(actor, &(struct input){.type = INPUT_SHARDS,
-                                           .now_ns = clock_boottime_ns(),
-                                           .shards = shard_setup_of(actor)});
-    }
-    return actor->shards->is_handing_over;
+    uint32_t self = actor->link->hand_over_ns == 0; // until then, this node is a member too
+    return shards_members(actor->engine, clock_boottime_ns()) > self;
 }
 
 static const struct link_group_ops group_ops = {
     .deadline_ns = sealed_deadline_ns,
     .gap_ns = gap_ns,
-    .hand_over = hand_over,
+    .may_hand_over = may_hand_over,
     .step = sealed_on_input,
     .packet = receive_packet,
     .overrun = receive_overrun,

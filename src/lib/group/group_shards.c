@@ -30,7 +30,8 @@ void group_shards_emit(struct actor *actor, const struct shard_report *report)
 {
     actor->shards->is_reporting = true;
     FOR_EACH_SHARD (shard, &report->stopped) {
-        const char *reason = shard_reason_text((enum shard_reason)report->reasons[shard]);
+        const char *reason = shard_reason_text(
+            actor->link->shutdown ? SHARD_STOP : (enum shard_reason)report->reasons[shard]);
         emit_shard(actor, shard,
                    (struct actor_event){.type = ACTOR_EVENT_UNSHARD, .reason = reason});
     }

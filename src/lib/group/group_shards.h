@@ -13,7 +13,6 @@ enum { SHARD_WINDOWS = 16 };
 struct group_shards {
     struct shard_layout layout;
     bool has_program;
-    bool is_handing_over;      // a shutdown has withdrawn the program
     bool is_reporting;         // the events of a step are being delivered, with the layout's names
     struct shard_set released; // by the application, and not yet passed to the engine
     _Atomic uint64_t working[SHARD_WORDS];

@@ -29,8 +29,8 @@ struct link_group_ops {
     int64_t (*deadline_ns)(const struct link_group *handle);
     // Returns the group's current `gap` parameter, the maximum latency that the protocol assumes.
     int64_t (*gap_ns)(const struct link_group *handle);
-    // Called repeatedly before a shutdown. Returns whether work is still moving to other nodes.
-    bool (*hand_over)(struct link_group *handle);
+    // Whether the group has shards that another node can take, for which a shutdown waits.
+    bool (*may_hand_over)(const struct link_group *handle);
     // Passes an input to the engine. Acknowledgements arrive only after link_await_ack().
     void (*step)(struct link_group *handle, const struct input *input);
     // Passes a packet from the group's channel or a subchannel. The pointers are valid only during
@@ -107,7 +107,8 @@ struct actor_link {
     int64_t acked_ns;      // the send time of the last acknowledged packet
     int64_t ack_received_ns;
     unsigned closing_members; // databases of Raft members, and witnesses, that are still closing
-    int64_t hand_over_end_ns; // when the shutdown stops waiting for shards; 0: it does not wait
+    int64_t hand_over_ns;     // when the shutdown began to wait for shards, or 0
+    bool is_finished;         // the transport has closed, or the shutdown has run out of time
     bool shutdown;            // the application has called actor_link_shutdown()
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];

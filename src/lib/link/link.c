@@ -14,14 +14,22 @@
 
 // --- Deadlines ---------------------------------------------------------------------------------
 
+// A shutdown takes at most 2 s. A move of shards needs one gap of that, by default 1.5 s.
+#define HAND_OVER_NS (1900 * NS_PER_MS)
+#define SHUTDOWN_NS (1980 * NS_PER_MS)
+
+static int64_t shutdown_due_ns(const struct actor_link *link)
+{
+    if (link->hand_over_ns == 0 || link->is_finished) {
+        return NEVER;
+    }
+    return link->hand_over_ns + (link_is_open(link) ? HAND_OVER_NS : SHUTDOWN_NS);
+}
+
 static void arm_timer(struct actor_link *link)
 {
     const struct link_group *next = group_table_earliest(&link->group_table);
-    int64_t due_ns = next != NULL ? next->due_ns : NEVER;
-    if (link->hand_over_end_ns != 0 && link_is_open(link)) {
-        due_ns = MIN(due_ns, link->hand_over_end_ns);
-    }
-    link_timer_set(&link->timer, due_ns);
+    link_timer_set(&link->timer, MIN(next != NULL ? next->due_ns : NEVER, shutdown_due_ns(link)));
 }
 
 // Re-reads a group's deadline into the heap. Call after anything that may have changed it.
@@ -51,6 +59,10 @@ static void on_timer(void *context, int64_t now_ns)
         group_table_set_deadline(&link->group_table, handle,
                                  next_ns > now_ns ? next_ns : now_ns + 1);
     }
+    if (link->state == LINK_CLOSING && now_ns >= shutdown_due_ns(link)) {
+        link->is_finished = true; // link_close() waits for the transport
+        uv_stop(&link->loop);
+    }
     if (link->presence_complete) {
         link->presence_complete = false;
         peers_remove_unreported(&link->peers);
@@ -66,29 +78,27 @@ static void close_transport(struct actor_link *link, bool orderly)
     link->ops->close(link->transport, orderly);
 }
 
-#define HAND_OVER_NS (1900 * NS_PER_MS) // a move of shards takes one gap, by default 1.5 s
-
-static bool awaits_hand_over(struct actor_link *link, int64_t now_ns)
-{
-    int64_t end_ns = link->hand_over_end_ns != 0 ? link->hand_over_end_ns : now_ns + HAND_OVER_NS;
-    bool is_moving = false;
-    for (struct link_group *handle = link->group_table.first; handle != NULL;
-         handle = handle->next) {
-        is_moving |= handle->ops->hand_over(handle);
-        update_deadline(link, handle);
-    }
-    link->hand_over_end_ns = is_moving && now_ns < end_ns ? end_ns : 0;
-    return link->hand_over_end_ns != 0;
-}
-
+// While shards move, all groups are disabled, so that no leadership outlasts the call.
 static void shut_down(struct actor_link *link)
 {
-    int64_t now_ns = clock_boottime_ns();
-    for (struct link_group *handle = link->group_table.first; handle != NULL;
-         handle = handle->next) {
-        step(link, handle, &(struct input){.type = INPUT_STOP, .now_ns = now_ns});
+    struct input input = {.type = INPUT_DISABLE, .now_ns = clock_boottime_ns()};
+    struct link_group *handle = link->group_table.first;
+    while (handle != NULL && !handle->ops->may_hand_over(handle)) {
+        handle = handle->next;
     }
-    close_transport(link, true);
+    if (handle == NULL || input.now_ns >= shutdown_due_ns(link)) {
+        input.type = INPUT_STOP;
+    } else if (link->hand_over_ns == 0) {
+        link->hand_over_ns = input.now_ns;
+    } else {
+        return;
+    }
+    for (handle = link->group_table.first; handle != NULL; handle = handle->next) {
+        step(link, handle, &input);
+    }
+    if (input.type == INPUT_STOP) {
+        close_transport(link, true);
+    }
 }
 
 // Reports a change of the link's state to all groups. Their callbacks may cause another change.
@@ -122,7 +132,7 @@ void link_run_deferred(struct actor_link *link)
     if (link->busy) {
         return;
     }
-    if (link->shutdown && link_is_open(link) && !awaits_hand_over(link, clock_boottime_ns())) {
+    if (link->shutdown && link_is_open(link)) {
         shut_down(link);
     }
     do {
@@ -287,6 +297,7 @@ static void on_closed(void *host)
         link->error = ACTOR_EIO;
     }
     link->state = LINK_CLOSED;
+    link->is_finished = true;
     uv_stop(&link->loop);
 }
 
