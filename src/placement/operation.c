@@ -52,6 +52,18 @@ static const struct order_host *find_reporting(const struct context *c, int flag
     return NULL;
 }
 
+// Whether the group's only work is shards. Otherwise, orders follow the steady leader's service.
+static bool is_sharded(const struct context *c)
+{
+    FOR_ORDER_HOSTS (host, c->orders) {
+        if (is_present(c, host) && host_reports(host, REPORT_SERVES) &&
+            !host_reports(host, REPORT_SHARDS_ONLY)) {
+            return false;
+        }
+    }
+    return find_reporting(c, REPORT_SHARDS_ONLY) != NULL;
+}
+
 // Whether the operation must wait for the host.
 static bool is_required(const struct context *c, const struct order_host *host)
 {
@@ -395,8 +407,7 @@ static enum progress poll(const struct context *c)
     if (lacks_service && absent == NULL && c->orders->mode.kind == MODE_RUNNING) {
         return PROGRESS_NO_SERVICE;
     }
-    if (find_reporting(c, REPORT_SHARDS_ONLY) != NULL &&
-        (moves_service(op) || op->verb == VERB_PAUSE)) {
+    if (is_sharded(c) && (moves_service(op) || op->verb == VERB_PAUSE)) {
         op->stage = STAGE_FOLLOW;
         return op->verb == VERB_RESTART ? PROGRESS_ASKING : PROGRESS_IMMOVABLE;
     }
@@ -435,7 +446,7 @@ static enum progress advance(const struct context *c)
     if (op->verb == VERB_STOP) {
         return await_stop(c);
     }
-    if (find_reporting(c, REPORT_SHARDS_ONLY) != NULL) {
+    if (is_sharded(c)) {
         return await_shards(c);
     }
     return op->verb == VERB_PAUSE ? await_pause(c) : await_service(c);
