@@ -13,12 +13,13 @@ import timeline
 from clock import Failure, now
 from faults import Outcome
 from fleet import FORMING, Fleet, Member
-from prediction import Episode, are_ok
+from prediction import Episode
 from shard_faults import DEATH_BOUND, ORDERLY_BOUND, PERIOD
 from trials import KEY, Cell, Figure, Row
 
 NAMES = ("door", "yard", "gate", "roof", "hall", "shed")
 ROWS = UDP, MQTT = tuple(Row(f"{link}-sharded", link, (2, 3), KEY, is_declared=True) for link in ("udp", "mqtt"))
+STALL, LOSS = 2, 300  # the seconds for which these faults last
 DEFECTS = ("no-program", "disabled", "frozen-runner", "dead-runner", "deaf", "mute")
 
 
@@ -55,10 +56,18 @@ class ShardEpisode(Episode):
         recent = now() - 5 * PERIOD
         return all(runs and runs[-1].last > recent for runs in self.runs())
 
+    def warnings(self) -> list[str]:
+        return [text for text in self.verdicts().values() if not text.startswith("OK")]
+
     def is_verdict_right(self) -> bool:
         if self.failing:
             return all(f"shard {self.failing} keeps failing" in text for text in self.verdicts().values())
-        return are_ok(self.verdicts())
+        return not self.warnings()
+
+    def await_renewals(self, since: float) -> None:
+        """Returns at a random phase of the renewals, because it polls at a random interval."""
+        for member in self.fleet.members:
+            self.fleet.expect("a renewal", FORMING, lambda m=member: m.events("shards", since=since), random.random())
 
     def pauses(self, start: float) -> list[float]:
         self.fleet.expect("all shards", 30, self.do_all_run)
@@ -88,16 +97,18 @@ def stall_broker(fleet: Fleet, _number: int, _count: int) -> Outcome:
     episode, start = ShardEpisode(fleet), now()
     for _ in range(20):
         fleet.broker.send_signal(signal.SIGSTOP)
-        time.sleep(2)
+        time.sleep(STALL)
         fleet.broker.send_signal(signal.SIGCONT)
-        time.sleep(random.uniform(2, 3))
+        episode.await_renewals(now() + 1)
     return episode.outcome(start, 0)
 
 
 def lose_packets(fleet: Fleet, _number: int, _count: int) -> Figure:
     episode, start = ShardEpisode(fleet), now()
     fleet.lan.loss(10)
-    time.sleep(300)
+    time.sleep(LOSS)
+    if fleet.lan.lost() == 0:
+        raise Failure("the bridge has dropped no packet")
     fleet.lan.loss(0)
     if episode.outcome(start, math.inf).overlap > 0:
         raise Failure("a shard has run twice")
@@ -112,10 +123,10 @@ def predict(fleet: Fleet, number: int, _count: int) -> Outcome:
     try:
         for defect in defects:
             defect.plant(episode, other)
-        time.sleep(max((defect.seconds for defect in defects), default=8))
-        if not are_ok(verdicts := episode.verdicts()):
+        notice = max((defect.seconds for defect in defects), default=8)
+        if warnings := fleet.wait(notice, episode.warnings, poll=1.0):
             if not defects:
-                raise Failure(f"a false alarm: {list(verdicts.values())}")
+                raise Failure(f"a false alarm: {warnings}")
             return Outcome(0.0, 0.0, math.inf, now(), prediction.WARNED)
         start, fault = now(), (signal.SIGKILL, signal.SIGSTOP, signal.SIGTERM)[number // 2 % 3]
         os.kill(victim.agent.pid, fault)
