@@ -5,9 +5,10 @@ import collections
 from case_actor import program
 from cases import case
 from clock import check, now
+from ctl import ctl, start_agent
 from processes import ROOT
 from programs import PYTHON, Program
-from world import World
+from world import Timing, World
 
 WORKERS = """
 from libasyncactor import shard_of
@@ -67,9 +68,11 @@ def shards_worker_fails(world: World) -> None:
             one.expect(f"[shard_of({key.lstrip('-')!r}, count) for count in (3, 64, 1024)]", list(map(int, shards)))
 
 
-@case(seconds=8)
+@case(seconds=12, timing=Timing(4, 0.5))
 def shards_served(world: World) -> None:
-    """serve_shards() restarts a worker that raises or returns, with backoff and a log line, and stops no other."""
+    """serve_shards() restarts a worker that raises or returns, with backoff and a log line, and stops no other.
+    An agent without shards names the failing ones."""
+    agent = start_agent(world, "agent", groups=("default",))
     one = program(world, "one", f"import time; NAME = 'one'\n{WORKERS}")
     one.do("""
         import logging.handlers
@@ -78,10 +81,11 @@ def shards_served(world: World) -> None:
         def work(shard):
             starts[shard.number].append(time.monotonic())
             return 1 / shard.number == 1 and shard.sleep()
-        threading.Thread(target=actor.serve_shards, args=(3, work), daemon=True).start()""")
+        threading.Thread(target=actor.serve_shards, args=(['door', 'yard', 'gate'], work), daemon=True).start()""")
     one.until("len(starts[0]) >= 3 and len(starts[2]) >= 3")
     one.expect("len(starts[1]), starts[0][2] - starts[0][1] >= 1", [1, True])
-    one.expect("any('shard 0' in r.getMessage() and bool(r.exc_info) for r in log.buffer)", True)
+    one.expect("any('shard door' in r.getMessage() and bool(r.exc_info) for r in log.buffer)", True)
+    world.wait("the verdict", 15, lambda: "keep failing: door, gate" in ctl(agent, "check").stdout)
 
 
 @case(seconds=20)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import logging
 import threading
 import time
@@ -21,6 +22,8 @@ Layout = Union[int, Sequence[str]]
 
 POLL_S = 0.005  # a move waits for this on both nodes
 RETRY_MIN_S, RETRY_MAX_S, STABLE_S = 0.5, 32.0, 10.0  # as in `actorctl run --shards`
+FAILING_DELAY_S = 4 * RETRY_MIN_S  # the backoff after the third failure in a row
+REPORT_S, REPORTED_MAX = 1.0, 24  # see `failing-shards:` in AGENT-PROTOCOL.md
 
 
 def _parse(layout: Layout) -> tuple[bytes, list[str]]:
@@ -92,6 +95,7 @@ class _Crew:
         self._handled = [0] * len(self._names)  # the last state of each shard that has been acted on
         self._paused: dict[int, Shard] = {}  # their workers start when enough of the lease remains
         self._changes = -1
+        self._report_at = 0.0
         self._is_leaving = False
         self.error: BaseException | None = None
         with actor._handle as handle:
@@ -154,6 +158,8 @@ class _Crew:
 
     def _reap(self, shard: Shard, error: BaseException | None) -> None:
         log = logging.getLogger("libasyncactor")
+        if time.monotonic() - shard._start_at >= STABLE_S:
+            shard._delay_s = 0
         if error is not None and not (self._restarts and isinstance(error, Exception)):
             self.error = error if self.error is None else self.error
             self.leave()
@@ -163,12 +169,20 @@ class _Crew:
         elif shard._refused_s is not None and error is None:
             self._paused[shard.number] = shard
         elif self._restarts:
-            was_stable = time.monotonic() - shard._start_at >= STABLE_S
-            shard._delay_s = RETRY_MIN_S if was_stable else min(2 * shard._delay_s or RETRY_MIN_S, RETRY_MAX_S)
+            shard._delay_s = min(2 * shard._delay_s or RETRY_MIN_S, RETRY_MAX_S)
             shard._start_at = time.monotonic() + shard._delay_s
             self._paused[shard.number] = shard
             log.error("shard %s: the worker has ended; restarting it in %g s", shard.name, shard._delay_s,
                       exc_info=error)
+
+    def _report_failing(self, now: float) -> None:
+        """The group's agents name these shards in their verdict."""
+        self._report_at = now + REPORT_S
+        shards = [*self._paused.values(), *(shard for shard, _ in self._workers.values())]
+        if failing := sorted((shard.number, shard.name) for shard in shards
+                             if shard._delay_s >= FAILING_DELAY_S and now < shard._start_at + STABLE_S):
+            with contextlib.suppress(Error):
+                self._actor._tell(f"failing-shards:{json.dumps(failing[:REPORTED_MAX], ensure_ascii=False)}".encode())
 
     def _wake(self, _worker: Any) -> None:
         self._changes = -1
@@ -187,6 +201,8 @@ class _Crew:
                 self._update(number)
         if not self._is_leaving:
             self._resume()
+        if (now := time.monotonic()) >= self._report_at:
+            self._report_failing(now)
         return bool(self._workers) or not self._is_leaving
 
 

@@ -319,7 +319,9 @@ static void update_condition(struct shard_runner *runner)
     bool is_restarting = false, is_idle = true;
     FOR_EACH_SLOT (slot, runner) {
         if (shard_job_is_in_crash_loop(&slot->job, now_ns)) {
-            json_array_append_new(failing, json_integer(number_of(slot)));
+            json_array_append_new(failing,
+                                  json_pack("[i, s]", (int)number_of(slot),
+                                            shard_layout_name(runner->layout, number_of(slot))));
         }
         is_restarting |= slot->job.control.is_restarting;
         is_idle &= !slot->job.role.is_held;
@@ -329,9 +331,9 @@ static void update_condition(struct shard_runner *runner)
     runner->owes_layout |= is_unable != runner->is_unable;
     runner->is_unable = is_unable;
     runner->restarted = is_restarting ? runner->restarted : runner->restarts;
-    json_t *condition =
-        json_pack("{s:O*, s:o, s:i, s:b}", "failing", json_array_get(failing, 0), "all_failing",
-                  failing, "restarted", runner->restarted, "lacks_program", lacks_program);
+    json_t *condition = json_pack(
+        "{s:O*, s:o, s:i, s:b}", "failing", json_array_get(json_array_get(failing, 0), 0),
+        "all_failing", failing, "restarted", runner->restarted, "lacks_program", lacks_program);
     runner->owes_report |= !json_equal(condition, runner->condition);
     json_decref(runner->condition);
     runner->condition = condition;

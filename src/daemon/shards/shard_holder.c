@@ -16,7 +16,7 @@
 #include <sys/param.h>
 #include <uv.h>
 
-enum { POLL_MS = 5, FAILING_TOLD_MAX = 64 };
+enum { POLL_MS = 5, FAILING_TOLD_MAX = 24 };
 
 // An owner repeats its failing shards. They outlast a few lost messages, and a move.
 static const char failing_prefix[] = "failing-shards:";
@@ -37,11 +37,14 @@ struct holding {
     int64_t promised_ns;            // the last `until` that a runner got: its commands end by then
     int64_t hooks_end_ns;           // the time limit for the queued `unshard` hooks
     int64_t read_ns;                // since when the runner may have had unread events
-    json_t *failing;                // the numbers of the shards that it reports as failing, or NULL
+    json_t *failing;                // the number and name of each shard that it reports as failing
     int64_t told_ns;                // when the group was told of those
     json_int_t restarts, restarted; // ordered, and reported as done; -1: it cannot restart
     bool lacks_program;
-    int64_t failing_until_ns[SHARD_LAYOUT_COUNT_MAX];
+    struct {
+        int64_t until_ns;
+        char name[SHARD_NAME_MAX + 1];
+    } failures[SHARD_LAYOUT_COUNT_MAX]; // on any host
     uv_timer_t timer;
     uint8_t phases[SHARD_LAYOUT_COUNT_MAX];
     uint64_t epochs[SHARD_LAYOUT_COUNT_MAX];
@@ -141,10 +144,11 @@ bool shard_holder_has_program(const struct agent_group *group)
            has_any_runner(group);
 }
 
-bool shard_holder_is_failing(const struct agent_group *group, uint32_t shard)
+const char *shard_holder_failing(const struct agent_group *group, uint32_t shard, int64_t now_ns)
 {
-    return holding_of(group) != NULL &&
-           clock_boottime_ns() < holding_of(group)->failing_until_ns[shard];
+    const struct holding *holding = holding_of(group);
+    bool is_failing = holding != NULL && now_ns < holding->failures[shard].until_ns;
+    return is_failing ? holding->failures[shard].name : NULL;
 }
 
 const char *shard_holder_obstacle(const struct agent_group *group)
@@ -201,8 +205,9 @@ void shard_holder_report(struct agent_group *group, const json_t *report)
     holding->restarted = restarted != NULL ? json_integer_value(restarted) : -1;
     holding->lacks_program = json_is_true(json_object_get(report, "lacks_program"));
     json_decref(holding->failing);
-    holding->failing = failing != NULL ? json_incref(failing)
-                                       : json_pack("[O*]", json_object_get(report, "failing"));
+    holding->failing = failing != NULL
+                           ? json_incref(failing)
+                           : json_pack("[[O, s]]", json_object_get(report, "failing"), "");
     while (json_array_remove(holding->failing, FAILING_TOLD_MAX) == 0) {
     }
     json_array_foreach(stopped, i, pair)
@@ -263,14 +268,18 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     size_t skip = sizeof failing_prefix - 1;
     (void)self;
     (void)sender;
-    if (holding_of(group) == NULL || len <= skip || memcmp(payload, failing_prefix, skip) != 0) {
+    if (len <= skip || memcmp(payload, failing_prefix, skip) != 0) {
         return;
     }
     json_t *list = json_loadb((const char *)payload + skip, len - skip, 0, NULL);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        uint64_t shard = (uint64_t)json_integer_value(json_array_get(list, i));
-        if (json_is_integer(json_array_get(list, i)) && shard < SHARD_LAYOUT_COUNT_MAX) {
-            holding_of(group)->failing_until_ns[shard] =
+    struct holding *holding = open_holding(group); // an agent without shards reports them too
+    for (size_t i = 0; holding != NULL && i < json_array_size(list); i++) {
+        json_int_t shard;
+        const char *name;
+        if (json_unpack(json_array_get(list, i), "[I, s]", &shard, &name) == 0 &&
+            (uint64_t)shard < SHARD_LAYOUT_COUNT_MAX) {
+            snprintf(holding->failures[shard].name, SHARD_NAME_MAX + 1, "%s", name);
+            holding->failures[shard].until_ns =
                 clock_boottime_ns() + FAILING_LIFE_NS + 2 * group->state.gap_ns;
         }
     }
@@ -279,7 +288,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 
 static void tell_failing(struct holding *holding, int64_t now_ns)
 {
-    char text[sizeof failing_prefix + FAILING_TOLD_MAX * sizeof "1023,"];
+    char text[sizeof failing_prefix +
+              FAILING_TOLD_MAX * (sizeof "[1023,\"\"]," + SHARD_NAME_MAX + SHARD_NAME_MAX)];
     size_t len = sizeof failing_prefix - 1;
     if (json_array_size(holding->failing) == 0 || now_ns < holding->told_ns + FAILING_REPEAT_NS) {
         return;

@@ -31,8 +31,9 @@ void shard_holder_report(struct agent_group *group, const json_t *report);
 // Whether this node has hooks or a runner for shards.
 bool shard_holder_has_program(const struct agent_group *group);
 
-// Whether the shard's owner has lately reported that its command keeps failing.
-bool shard_holder_is_failing(const struct agent_group *group, uint32_t shard);
+// If the shard's owner has lately reported that its work keeps failing, returns the name that it
+// gave, which is "" for a runner of 0.4.0. Otherwise returns NULL.
+const char *shard_holder_failing(const struct agent_group *group, uint32_t shard, int64_t now_ns);
 
 // Returns why this host cannot run the shards of its `service`, or NULL.
 const char *shard_holder_obstacle(const struct agent_group *group);

@@ -7,6 +7,7 @@
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
 #include "daemon/shards/shard_holder.h"
+#include "format/shard_layout.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 #include "voting_mistakes.h"
@@ -255,7 +256,7 @@ static void add_member(void *context, const struct actor_strict_member *member)
 static void note_shard(void *context, uint32_t shard, const char *name, const char *owner)
 {
     struct collected_facts *collected = context;
-    if (shard_holder_is_failing(collected->group, shard)) {
+    if (shard_holder_failing(collected->group, shard, collected->facts.now_ns) != NULL) {
         sentence_add(collected->facts.failing_shard, ", ", "%s", name);
     }
     if (owner == NULL) {
@@ -267,6 +268,12 @@ static void collect_shards(struct collected_facts *collected, const struct agent
 {
     struct facts *facts = &collected->facts;
     facts->shards = (int)actor_shard_owners(group->actor, note_shard, collected);
+    for (uint32_t shard = 0; facts->shards == 0 && shard < SHARD_LAYOUT_COUNT_MAX; shard++) {
+        const char *name = shard_holder_failing(group, shard, facts->now_ns);
+        if (name != NULL) { // this agent has no layout, and only watches the group
+            sentence_add(facts->failing_shard, ", ", "%s", name);
+        }
+    }
     facts->shard_members = (int)actor_shard_members(group->actor);
     facts->shard_obstacle = shard_holder_obstacle(group);
     actor_other_layout(group->actor, facts->other_layout, sizeof facts->other_layout);
