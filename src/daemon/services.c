@@ -473,6 +473,10 @@ void services_describe(const struct settings *settings, const char *group)
         printf("%s%s\n", addresses == NULL ? " " : "",
                addresses == NULL ? printable_text(text_of(resource, "name")).text : "");
     }
+    if (json_object_get(service, "shards") != NULL) {
+        printf("  shards: %s; their failover takes at most 3.2 gap, whoever leads\n",
+               printable_text(text_of(service, "shards")).text);
+    }
     json_decref(service);
 }
 

@@ -187,6 +187,8 @@ def shards_declared(world: World) -> None:
     await_entry(world, a, cause="shard-failed")
     world.nodes[-1].terminate()
     await_entry(world, a, cause="redundancy-lost", detail="no second host is ready to take over the shards")
+    await_entry(world, a, cause="runner-stopped", detail="it gave up its shards")
+    check("took over" not in (history := ctl(a, "history").stdout), f"the steady role is in the history: {history}")
 
 
 @case(seconds=2)

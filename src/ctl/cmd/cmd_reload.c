@@ -90,7 +90,7 @@ static void print_services(const json_t *services, bool is_dry_run)
     const json_t *changes = json_object_get(services, "changes");
     const json_t *errors = json_object_get(services, "errors");
     if (json_array_size(changes) > 0) {
-        printf("if this host leads, actorctl serve %s:\n",
+        printf("if this host runs the service, actorctl serve %s:\n",
                is_dry_run ? "would do this" : "now does this");
     } else if (is_dry_run && json_array_size(errors) == 0) {
         puts(json_integer_value(json_object_get(services, "servers")) > 0

@@ -34,6 +34,7 @@ struct group_history {
     uv_timer_t timer;
     int64_t changed_ns; // when the leader or the mode last changed
     enum mode_kind mode;
+    enum incident_cause unshard_cause; // of the last `unshard`, until the next `shards`
     int64_t rewrite_ns;
     uint64_t noted[INCIDENT_CAUSES]; // the hash of each condition's last sentence; 0: none
 };
@@ -304,6 +305,39 @@ int incidents_unsent(const struct agent_group *group)
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
+static enum incident_cause unshard_cause(const struct agent_group *group, const char *reason)
+{
+    if (strcmp(reason, "conflict") == 0) {
+        return INCIDENT_PARTITION;
+    }
+    if (strcmp(reason, "lease") == 0 || strcmp(reason, "link") == 0) {
+        return INCIDENT_LEASE_LOST;
+    }
+    if ((group->disable_reasons & DISABLED_BY_OPERATOR) != 0) {
+        return INCIDENT_DISABLED;
+    }
+    if ((group->disable_reasons & DISABLED_BY_HEALTH) != 0) {
+        return INCIDENT_CHECK_FAILED;
+    }
+    if (group->disable_reasons != 0 || strcmp(reason, "stop") == 0) {
+        return INCIDENT_AGENT_STOPPED;
+    }
+    return shard_holder_obstacle(group) != NULL ? INCIDENT_RUNNER_LOST : INCIDENT_RUNNER_STOPPED;
+}
+
+// A host records why it has lost its last shard, unless an order has stopped all of them.
+static void follow_shards(struct group_history *history, const struct actor_event *event)
+{
+    if (event->type == ACTOR_EVENT_UNSHARD && agent_group_mode(history->group) == MODE_RUNNING) {
+        history->unshard_cause = unshard_cause(history->group, event->reason);
+    } else if (event->type == ACTOR_EVENT_SHARDS) {
+        if (event->owned == 0 && history->unshard_cause != INCIDENT_UNKNOWN) {
+            incidents_note(history->group, history->unshard_cause, NULL, "it gave up its shards");
+        }
+        history->unshard_cause = INCIDENT_UNKNOWN;
+    }
+}
+
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
@@ -312,6 +346,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     (void)json;
     if (group->state.steady.has_changed) {
         history->changed_ns = event->mono_ns;
+    }
+    if (group->settings->declares_shards) {
+        follow_shards(history, event);
     }
     if (tenures_event(&history->tenures, event) || event->type == ACTOR_EVENT_JOIN ||
         event->type == ACTOR_EVENT_LINK_UP) {

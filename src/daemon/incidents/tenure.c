@@ -51,7 +51,7 @@ json_t *tenures_encode(const struct tenures *tenures)
 {
     return json_pack("{ss sI ss sb}", "node", tenures->current.node, "epoch",
                      tenures->current.epoch, "boot", tenures->boot, "leads",
-                     tenures->group->is_steady);
+                     tenures->group->is_steady && !tenures->group->settings->declares_shards);
 }
 
 void tenures_restore(struct tenures *tenures, json_t *stored)
@@ -270,6 +270,10 @@ static bool begin(struct tenures *tenures, const char *node, const struct actor_
 
 bool tenures_event(struct tenures *tenures, const struct actor_event *event)
 {
+    if (tenures->group->settings->declares_shards) { // no work depends on the steady role
+        tenures->current = (struct tenure){0};
+        return tenures->group->state.steady.has_changed;
+    }
     if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_STEADY_PING) {
         return begin(tenures, tenures->group->state.steady.name, event);
     }

@@ -142,7 +142,9 @@ static void carry_out(struct driver *driver, const struct orders_view *view)
     } else {
         error = local_service_restart(driver->group);
         if (error == NULL) {
-            incidents_note(driver->group, INCIDENT_RESTART, driver->requester, NULL);
+            // Shards restart on every host, so each entry names its own.
+            const char *node = driver->group->held_shards > 0 ? NULL : driver->requester;
+            incidents_note(driver->group, INCIDENT_RESTART, node, NULL);
         }
     }
     if (error != NULL) {

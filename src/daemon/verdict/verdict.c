@@ -47,7 +47,7 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "start `actorctl serve` or `run --shards` on an enabled host, and read its log; "
          "after removing the shards, restart the agents"},
     [CAUSE_SHARD_FAILING] =
-        {"shard-failing", LEVEL_FAILED, false,
+        {"shard-failing", LEVEL_FAILED, true,
          "on the owner that `actorctl shards` names, read `journalctl -u actord-serve` or the "
          "runner's log; `actorctl disable` there moves its shards"},
     [CAUSE_SHARD_LAYOUT] = {"shard-layout", LEVEL_DEGRADED, false,
