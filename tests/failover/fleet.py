@@ -158,6 +158,7 @@ class Fleet:
         self.setup, self.row, self.directory = setup, row, directory
         self.stop_seconds = 0.0  # that the job needs after SIGTERM
         self.grace: float | None = None  # of the runners
+        self.broker_settings = ""
         self.has_check = False
         self.processes: list[subprocess.Popen[bytes]] = []
         self.lan = Lan(size + (0 if row.broker_on_leader else len(row.brokers)))
@@ -287,7 +288,7 @@ class Fleet:
 
     def spawn_broker(self, link: str) -> subprocess.Popen[bytes]:
         config = self.directory / f"{link}.conf"
-        config.write_text("user root\nlistener 1883\nallow_anonymous true\n")
+        config.write_text("user root\nlistener 1883\nallow_anonymous true\n" + self.broker_settings)
         command = [program("mosquitto"), "-c", str(config)]
         return self.spawn(self.broker_hosts[link], command, self.directory / f"{link}.log")
 

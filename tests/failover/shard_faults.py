@@ -132,7 +132,7 @@ def play_cost(fleet: Fleet, _number: int, _count: int) -> Figure:
             fleet.start_agent(member, fleet.setup.build)
         fleet.expect("settled indexes", FORMING, lambda: all(map(fleet.is_formed, fleet.members)))
         start, before = now(), cpu()
-        time.sleep(27)  # twenty renewals
+        time.sleep(27)  # sixty renewals
         messages = [event["message"]["t"] for event in fleet.members[0].events("raw", since=start)]
         costs.append((messages.count("shards"), cpu() - before))
         for member in fleet.members:

@@ -115,6 +115,11 @@ def lose_packets(fleet: Fleet, _number: int, _count: int) -> Figure:
     return Figure(len(episode.pauses(start)), "restarts in 5 minutes with 10 % loss")
 
 
+def lose_without_nagle(fleet: Fleet, number: int, count: int) -> Figure:
+    fleet.broker_settings = "set_tcp_nodelay true\n"
+    return lose_packets(fleet, number, count)
+
+
 def predict(fleet: Fleet, number: int, _count: int) -> Outcome:
     """Every other episode plants a defect on one host. If all verdicts are ok, another host fails."""
     episode = ShardEpisode(fleet)
@@ -138,7 +143,9 @@ def predict(fleet: Fleet, number: int, _count: int) -> Outcome:
 
 def cells() -> list[Cell]:
     restarts = [Cell(row, size, "restarts", restart_all, repeats=True) for row in ROWS for size in row.sizes]
-    return [*(Cell(row, 3, "loss", lose_packets) for row in ROWS), Cell(MQTT, 3, "stalls", stall_broker), *restarts]
+    losses = [Cell(row, 3, "loss", lose_packets, repeats=True) for row in ROWS]
+    losses.append(Cell(MQTT, 3, "loss-nodelay", lose_without_nagle, repeats=True))
+    return [*losses, Cell(MQTT, 3, "stalls", stall_broker, repeats=True), *restarts]
 
 
 def episodes() -> list[Cell]:
