@@ -179,12 +179,16 @@ def standby_is_tested(pair: Pair) -> None:
 
 def parts_and_stop_commands(pair: Pair) -> None:
     """a standby starts no part of a declared unit, and a lost lease kills the part but lets ExecStop= finish"""
-    head = "[Unit]\nWants=part.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/head\n"
+    head = "[Unit]\nWants=part.service slow.service\n"
+    head += "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/touch /run/head\n"
     part = "[Unit]\nPartOf=head.service\n[Service]\nRestart=always\n"
     part += """ExecStart=/bin/sh -c 'trap "" TERM; touch /run/part; exec sleep 601'\n"""
+    slow = "[Unit]\nPartOf=head.service\n[Service]\n"
+    slow += "ExecStart=/bin/sh -c 'touch /run/slow; setsid sleep 601 & exec sleep 601'\n"
     for guest in pair.guests:
         guest.write("/etc/systemd/system/head.service", head + "ExecStop=/bin/sh -c 'sleep 2; rm /run/head'")
         guest.write("/etc/systemd/system/part.service", part + "ExecStopPost=/bin/sh -c 'sleep 2; rm /run/part'")
+        guest.write("/etc/systemd/system/slow.service", slow + "ExecStop=/bin/sh -c 'sleep 4; rm /run/slow'")
         guest.write(CONFIG, TRANSPORT + "group web { service { unit = head.service } }")
     pair.everywhere("systemctl daemon-reload; systemctl stop actord")
     pair.everywhere("systemctl start actord")
@@ -195,7 +199,7 @@ def parts_and_stop_commands(pair: Pair) -> None:
     old.run("systemctl kill --kill-who=main --signal=STOP actord")
     wait("the part on the successor", 30, lambda: new.succeeds("test -e /run/part"))
     check(not old.succeeds("pgrep -fx 'sleep 601'"), "the part has outlived the lease")
-    wait("the stop commands", 10, lambda: old.succeeds("test ! -e /run/head && test ! -e /run/part"))
+    wait("the stop commands", 10, lambda: old.succeeds("test ! -e /run/head -a ! -e /run/part -a ! -e /run/slow"))
     old.attempt("systemctl kill --kill-who=main --signal=CONT actord")
     pair.everywhere("systemctl stop --no-block actord")
     pair.everywhere("systemctl kill --signal=KILL part || true; systemctl stop actord")

@@ -4,6 +4,7 @@
 #include "ctl/run/subprocess.h"
 #include "os/clock.h"
 #include "unit_bus.h"
+#include "unit_cgroup.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -58,8 +59,9 @@ static bool add_unit(struct unit_set *set, const char *name)
     }
     struct unit *unit = &set->list[set->count];
     snprintf(unit->name, sizeof unit->name, "%s", name);
-    unit->has_kill_file = unit->is_empty = unit->only_cleans_up = false;
+    unit->has_cgroup_path = unit->is_empty = unit->only_cleans_up = false;
     unit->active_us = 0;
+    unit->stop_pid = 0;
     unit->duty = (struct unit_duty){.since_us = clock_monotonic_ns() / 1000};
     set->count++;
     return true;
@@ -90,11 +92,11 @@ static char *unquote(char *word)
     return word;
 }
 
-static void set_kill_file(struct unit *unit, const char *path)
+static void set_cgroup_path(struct unit *unit, const char *path)
 {
-    if (!unit->has_kill_file && path[0] == '/' && path[1] != '\0') {
-        int len = snprintf(unit->kill_file, UNIT_PATH_BYTES, "/sys/fs/cgroup%s/cgroup.kill", path);
-        unit->has_kill_file = len < UNIT_PATH_BYTES;
+    if (!unit->has_cgroup_path && path[0] == '/' && path[1] != '\0') {
+        int len = snprintf(unit->cgroup_path, UNIT_PATH_BYTES, "/sys/fs/cgroup%s", path);
+        unit->has_cgroup_path = len < UNIT_PATH_BYTES;
     }
 }
 
@@ -123,7 +125,7 @@ static void on_property(void *context, char *line)
     }
     unit_state_read(&poll->set->list[poll->at].state, key, value);
     if (strcmp(key, "ControlGroup") == 0) {
-        set_kill_file(&poll->set->list[poll->at], value);
+        set_cgroup_path(&poll->set->list[poll->at], value);
         poll->set->list[poll->at].has_cgroup = value[0] != '\0';
     }
     while (value != NULL && *value != '\0') {
@@ -138,6 +140,7 @@ static void note_workload(struct unit *unit)
         unit->is_empty = unit->state.activity == UNIT_ACTIVE && !unit->has_cgroup;
     }
     unit->only_cleans_up = unit->is_empty && is_stopping;
+    unit->stop_pid = unit->state.runs_stop_command ? unit->state.control_pid : 0;
     unit->active_us = unit->state.active_us;
 }
 
@@ -340,11 +343,8 @@ enum resource_status unit_set_stop(struct unit_set *set)
 void unit_set_kill_cgroups(const struct unit_set *set)
 {
     for (const struct unit *unit = set->list; unit < set->list + set->count; unit++) {
-        bool has_workload = unit->has_kill_file && !unit->only_cleans_up;
-        int fd = has_workload ? open(unit->kill_file, O_WRONLY | O_CLOEXEC) : -1;
-        if (fd >= 0) {
-            (void)!write(fd, "1", 1);
-            close(fd);
+        if (unit->has_cgroup_path && !unit->only_cleans_up) {
+            unit_cgroup_kill(unit->cgroup_path, unit->stop_pid);
         }
     }
 }

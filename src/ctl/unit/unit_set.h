@@ -14,7 +14,7 @@ enum { UNIT_SET_MAX = 128, UNIT_NAME_BYTES = 256, UNIT_PATH_BYTES = 1024, UNIT_C
 // The units' processes are children of systemd, so killing actorctl's task does not kill them. The
 // set therefore lies in shared memory, where the runner and the supervisor find it. The writing
 // process may be killed at any moment, so a name is valid only once `count` covers it, and a
-// `kill_file` only once `has_kill_file` is set.
+// `cgroup_path` only once `has_cgroup_path` is set.
 struct unit_set {
     atomic_size_t count;
     bool is_declared;       // see struct unit_duty
@@ -24,11 +24,12 @@ struct unit_set {
     char cause[UNIT_CAUSE_BYTES]; // explains the last status
     struct unit {
         char name[UNIT_NAME_BYTES];
-        char kill_file[UNIT_PATH_BYTES];
-        atomic_bool has_kill_file;
+        char cgroup_path[UNIT_PATH_BYTES];
+        atomic_bool has_cgroup_path;
         bool has_cgroup;
         // From the last complete poll:
         int64_t active_us; // when it last became active
+        int stop_pid;      // its running stop command, or 0
         bool is_empty;     // it had no processes before its stop, like a oneshot unit that remains
         bool only_cleans_up; // it is empty and stopping, so its processes are stop commands
         bool is_wanted;      // the first unit pulls it in

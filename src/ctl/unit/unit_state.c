@@ -27,6 +27,9 @@ void unit_state_read(struct unit_state *state, const char *key, const char *valu
         state->activity = activity_of(value);
     } else if (is(key, "SubState")) {
         state->awaits_restart = strncmp(value, "auto-restart", strlen("auto-restart")) == 0;
+        state->runs_stop_command = is(value, "stop") || is(value, "stop-post");
+    } else if (is(key, "ControlPID")) {
+        state->control_pid = (int)number;
     } else if (is(key, "Type")) {
         state->is_oneshot = is(value, "oneshot");
     } else if (is(key, "Job")) {

@@ -11,7 +11,7 @@
 // The properties that unit_state_read() understands.
 #define UNIT_STATE_PROPERTIES                                                        \
     "LoadState,ActiveState,SubState,Type,Job,NRestarts,TriggeredBy,ConditionResult," \
-    "ConditionTimestampMonotonic,InactiveExitTimestampMonotonic,"                    \
+    "ConditionTimestampMonotonic,InactiveExitTimestampMonotonic,ControlPID,"         \
     "ActiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic,ExecMainExitTimestampMonotonic"
 
 enum unit_activity { UNIT_INACTIVE, UNIT_ACTIVATING, UNIT_ACTIVE, UNIT_DEACTIVATING, UNIT_FAILED };
@@ -21,7 +21,8 @@ struct unit_state {
     enum unit_activity activity;
     bool is_loaded, is_oneshot, has_job, awaits_restart, meets_conditions;
     bool is_triggered; // a socket, timer or path starts it on demand
-    int restarts;
+    bool runs_stop_command;
+    int restarts, control_pid;
     int64_t conditions_us, start_us, active_us, stop_us, exit_us;
 };
 
