@@ -33,12 +33,16 @@ state=/run/$OCF_RESOURCE_INSTANCE
 case $1 in
 start) : >$state;;
 stop) [ ! -e /run/stop ] || . /run/stop; rm -f $state; while [ -e $state.busy ]; do usleep 20000; done;;
-monitor) [ -e $state ] || exit 7;;
+monitor) [ -e $state ] && [ ! -e /run/detached ] || exit 7;;
 esac
 """
 GET = "wget -qO- http://127.0.0.1:8080/v1/groups/db"  # much cheaper than actorctl under emulation
 HANG = "echo sleep 999 >/run/stop"
 SLOW = "echo sleep 12 >/run/stop"  # longer than the lease, the allowance and the timeout together
+# Like `umount` on a lost disk, this stop outlives SIGKILL, while the monitor and a second stop find nothing mounted.
+DETACH = """mkdir /run/v1; mount -t cgroup -o freezer none /run/v1; cd /run/v1; mkdir f; echo FROZEN >f/freezer.state
+echo 'mkdir /run/detached && echo $$ >/run/v1/f/tasks; exit 0' >/run/stop; actorctl handover --steady --timeout 1
+until [ -e /run/detached ]; do sleep 1; done"""
 WAITS = "waits for the previous leader's watchdog"
 EXPIRED, UNFED = "had not stopped after the end of its lease", "nothing fed it"
 
@@ -175,6 +179,21 @@ def watchdog_failed_stop(world: World) -> None:
     Site(world).expect_reset(lambda old: old.run(script), "ocf disk of group db could not be stopped", delay=7)
 
 
+@case(seconds=90)
+def watchdog_unkillable_stop(world: World) -> None:
+    """A monitor confirms no stop while a process of the killed stop remains."""
+    site = Site(world)
+    site.reset_once(lambda old: (old.run(DETACH), site.lan.cut(old.host.number)), EXPIRED, 0)
+
+
+@case(seconds=90)
+def watchdog_removed_resource(world: World) -> None:
+    """The lease ends during the stop of a resource that a reload has removed."""
+    site = Site(world)
+    script = f"{HANG}; sed -i 's/ocf disk/ocf other/' {CONF}; actorctl reload"
+    site.reset_once(lambda old: (old.run(script), site.lan.cut(old.host.number)), EXPIRED, 0)
+
+
 @case(seconds=200)
 def watchdog_spares_planned_stops(world: World) -> None:
     """A slow stop, an upgrade and a shutdown reset nothing, and the successor does not wait."""
@@ -196,7 +215,7 @@ def watchdog_spares_a_running_service(world: World) -> None:
     """Reloads, a pause and a stall within the lease reset and move nothing."""
     site = Site(world)
     change = f"""sed -i "s/30 .*/30 params = 'mark=$RANDOM' }}/" {CONF}"""
-    toggle = f"sed -i 's/ watchdog/#watchdog/' {CONF}; actorctl reload; "
+    toggle = f"sed -i 's/ watchdog/#watchdog/' {CONF}; actorctl reload | grep 'disarm the watchdog'; "
     toggle += "until grep inactive /sys/class/watchdog/*/state; do sleep 1; done"
     for script in (
         f"{SLOW}; {change}; actorctl reload; sleep 12; {toggle}; sed -i 's/#/ /' {CONF}; actorctl reload",

@@ -379,15 +379,33 @@ static int64_t timeout_of(const struct resource *resource, enum action action)
     return resource_timeout_ns(resource, action == ACTION_START ? "start" : "monitor");
 }
 
+// Runs in a worker. The start or stop of an OCF resource first waits for the rest of a killed one.
+static enum resource_status work(const struct executor *executor, struct step step,
+                                 resource_action_fn *function)
+{
+    struct service *service = executor->service;
+    struct resource *resource = &executor->resources[step.index];
+    const struct timespec pause = clock_timespec(WAIT_MAX_NS);
+    if (resource->kind->type != ITEM_EXTERNAL || step.action == ACTION_MONITOR) {
+        return function(resource);
+    }
+    while (service_has_unfinished_action(service)) {
+        nanosleep(&pause, NULL);
+    }
+    service->action_group = watchdog_is_armed(&executor->watchdog) ? getpid() : 0;
+    enum resource_status status =
+        step.action == ACTION_START ? guardian_start(service, resource) : function(resource);
+    service->action_group = 0;
+    return status;
+}
+
 static void start_worker(struct executor *executor, struct step step, resource_action_fn *function)
 {
-    struct resource *resource = &executor->resources[step.index];
+    const struct resource *resource = &executor->resources[step.index];
     pid_t pid = fork();
     if (pid == 0) {
         setpgid(0, 0);
-        bool is_guarded = step.action == ACTION_START && resource->kind->type == ITEM_EXTERNAL;
-        _exit(WORKER_STATUS +
-              (int)(is_guarded ? guardian_start(executor->service, resource) : function(resource)));
+        _exit(WORKER_STATUS + (int)work(executor, step, function));
     }
     if (pid < 0) {
         finish_without_result(executor, step.index, strerror(errno));
@@ -441,6 +459,9 @@ int64_t executor_run(struct executor *executor)
         if (executor->sequence.items[i].rank != 0) {
             update_state(executor, i);
         }
+    }
+    if (!is_standby(executor) && !is_retiring(&executor->sequence)) {
+        executor->service->applied = executor->version;
     }
     if (watchdog_is_armed(&executor->watchdog)) {
         report_stuck(executor, executor->watchdog.slot);

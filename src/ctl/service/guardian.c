@@ -17,7 +17,7 @@ static bool is_abandoned(const struct service *service)
 
 // The guardian takes its name only after the start. An unfinished start is thus killed with the
 // keeper, and cannot complete after the standby process has found the resource stopped.
-static _Noreturn void guard(const struct service *service, struct resource *resource, int result_fd)
+static _Noreturn void guard(struct service *service, struct resource *resource, int result_fd)
 {
     sigset_t child;
     sigemptyset(&child);
@@ -27,6 +27,7 @@ static _Noreturn void guard(const struct service *service, struct resource *reso
     cgroup_leave();
     resource->guardian = getpid();
     unsigned char result = (unsigned char)resource->kind->start(resource);
+    service->action_group = 0;
     prctl(PR_SET_NAME, GUARDIAN_NAME);
     (void)!write(result_fd, &result, sizeof result);
     close(result_fd);
@@ -38,7 +39,7 @@ static _Noreturn void guard(const struct service *service, struct resource *reso
     _exit(0);
 }
 
-enum resource_status guardian_start(const struct service *service, struct resource *resource)
+enum resource_status guardian_start(struct service *service, struct resource *resource)
 {
     int ends[2];
     unsigned char result = 0;

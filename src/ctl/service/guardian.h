@@ -10,7 +10,7 @@
 #define GUARDIAN_NAME "actorctl-guard"
 
 // Starts the resource below a new guardian, and waits for the result. Called in a worker.
-enum resource_status guardian_start(const struct service *service, struct resource *resource);
+enum resource_status guardian_start(struct service *service, struct resource *resource);
 
 // Ends the resource's guardian, if it has one. The supervisor inherits any remaining processes.
 void guardian_dismiss(struct resource *resource);

@@ -60,6 +60,7 @@ static int keep(const void *context)
         }
         if (executor.version != 0 && !service->is_admitted) {
             service->is_admitted = resource_report_activity(service, &executor.watchdog, true);
+            begun_ns = service->is_admitted ? clock_boottime_ns() : begun_ns; // poll fast again
         }
         int64_t now_ns = clock_boottime_ns();
         int64_t next_ns = now_ns + LOCK_POLL_NS + (now_ns - begun_ns) / WAIT_POLL_DIVISOR;

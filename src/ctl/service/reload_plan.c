@@ -81,6 +81,18 @@ void reload_plan_match(const json_t *before, const json_t *after, bool is_ordere
     }
 }
 
+static void describe_watchdog(const char *group, const json_t *old, const json_t *next,
+                              json_t *lines)
+{
+    const char *change = "change the watchdog at the service's next start";
+    if (old == NULL || next == NULL) {
+        change = old == NULL ? "arm the watchdog" : "disarm the watchdog";
+    }
+    if (old != next && !json_equal(old, next) && json_array_size(lines) < LINES_MAX) {
+        json_array_append_new(lines, json_sprintf("group %s: %s", group, change));
+    }
+}
+
 void reload_plan_describe(const char *group, const json_t *old, const json_t *next, json_t *lines)
 {
     const json_t *before = json_object_get(old, "resources");
@@ -103,6 +115,8 @@ void reload_plan_describe(const char *group, const json_t *old, const json_t *ne
             add_line(lines, group, "stop", json_array_get(before, i - 1));
         }
     }
+    describe_watchdog(group, json_object_get(old, "watchdog"), json_object_get(next, "watchdog"),
+                      lines);
     for (size_t i = 0; i < json_array_size(after); i++) {
         if (origins[i] < 0) {
             add_line(lines, group, "start", json_array_get(after, i));

@@ -2,6 +2,7 @@
 #include "service.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/mman.h>
@@ -74,6 +75,15 @@ bool service_is_locked_by_other(const struct service *service, enum service_lock
 {
     struct flock byte = byte_of(lock, F_WRLCK);
     return fcntl(service->lock_fd, F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK;
+}
+
+bool service_has_unfinished_action(struct service *service)
+{
+    pid_t group = service->action_group;
+    if (group != 0 && kill(-group, 0) != 0) {
+        atomic_compare_exchange_strong(&service->action_group, &group, 0); // its ID may be reused
+    }
+    return service->action_group != 0;
 }
 
 json_t *service_plain_text(char *text)

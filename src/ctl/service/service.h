@@ -21,9 +21,10 @@ struct service {
     char name[96];  // of its lock file, which is unique on this host; "": `actorctl unit`
     int lock_fd;
     pid_t standby_pid;
-    const struct agent *agent; // valid in the standby process and below; NULL: `actorctl unit`
-    atomic_bool is_stopped;    // no resource is active; written under LOCK_RESOURCES
-    atomic_bool is_admitted;   // the latest keeper has been allowed to start the resources
+    const struct agent *agent;  // valid in the standby process and below; NULL: `actorctl unit`
+    atomic_bool is_stopped;     // no resource is active; written under LOCK_RESOURCES
+    atomic_bool is_admitted;    // the latest keeper has been allowed to start the resources
+    _Atomic pid_t action_group; // with a watchdog: of the OCF start or stop that has not returned
     struct role_view view;
     atomic_bool is_paused;  // the process that has the resources leaves them alone
     atomic_uint terms;      // the number of keepers so far
@@ -36,6 +37,7 @@ struct service {
         } files[SERVICE_FILES_MAX];
     } draft;
     atomic_uint version; // of `definition`; odd while that is being written
+    atomic_uint applied; // the version that lists all resources of the latest keeper
     char definition[SERVICE_DEFINITION_BYTES];
     struct resource leading[SEQUENCE_ITEMS_MAX], standing_by[SEQUENCE_ITEMS_MAX];
 };
@@ -62,6 +64,10 @@ enum service_lock {
 bool service_lock(const struct service *service, enum service_lock lock);
 void service_unlock(const struct service *service, enum service_lock lock);
 bool service_is_locked_by_other(const struct service *service, enum service_lock lock);
+
+// Whether a process of `action_group` exists. A killed `umount` can keep writing to a disk that no
+// longer appears to be mounted.
+bool service_has_unfinished_action(struct service *service);
 
 // Returns a new string for the agent, with "?" for each byte that is not printable ASCII. Changes
 // `text`.

@@ -60,6 +60,9 @@ static pid_t fork_dependent(void)
 // manager of a unit or container may be down.
 static bool has_survivor(const struct watch *watch)
 {
+    if (service_has_unfinished_action(watch->executor.service)) {
+        return true;
+    }
     bool is_blind = false;
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
         is_blind |= watch->executor.sequence.items[i].is_wanted &&
@@ -104,7 +107,10 @@ static int64_t watch_resources(struct watch *watch)
     struct executor *executor = &watch->executor;
     const struct service *service = executor->service;
     int64_t next_ns = INT64_MAX;
-    executor_update(executor);
+    // A resource that a reload has removed must stay known here until it has stopped.
+    if (!watchdog_is_armed(&executor->watchdog) || service->applied == service->version) {
+        executor_update(executor);
+    }
     if (service_is_locked_by_other(service, LOCK_KEEPER)) {
         executor_cancel_monitors(executor);
     } else if (service_lock(service, LOCK_RESOURCES)) {
