@@ -157,6 +157,8 @@ def vip_device_down(world: World) -> None:
     site.await_holders()
     site.hosts[site.first].ip("link set cable up")
     site.await_holders(site.first, seconds=15)
+    history = ctl(site.agents[site.first], "history").stdout
+    check("vip: fd78::99/64 on eth1: waiting for the device" in history, history)
 
 
 @case(seconds=11, timing=STEADY)

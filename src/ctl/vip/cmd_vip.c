@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/param.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -32,11 +33,21 @@ static void remove_address(const void *context)
     address_set_remove(&((struct vip *)context)->addresses);
 }
 
+static void describe_failure(struct vip *vip)
+{
+    char problem[ADDRESS_PROBLEM_BYTES] = "the kernel has refused the address";
+    struct task_failure failure = {.time_ns = clock_boottime_ns(), .resource = "vip"};
+    failure.is_external = address_set_check(&vip->addresses, problem) != 0;
+    snprintf(failure.cause, sizeof failure.cause, "%.199s", problem);
+    vip->view.failure = failure;
+}
+
 static int hold_address(const void *context)
 {
     struct vip *vip = (struct vip *)context;
     struct timespec pause = {0};
     int64_t next_ns = 1;
+    vip->view.failure.time_ns = 0;
     sigset_t stop;
     sigemptyset(&stop);
     sigaddset(&stop, SIGTERM);
@@ -54,7 +65,11 @@ static int hold_address(const void *context)
         pause = clock_timespec(is_stopping ? STOP_POLL_NS : MAX(left_ns, 0));
     }
     remove_address(vip);
-    return next_ns != 0 ? 0 : VIP_UNAVAILABLE;
+    if (next_ns != 0) {
+        return 0;
+    }
+    describe_failure(vip);
+    return VIP_UNAVAILABLE;
 }
 
 // Checks at start-up for errors that would otherwise appear only at a failover.
