@@ -9,7 +9,7 @@ import subprocess
 import api
 from cases import case
 from clock import Skip, check, check_duration, now, wait_until
-from ctl import Runner, ask, ctl, start_agent
+from ctl import ACTORCTL, Runner, ask, ctl, start_agent
 from http_servers import Server
 from processes import Node
 from proxy import Proxy
@@ -261,3 +261,17 @@ def history_on_a_hanging_disk(world: World) -> None:
     node = fail_over_under(world)
     node.terminate()
     check(node.wait(5) == 0, "the agent has failed")
+
+
+@case(seconds=8, timing=STEADY)
+def failure_outlasts_another_runners_return(world: World) -> None:
+    """A runner that connects again does not stand in for one that has failed."""
+    node = stored(world, "a")
+    command = [str(ACTORCTL), "-s", str(node.socket), "run", "--", "sleep", "60"]
+    other = world.spawn("runner", command)
+    world.wait("a runner", 10, lambda: ask(node, "status")["groups"][0]["runners"] == 1)
+    ctl(node, "run", "--", "false")
+    other.kill()
+    world.spawn("replacement", command)
+    entry = await_entry(world, node, cause="service-failed")
+    check(entry["to"] is None, entry)

@@ -513,10 +513,13 @@ bool runners_add(struct agent_group *group, const struct runner_entry *runner)
 {
     char leader[65];
     const struct group_view view = view_of(group, leader);
-    if (runner_table_add(&group->agent->runners->table, &view, runner) < 0) {
+    struct runner_table *table = &group->agent->runners->table;
+    const struct runner_entry *known = runner_table_find(table, view.name, runner->id);
+    bool was_connected = known != NULL && known->connection != NULL;
+    if (runner_table_add(table, &view, runner) < 0) {
         return false;
     }
-    if (state_of(group) != NULL && !runner->is_once) {
+    if (state_of(group) != NULL && !runner->is_once && !was_connected) {
         service_state_add_runner(&state_of(group)->service);
     }
     agent_group_retain_lease(group);
@@ -538,6 +541,9 @@ void runners_disconnect(struct agent *agent, const void *connection)
         }
         char leader[65];
         const struct group_view view = view_of(group, leader);
+        if (state_of(group) != NULL && !item->is_once && state_of(group)->service.failed > 0) {
+            state_of(group)->service.failed++; // its return does not replace the failed runner
+        }
         runner_table_disconnect(item, &view);
         notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
