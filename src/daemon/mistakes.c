@@ -436,7 +436,7 @@ void mistakes_find(const struct settings *settings, struct diagnostics *warnings
     }
     for (int i = 0; i < settings->group_count; i++) {
         review_group(&review, &settings->groups[i]);
-        voting_mistakes_find(settings, &settings->groups[i], warnings);
+        voting_mistakes_find(settings, &settings->groups[i], false, warnings);
         service_mistakes_find(settings, &settings->groups[i], warnings);
     }
 }

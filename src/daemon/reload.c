@@ -129,7 +129,7 @@ static void check_settings(const struct settings *current, struct settings *next
     check_joins(current, next, report->restart_cause != NULL, errors);
     preflight_duplicate_listeners(next, errors);
     for (int i = 0; i < next->group_count; i++) {
-        voting_mistakes_find(next, &next->groups[i], &report->warnings);
+        voting_mistakes_find(next, &next->groups[i], false, &report->warnings);
     }
     if (errors->count == 0) {
         listener_check_free(current, next, errors);

@@ -14,7 +14,7 @@ import referee
 from case_tls import Authority
 from cases import case
 from clock import Skip, check, deadline, now
-from ctl import ask, ctl, require_ctl, start_agent
+from ctl import ACTORCTL, ask, ctl, require_ctl, start_agent
 from processes import ROOT, Broker, Node, free_port
 from world import STEADY, World
 
@@ -229,6 +229,9 @@ def voting_mistakes(world: World) -> None:
     for done in (world.run("--check", "-n", "a", "-c", str(config)), ctl(node, "reload")):
         check(done.returncode == 0 and warns(done), done)
     world.wait("a warning", WAIT, lambda: warns(ctl(node, "check")))
+    other = start_agent(world, "d", "--voters", "x,y,z")
+    world.spawn("runner", [str(ACTORCTL), "-s", str(other.socket), "run", "--", "true"])
+    world.wait("a warning for `run`", WAIT, lambda: "is named d," in ctl(other, "check").stdout)
 
 
 @case(seconds=2)

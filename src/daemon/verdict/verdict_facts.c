@@ -306,7 +306,8 @@ static void collect_voting(struct collected_facts *collected, const struct agent
 {
     struct facts *facts = &collected->facts;
     struct diagnostics mistakes = {0};
-    voting_mistakes_find(group->agent->settings, group->settings, &mistakes);
+    voting_mistakes_find(group->agent->settings, group->settings, runners_count(group) > 0,
+                         &mistakes);
     for (int i = 0; i < mistakes.count && mistakes.lines[i] != NULL; i++) {
         causes_add(&facts->reported, CAUSE_VOTING_MISTAKE, "%s", mistakes.lines[i]);
     }

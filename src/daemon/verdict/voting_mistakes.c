@@ -10,12 +10,13 @@
 #include <string.h>
 
 void voting_mistakes_find(const struct settings *settings, const struct group_settings *group,
-                          struct diagnostics *warnings)
+                          bool has_runner, struct diagnostics *warnings)
 {
     char where[80], host[64];
     snprintf(where, sizeof where, "group %s", group->name);
     const char *node = actor_config_non_voter(group->config, settings->link);
-    if (node != NULL && raw_values_service_of(settings->raw_values, group->name) != NULL) {
+    if (node != NULL &&
+        (has_runner || raw_values_service_of(settings->raw_values, group->name) != NULL)) {
         diagnostics_add(warnings, where,
                         "this node is named %s, which is not among the voters, so its service "
                         "never runs; put that name in voters on every host",

@@ -5,8 +5,8 @@
 
 #include "daemon/config/settings.h"
 
-// Adds a warning, with its remedy, for each. Resolves no name.
+// Adds a warning, with its remedy, for each. Resolves no name. A runner counts as a service.
 void voting_mistakes_find(const struct settings *settings, const struct group_settings *group,
-                          struct diagnostics *warnings);
+                          bool has_runner, struct diagnostics *warnings);
 
 #endif
