@@ -91,7 +91,8 @@ static enum mode_kind mode_after(enum verb verb)
     return verb == VERB_PAUSE ? MODE_PAUSED : MODE_RUNNING;
 }
 
-// Returns the host on which to pause, or NULL. A stopped service may be taken up on this one.
+// Returns the host on which to pause, or NULL. A stopped service may be taken up on this one, if it
+// has the service.
 static const struct order_host *choose_paused(const struct context *c)
 {
     const struct orders *orders = c->orders;
@@ -104,7 +105,8 @@ static const struct order_host *choose_paused(const struct context *c)
     }
     const struct order_host *latest = orders->hosts;
     FOR_ORDER_HOSTS (host, orders) {
-        if (c->view->waits_for_all && host->report.run_epoch > latest->report.run_epoch) {
+        bool is_later = c->view->waits_for_all && host->report.run_epoch > latest->report.run_epoch;
+        if (is_later || (!latest->serves && host_reports(host, REPORT_ABLE))) {
             latest = host;
         }
     }
@@ -221,6 +223,14 @@ static bool is_standby(const struct context *c, const struct order_host *host)
     return host->serves && is_present(c, host) && strcmp(host->name, c->op->home) != 0;
 }
 
+static bool ranks_above(const struct order_host *host, const struct order_host *other)
+{
+    if (host->report.optional_failures != other->report.optional_failures) {
+        return host->report.optional_failures < other->report.optional_failures;
+    }
+    return host->report.prefer > other->report.prefer;
+}
+
 // Without an able standby, returns another one, so that the leader says what it lacks.
 static const struct order_host *choose_standby(const struct context *c)
 {
@@ -230,7 +240,7 @@ static const struct order_host *choose_standby(const struct context *c)
             continue;
         }
         if (best == NULL || !host_reports(best, REPORT_ABLE) ||
-            (host_reports(host, REPORT_ABLE) && host->report.prefer > best->report.prefer)) {
+            (host_reports(host, REPORT_ABLE) && ranks_above(host, best))) {
             best = host;
         }
     }
@@ -246,8 +256,14 @@ static enum progress move(const struct context *c)
         return PROGRESS_NO_STANDBY;
     }
     FOR_ORDER_HOSTS (host, c->orders) {
-        bool preempts = host_reports(host, REPORT_PREEMPTS) && host_reports(host, REPORT_ABLE);
-        if (preempts && is_present(c, host) && host->report.prefer > target->report.prefer) {
+        if (!is_present(c, host) || !host_reports(host, REPORT_ABLE) ||
+            !ranks_above(host, target)) {
+            continue;
+        }
+        if (host->report.optional_failures < target->report.optional_failures) {
+            return about(c, target->name, PROGRESS_OUTRANKED);
+        }
+        if (host_reports(host, REPORT_PREEMPTS) && host->report.optional_failures == 0) {
             return about(c, host->name, PROGRESS_PREEMPTED);
         }
     }
@@ -284,6 +300,9 @@ void operation_receive(struct operation *operation, const struct orders_message 
 {
     if (message->response.id == operation->request.id) {
         operation->response = message->response;
+    }
+    if (message->failure[0] != '\0') {
+        memcpy(operation->failure, message->failure, sizeof operation->failure);
     }
 }
 

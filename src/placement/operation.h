@@ -37,6 +37,7 @@ enum progress {
     PROGRESS_NO_LEADER,
     PROGRESS_NO_STANDBY,
     PROGRESS_PREEMPTED,
+    PROGRESS_OUTRANKED,
     PROGRESS_REFUSED, // see `response`
     PROGRESS_UNABLE,
     PROGRESS_REPLACED,
@@ -58,6 +59,7 @@ struct operation {
     int64_t version;   // of the mode that it has issued; 0: none
     int64_t outage_ms; // of the last move or restart
     struct host_response response;
+    char failure[ORDERS_TEXT_BYTES]; // the cause of PROGRESS_SERVICE_FAILED, if it is known
 
     enum { STAGE_POLL, STAGE_STORE, STAGE_REQUEST, STAGE_FOLLOW } stage;
     struct host_request request;

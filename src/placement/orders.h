@@ -53,6 +53,7 @@ struct host_report {
     int64_t failures;  // changes whenever the service fails there
     int64_t prefer;
     struct drill_result drill;
+    int64_t optional_failures; // the number of optional checks that fail there
 };
 
 // The values travel between hosts.
@@ -98,6 +99,7 @@ struct orders_message {
     struct host_report report;
     struct host_request request;
     struct host_response response;
+    char failure[ORDERS_TEXT_BYTES]; // why the service has just failed there; sent only once
 };
 
 struct order_host {

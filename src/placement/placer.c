@@ -229,7 +229,8 @@ static int64_t query(struct placer *placer, const struct group_view *group,
         placer->optional_failures = group->optional_failures;
         placer->query_ns = placer->pause_ns = 0;
     }
-    if (!group->is_steady || group->optional_failures <= 0) {
+    bool must_ask = group->is_steady && group->optional_failures > 0 && !group->is_drilling;
+    if (!must_ask) {
         placer->pause_ns = 0;
     } else if (now_ns >= placer->query_ns) {
         placer->pause_ns = MIN(MAX(2 * placer->pause_ns, QUERY_MIN_NS), QUERY_MAX_NS);
@@ -243,7 +244,7 @@ static int64_t query(struct placer *placer, const struct group_view *group,
     }
     int64_t ranked_ns = placer->query_ns - placer->pause_ns + RESPONSE_NS;
     placement->is_ranked = now_ns >= ranked_ns;
-    if (!group->is_steady || group->optional_failures <= 0) {
+    if (!must_ask) {
         return PLACEMENT_NEVER;
     }
     return placement->is_ranked ? placer->query_ns : MIN(ranked_ns, placer->query_ns);

@@ -9,7 +9,7 @@ import subprocess
 
 from cases import case
 from clock import check
-from ctl import ask, ctl
+from ctl import ask, ctl, start_agent
 from operated_group import Group, send_all
 from processes import family_of
 from world import STEADY, World
@@ -144,7 +144,7 @@ def move_reports_its_outcome(world: World) -> None:
     group.expect(f"{first} stop", f"{second} start")
 
     (world.dir / f"{first}.start").touch()
-    group.order(first, "move", first, status=1, says=f"has failed on {first}")
+    group.order(second, "move", first, status=1, says=f"has failed on {first} .ocf disk has not started")
     world.wait("the return", 10, lambda: group.log() == [f"{second} stop", f"{second} start"])
 
 
@@ -238,3 +238,20 @@ def wait_for_all_protects_data(world: World) -> None:
     group.boot(other)
     group.order(other, "start", "--force")
     group.expect(f"{other} start")
+
+
+@case(seconds=20, timing=STEADY)
+def optional_check_refuses_move(world: World) -> None:
+    """It would undo the move, but leaves a drill alone. A host without the service can pause a stopped one."""
+    script = 'test ! -e "$DIR/$HOST.sick"'
+    group = Group(world, checks=f"check {{ exec = {{ sh, -c, '{script}' }} optional = true interval = 0.2 }}")
+    first, second = group.first, group.second
+    (world.dir / f"{second}.sick").touch()
+    group.await_cause(second, "check-failing")
+    group.order(first, "move", status=1, says=f"optional check fails on {second}")
+    group.expect()
+    group.order(first, "drill", says=f"proved on {second}")
+    group.order(first, "stop")
+    group.agents["c"] = start_agent(world, "c", *group.options)
+    world.wait("the mode", 10, lambda: group.verdict("c")["mode"]["name"] == "stopped")
+    group.order("c", "pause", says="paused on [ab]")

@@ -34,10 +34,10 @@ def send_all(pids, number):
 class Group(Site):
     """Hosts with a key, a state directory and one OCF resource, or with `run` and a command that logs alike."""
 
-    def __init__(self, world, names="ab", *, service="", options=(), has_key=True, runs=False):
+    def __init__(self, world, names="ab", *, service="", checks="", options=(), has_key=True, runs=False):
         super().__init__(world)
         self.options = (*options, *(self.key("7") if has_key else ()))
-        self.service, self.runs, self.runners = service, runs, {}
+        self.service, self.checks, self.runs, self.runners = service, checks, runs, {}
         self.script = self.dir / "resource.d/test/Agent"
         subprocess.run(["install", "-D", "/dev/stdin", self.script], input=AGENT.encode(), check=True)
         (self.dir / "log").touch()
@@ -52,7 +52,7 @@ class Group(Site):
         file, state = self.dir / f"{name}.conf", self.dir / f"{name}.state"
         state.mkdir(exist_ok=True)
         service = f'ocf disk {{ agent = "test:Agent" interval = 0.5 }}\n{self.service}'
-        file.write_text("" if self.runs else f"group g {{ service {{\n{service}\n}} }}\n")
+        file.write_text("" if self.runs else f"group g {{ {self.checks} service {{\n{service}\n}} }}\n")
         file.chmod(0o644)
         prefix = ["env", f"HOST={name}", f"DIR={self.dir}", f"OCF_ROOT={self.dir}", f"STATE_DIRECTORY={state}"]
         options = [option.replace("STATE", str(state)) for option in (*self.options, *options)]

@@ -67,7 +67,7 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (!runners_add(group, &runner)) {
         return "too many runners; stop some, or use another agent";
     }
-    orders_driver_notify(group, false);
+    orders_driver_notify(group, NULL);
     holds_review(group);
     return NULL;
 }
@@ -112,7 +112,7 @@ void registration_report(struct agent_group *group, const json_t *body, struct r
         }
         if (runners_report(group, id, (enum runner_report)i,
                            json_is_true(json_object_get(body, "external")))) {
-            orders_driver_notify(group, serves && i == RUNNER_FAILED);
+            orders_driver_notify(group, serves && i == RUNNER_FAILED ? body : NULL);
             holds_review(group);
             if (group->agent->publish != NULL && i != RUNNER_ADDING) {
                 group->agent->publish(group,
@@ -145,7 +145,7 @@ void registration_resources(struct agent_group *group, const json_t *body,
                             struct response *response)
 {
     if (runners_set_resources(group, body)) {
-        orders_driver_notify(group, false);
+        orders_driver_notify(group, NULL);
         const struct succession *succession = &runners_service(group)->succession;
         const json_t *reset = json_object_get(body, "reset");
         if (condition_is_text(reset, CONDITION_TEXT_MAX)) {

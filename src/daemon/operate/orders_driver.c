@@ -80,6 +80,7 @@ static struct host_report report_of(struct driver *driver)
                                      [STORED_RECORD_NO_DIRECTORY] = REPORT_NO_DISK};
     struct host_report report = driver->own;
     report.prefer = actor_config_prefer(driver->group->settings->config);
+    report.optional_failures = MAX(driver->group->optional_failures, 0);
     report.flags = local_service_flags(driver->group, &driver->digest) |
                    disk_flags[stored_record_state(&driver->record)];
     if (operation_is_running(&driver->operation) && driver->operation.verb == VERB_DRILL) {
@@ -246,6 +247,9 @@ static void review(uv_timer_t *timer)
     }
     store(driver, view.now_ns);
     view.report = report_of(driver);
+    if (view.report.failures != orders->hosts[0].report.failures) {
+        memcpy(message.failure, driver->operation.failure, sizeof message.failure);
+    }
     orders_review(orders, &view);
     if (operation_is_running(&driver->operation)) {
         operate(driver, &view, &message);
@@ -271,7 +275,7 @@ static void review(uv_timer_t *timer)
 
 // --- The API -------------------------------------------------------------------------------------
 
-void orders_driver_notify(struct agent_group *group, bool has_failed)
+void orders_driver_notify(struct agent_group *group, const json_t *failure)
 {
     struct driver *driver = driver_of(group);
     if (driver == NULL) {
@@ -283,7 +287,15 @@ void orders_driver_notify(struct agent_group *group, bool has_failed)
         driver->own.run_epoch = epoch;
         driver->orders.is_dirty = true;
     }
-    driver->own.failures += has_failed;
+    if (failure != NULL) {
+        const char *resource = "", *cause = "";
+        char text[SENTENCE_BYTES] = "";
+        json_unpack((json_t *)failure, "{s?s, s?s}", "resource", &resource, "cause", &cause);
+        sentence_add(text, "", "%s", resource);
+        sentence_add(text, " ", "%s", cause);
+        orders_json_copy_text(driver->operation.failure, ORDERS_TEXT_BYTES, text);
+        driver->own.failures++;
+    }
     local_service_set_paused(group, orders_is_paused(&driver->orders));
     review_soon(driver);
 }

@@ -5,8 +5,9 @@
 
 #include "daemon/operate/control.h"
 
-// Call when a runner has registered or reported. `has_failed`: its command has failed.
-void orders_driver_notify(struct agent_group *group, bool has_failed);
+// Call when a runner has registered or reported. `failure` is its report of a failed command, or
+// NULL.
+void orders_driver_notify(struct agent_group *group, const struct json_t *failure);
 
 // The route `order` (doc/api.md). Without a body, only responds with the state of the last order.
 control_fn control_order;

@@ -74,7 +74,8 @@ static struct host_report read_report(const json_t *array)
         .run_epoch = number_at(array, 1),
         .failures = number_at(array, 2),
         .prefer = number_at(array, 3),
-        .drill = {number_at(array, 4), number_at(array, 5), number_at(array, 6)}};
+        .drill = {number_at(array, 4), number_at(array, 5), number_at(array, 6)},
+        .optional_failures = number_at(array, 7)};
 }
 
 // --- Messages ------------------------------------------------------------------------------------
@@ -91,8 +92,11 @@ static json_t *write_message(const struct orders_message *message)
     if (message->response.id != 0) {
         response = json_pack("[Is]", (json_int_t)message->response.id, message->response.error);
     }
-    return json_pack("[Iiooo?o?]", (json_int_t)message->clock_ms, (int)message->inquiry,
-                     write_mode(&message->mode), write_report(&message->report), asked, response);
+    json_t *report = write_report(&message->report);
+    json_array_append_new(report, json_integer(message->report.optional_failures)); // not stored
+    return json_pack("[Iiooo?o?s*]", (json_int_t)message->clock_ms, (int)message->inquiry,
+                     write_mode(&message->mode), report, asked, response,
+                     message->failure[0] != '\0' ? message->failure : NULL);
 }
 
 size_t orders_json_encode(const struct orders_message *message, char *text, size_t size)
@@ -103,6 +107,7 @@ size_t orders_json_encode(const struct orders_message *message, char *text, size
     for (size_t limit = ORDERS_TEXT_BYTES; limit >= CUT_BYTES && size > skip; limit -= CUT_BYTES) {
         orders_json_copy_text(copy.mode.reason, limit, copy.mode.reason);
         orders_json_copy_text(copy.response.error, limit, copy.response.error);
+        orders_json_copy_text(copy.failure, limit, copy.failure);
         json_t *json = write_message(&copy);
         size_t len = json_dumpb(json, text + skip, size - skip, JSON_COMPACT);
         json_decref(json);
@@ -137,6 +142,7 @@ bool orders_json_decode(const void *payload, size_t len, struct orders_message *
         read_name(request, 4, message->request.to);
         read_name(request, 5, message->request.node);
     }
+    read_text(json, 6, message->failure);
     read_text(response, 1, message->response.error);
     bool is_valid = read_mode(json_array_get(json, 2), &message->mode);
     json_decref(json);

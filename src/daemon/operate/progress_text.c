@@ -44,12 +44,11 @@ static const char *const texts[][2] = {
     [PROGRESS_NO_STANDBY] = {"no standby responds; see `actorctl status`"},
     [PROGRESS_PREEMPTED] = {"", " has `preempt` and would take the service back; use `actorctl "
                                 "disable` on that host instead"},
+    [PROGRESS_OUTRANKED] = {"an optional check fails on ", ", so the service would not stay there"},
     [PROGRESS_REFUSED] = {"", " refuses"},
     [PROGRESS_UNABLE] = {"the service stays, because ", " cannot take it"},
     [PROGRESS_REPLACED] = {"an order from ", " has replaced this one; see `actorctl status`"},
-    [PROGRESS_SERVICE_FAILED] = {"the service has failed on ",
-                                 ", so the group tries another host; see `actorctl history`, and "
-                                 "`journalctl -u actord-serve` there"},
+    [PROGRESS_SERVICE_FAILED] = {"the service has failed on ", ""},
     [PROGRESS_SILENT] = {"", " has not confirmed; see `actorctl status`"},
     [PROGRESS_STALLED] = {"the order makes no progress"},
 };
@@ -75,6 +74,11 @@ static void add_detail(const struct agent_group *group, const struct operation *
                      is_paused ? "resume" : "start");
     } else if (progress == PROGRESS_REFUSED) {
         sentence_add(text, ": ", "%s", op->response.error);
+    } else if (progress == PROGRESS_SERVICE_FAILED) {
+        sentence_add(
+            text, " ",
+            "(%s), so the group tries another host; see `journalctl -u actord-serve` there",
+            op->failure[0] != '\0' ? op->failure : "see `actorctl history`");
     } else if (progress == PROGRESS_UNABLE) {
         sentence_add(text, "", ": ");
         verdict_explain(&host, host_hindrance(&host, 1, clock_boottime_ns()), NULL, text);
