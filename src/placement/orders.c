@@ -157,6 +157,11 @@ bool orders_is_paused(const struct orders *orders)
 
 // --- Who may lead --------------------------------------------------------------------------------
 
+bool orders_exclude(const struct orders *orders, const char *node)
+{
+    return orders->mode.kind != MODE_RUNNING && strcmp(orders->mode.node, node) != 0;
+}
+
 void orders_override(struct orders *orders, int64_t now_ns)
 {
     orders->current_until_ns = now_ns + FAILOVER_NS;

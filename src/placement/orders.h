@@ -203,6 +203,9 @@ bool orders_compose(struct orders *orders, const struct orders_view *view,
 // Returns the time of the next review.
 int64_t orders_next_ns(const struct orders *orders, const struct orders_view *view);
 
+// Whether the mode keeps the service away from the node. Raft may elect it nevertheless.
+bool orders_exclude(const struct orders *orders, const char *node);
+
 // Whether `actorctl serve` must leave the resources alone.
 bool orders_is_paused(const struct orders *orders);
 

@@ -183,14 +183,36 @@ def drill_proves_each_standby(world: World) -> None:
     world.wait("the withdrawal", 10, lambda: not group.verdict("c")["proved"])
 
 
-@case(seconds=25, timing=STEADY)
-def orders_in_strict_group(world: World) -> None:
-    """All orders but `pause` work for `run`. Raft keeps one leader while the service is stopped."""
+def strict_group(world: World, runs: bool = False) -> Group:
     key = world.dir / "strict.key"
     key.touch(0o600)
     key.write_text(os.urandom(32).hex())
     options = ("--strict", "STATE/store", "--strict-expect", "3", "--strict-key", str(key))
-    group = Group(world, "abc", options=(*options, "--strict-listen", "127.0.0.1:0"), runs=True)
+    return Group(world, "abc", options=(*options, "--strict-listen", "127.0.0.1:0"), runs=runs)
+
+
+@case(seconds=25, timing=STEADY)
+def pause_in_strict_group(world: World) -> None:
+    """No hand-over ends a pause. A Raft leader that may run nothing hides no outage, and is not in the history."""
+    group = strict_group(world)
+    first, second = group.first, group.second
+    group.order(second, "pause")
+    for words in (["handover"], ["strict", "handover"]):
+        group.order(first, *words, second, status=1, says="would stop the paused")
+    group.cut_power(first)
+    group.await_cause(second, "no-leader", "resume --force")
+    group.boot(first)
+    world.wait("the role", 20, lambda: ctl(group.agents[first], "is-leader").returncode == 0)
+    group.order(second, "resume")
+    group.order(first, "strict", "handover", second)
+    world.wait("the move", 10, lambda: f"on request; {second} took over" in ctl(group.agents[second], "history").stdout)
+    check("unknown" not in (history := ctl(group.agents[second], "history").stdout), history)
+
+
+@case(seconds=25, timing=STEADY)
+def orders_in_strict_group(world: World) -> None:
+    """All orders but `pause` work for `run`. Raft keeps one leader while the service is stopped."""
+    group = strict_group(world, runs=True)
     first, second = group.first, group.second
     group.order(second, "pause", status=1, says="needs `actorctl serve`")
     group.order(second, "restart")

@@ -4,6 +4,8 @@
 #include "api_state.h"
 #include "auth.h"
 #include "daemon/http/stream.h"
+#include "daemon/incidents/incidents.h"
+#include "daemon/operate/control.h"
 #include "event_stream.h"
 #include "format/cbor_json.h"
 #include "format/exact_json.h"
@@ -537,6 +539,19 @@ static void respond_done(int error, const char *message, struct response *respon
     response->body = strdup("{\"result\": \"done\"}");
 }
 
+static void hand_over(struct agent_group *group, const char *node, struct response *response)
+{
+    if (control_refuse_if_paused(group, response)) {
+        return;
+    }
+    incidents_expect(group, INCIDENT_MOVE, NULL);
+    int error = actor_hand_over(group->actor, node);
+    if (error != ACTOR_OK) {
+        incidents_expect(group, INCIDENT_UNKNOWN, NULL);
+    }
+    respond_done(error, "this node does not lead, or there is no such member", response);
+}
+
 void strict_routes_change(struct agent_group *group, const json_t *body, struct response *response)
 {
     static const struct {
@@ -567,8 +582,7 @@ void strict_routes_change(struct agent_group *group, const json_t *body, struct 
                      "this node is not in a cluster, or has none of the cluster's data", response);
     } else if (strcmp(action, "handover") == 0) {
         node = json_string_value(json_object_get(body, "what"));
-        respond_done(actor_hand_over(group->actor, node != NULL ? node : ""),
-                     "this node does not lead, or there is no such member", response);
+        hand_over(group, node != NULL ? node : "", response);
     } else if (strcmp(action, "snapshot") == 0) {
         actor_strict_snapshot(group->strict);
         respond_done(ACTOR_OK, "", response);

@@ -417,6 +417,9 @@ static void continue_move(struct agent_group *group)
         return;
     }
     state_of(group)->move.until_ns = 0;
+    if (agent_group_mode(group) != MODE_RUNNING) {
+        return;
+    }
     if (runners_refusal(group, node) != HINDRANCE_NONE ||
         actor_hand_over_steady(group->actor, node) != ACTOR_OK) {
         log_printf(ACTOR_LOG_WARNING,

@@ -3,6 +3,7 @@
 
 #include "daemon/failover/runners.h"
 #include "os/clock.h"
+#include "placement/orders.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -273,6 +274,11 @@ bool tenures_event(struct tenures *tenures, const struct actor_event *event)
     if (tenures->group->settings->declares_shards) { // no work depends on the steady role
         tenures->current = (struct tenure){0};
         return tenures->group->state.steady.has_changed;
+    }
+    const struct agent_group *group = tenures->group;
+    if (event->type == ACTOR_EVENT_STEADY_PING && group->settings->is_strict &&
+        group->orders != NULL && orders_exclude(group->orders, group->state.steady.name)) {
+        return group->state.steady.has_changed; // that leader runs nothing
     }
     if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_STEADY_PING) {
         return begin(tenures, tenures->group->state.steady.name, event);

@@ -48,6 +48,16 @@ static bool serves_bloc(const struct agent_group *group)
     return settings->bloc.endpoint != NULL && group->settings == &settings->groups[0];
 }
 
+bool control_refuse_if_paused(const struct agent_group *group, struct response *response)
+{
+    if (!group->is_steady || agent_group_mode(group) != MODE_PAUSED) {
+        return false;
+    }
+    response_error(response, CONFLICT,
+                   "that would stop the paused service; run actorctl resume or stop first");
+    return true;
+}
+
 void control_enabled(struct agent_group *group, const json_t *body, struct response *response)
 {
     const char *word = json_string_value(body);
@@ -56,10 +66,7 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
         response_error(response, BAD_REQUEST, "the body must be true, false or \"drain\"");
     } else if (drained && serves_bloc(group)) {
         response_error(response, CONFLICT, "cannot drain: this group serves the --bloc listener");
-    } else if (!json_is_true(body) && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
-        response_error(response, CONFLICT,
-                       "that would stop the paused service; run actorctl resume or stop first");
-    } else {
+    } else if (json_is_true(body) || !control_refuse_if_paused(group, response)) {
         if (json_is_true(body) && agent_group_participation(group) == PARTICIPATION_DISABLED) {
             runners_retest(group, true); // maintenance may have broken the service
         }
@@ -192,10 +199,10 @@ void control_steady(struct agent_group *group, const json_t *body, struct respon
 
 void control_handover(struct agent_group *group, const json_t *body, struct response *response)
 {
-    if (group->settings->is_strict) {
-        move(move_turn, group, body, response);
-    } else {
+    if (!group->settings->is_strict) {
         move_turn(group, body, response);
+    } else if (!control_refuse_if_paused(group, response)) {
+        move(move_turn, group, body, response);
     }
 }
 

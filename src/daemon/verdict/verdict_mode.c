@@ -8,8 +8,10 @@
 static const char *const mode_names[] = {
     [MODE_RUNNING] = "running", [MODE_PAUSED] = "paused", [MODE_STOPPED] = "stopped"};
 
-static void suppress_explained(const struct mode *mode, struct causes *causes)
+static void suppress_explained(const struct orders *orders, const char *leader,
+                               struct causes *causes)
 {
+    const struct mode *mode = &orders->mode;
     static const enum cause explained[] = {CAUSE_SERVICE_DOWN, CAUSE_SHARDS_VACANT,
                                            CAUSE_HOST_UNABLE,  CAUSE_NO_STANDBY,
                                            CAUSE_HOSTS_DIFFER, CAUSE_MOVE_WITHHELD};
@@ -17,6 +19,7 @@ static void suppress_explained(const struct mode *mode, struct causes *causes)
         causes->sentences[explained[i]][0] = '\0';
     }
     bool lacks_leader = causes->sentences[CAUSE_NO_LEADER][0] != '\0';
+    lacks_leader |= leader != NULL && orders_exclude(orders, leader);
     causes->sentences[CAUSE_NO_LEADER][0] = '\0';
     if (lacks_leader && mode->kind == MODE_PAUSED) {
         causes_add(causes, CAUSE_NO_LEADER,
@@ -46,7 +49,7 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
                          struct causes *causes)
 {
     if (orders->mode.kind != MODE_RUNNING) {
-        suppress_explained(&orders->mode, causes);
+        suppress_explained(orders, facts->leader, causes);
     }
     const struct order_host *self = orders->hosts;
     if (orders->bar == BAR_STOPPED && host_reports(self, REPORT_ACTIVE) &&
