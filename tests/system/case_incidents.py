@@ -275,3 +275,12 @@ def failure_outlasts_another_runners_return(world: World) -> None:
     world.spawn("replacement", command)
     entry = await_entry(world, node, cause="service-failed")
     check(entry["to"] is None, entry)
+
+
+@case(seconds=3, timing=STEADY)
+def failure_outlasts_the_role(world: World) -> None:
+    """A failure is recorded although the role ends for another cause right after it."""
+    node = stored(world, "a")
+    ctl(node, "run", "--", "false")
+    ctl(node, "disable")
+    await_entry(world, node, cause="service-failed")

@@ -133,6 +133,10 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     } else if (end.cause >= INCIDENT_MOVE) {
         memcpy(end.detail, tenures->order.detail, sizeof end.detail);
     }
+    bool has_failed = tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED;
+    if (has_failed && end.cause != INCIDENT_SERVICE_FAILED) {
+        exchange_add(tenures->exchange, tenures->group, &tenures->exit);
+    }
     incident_collapse(&tenures->exchange->table, &end);
     exchange_add(tenures->exchange, tenures->group, &end);
     tenures->exit_ns = tenures->order_until_ns = 0;
