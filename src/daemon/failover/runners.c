@@ -103,9 +103,6 @@ json_t *runners_names(const char *names)
 static const char *cause_of(const struct agent_group *group)
 {
     const struct group_runners *state = state_of(group);
-    if (state == NULL) {
-        return NULL;
-    }
     if (state->obstacle[0] != '\0') {
         return state->obstacle;
     }
