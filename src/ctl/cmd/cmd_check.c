@@ -21,16 +21,10 @@ static const struct {
 
 enum { LEVELS = sizeof levels / sizeof *levels, RANK_UNKNOWN = 1 };
 
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
-
 static int rank_of(const json_t *group)
 {
     for (int i = 0; i < LEVELS; i++) {
-        if (strcmp(levels[i].state, text_of(json_object_get(group, "verdict"), "state")) == 0) {
+        if (strcmp(levels[i].state, rest_text(json_object_get(group, "verdict"), "state")) == 0) {
             return i;
         }
     }
@@ -46,19 +40,19 @@ void check_print_verdict(const char *group, const json_t *verdict)
     }
     escape_print(stdout, group);
     fputs(": ", stdout);
-    escape_print(stdout, text_of(verdict, "state"));
+    escape_print(stdout, rest_text(verdict, "state"));
     if (json_array_size(causes) == 0) {
         fputs(": ", stdout);
-        escape_print(stdout, text_of(verdict, "summary"));
+        escape_print(stdout, rest_text(verdict, "summary"));
     }
     json_array_foreach(causes, i, cause)
     {
         fputs("\n  ", stdout);
-        escape_print(stdout, text_of(cause, "code"));
+        escape_print(stdout, rest_text(cause, "code"));
         fputs(": ", stdout);
-        escape_print(stdout, text_of(cause, "sentence"));
+        escape_print(stdout, rest_text(cause, "sentence"));
         fputs("\n    -> ", stdout);
-        escape_print(stdout, text_of(cause, "remedy"));
+        escape_print(stdout, rest_text(cause, "remedy"));
     }
     putchar('\n');
 }
@@ -92,18 +86,18 @@ static void print_group(const json_t *group, const char *before)
     const json_t *verdict = json_object_get(group, "verdict");
     const json_t *causes = json_object_get(verdict, "causes"), *cause;
     size_t i;
-    const char *mode = text_of(json_object_get(verdict, "mode"), "name");
-    print_text(before, text_of(group, "group"));
+    const char *mode = rest_text(json_object_get(verdict, "mode"), "name");
+    print_text(before, rest_text(group, "group"));
     if (json_array_size(causes) == 0) {
-        print_text(": ", verdict != NULL ? text_of(verdict, "summary")
+        print_text(": ", verdict != NULL ? rest_text(verdict, "summary")
                                          : "the agent is too old to give a verdict");
     } else if (mode[0] != '\0' && strcmp(mode, "running") != 0) {
         print_text(": ", mode);
     }
     json_array_foreach(causes, i, cause)
     {
-        print_text(i == 0 ? ": " : "; ", text_of(cause, "sentence"));
-        print_text(" [", text_of(cause, "code"));
+        print_text(i == 0 ? ": " : "; ", rest_text(cause, "sentence"));
+        print_text(" [", rest_text(cause, "code"));
         putchar(']');
     }
 }
@@ -140,12 +134,12 @@ static json_t *fetch(const struct agent *agent, const char *name, char error_tex
     free(text);
     json_array_foreach(json_object_get(response, "groups"), i, group)
     {
-        if (name == NULL || strcmp(name, text_of(group, "group")) == 0) {
+        if (name == NULL || strcmp(name, rest_text(group, "group")) == 0) {
             json_array_append(groups, group);
         }
     }
     if (json_array_size(groups) == 0) {
-        const char *error = text_of(response, "error");
+        const char *error = rest_text(response, "error");
         bool has_groups = json_is_array(json_object_get(response, "groups"));
         snprintf(error_text, ERROR_MAX_BYTES, "%s%s",
                  error[0] != '\0' ? error
@@ -173,7 +167,7 @@ int cmd_check(const struct agent *agent, const struct args *args)
     json_array_foreach(groups, i, group)
     {
         worst = rank_of(group) > worst ? rank_of(group) : worst;
-        json_object_set(verdicts, text_of(group, "group"), json_object_get(group, "verdict"));
+        json_object_set(verdicts, rest_text(group, "group"), json_object_get(group, "verdict"));
     }
     if (args->is_json) {
         print_json(verdicts);

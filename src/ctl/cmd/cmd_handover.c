@@ -11,13 +11,6 @@
 
 enum { POLL_NS = 20000000, TIMEOUT_S = 10, TIMEOUT_GAPS = 6, QUIET_S = 3, STEP_BYTES = 128 };
 
-// Returns the string stored under `key`, or "" if the value is missing or null.
-static const char *text_of(const json_t *group, const char *key)
-{
-    const char *text = json_string_value(json_object_get(group, key));
-    return text != NULL ? text : "";
-}
-
 static double number_of(const json_t *object, const char *key)
 {
     return json_number_value(json_object_get(object, key));
@@ -27,14 +20,14 @@ static double number_of(const json_t *object, const char *key)
 // node other than the agent's own will do.
 static bool has_moved(const json_t *group, const char *target)
 {
-    const char *leader = text_of(group, "steady");
+    const char *leader = rest_text(group, "steady");
     return target[0] != '\0' ? strcmp(leader, target) == 0
-                             : leader[0] != '\0' && strcmp(leader, text_of(group, "node")) != 0;
+                             : leader[0] != '\0' && strcmp(leader, rest_text(group, "node")) != 0;
 }
 
 static int fail_timeout(const json_t *group, const char *target, double timeout_s)
 {
-    const char *leader = text_of(group, "steady");
+    const char *leader = rest_text(group, "steady");
     if (json_is_true(json_object_get(group, "stopping"))) {
         return fail(STATUS_REFUSED,
                     "the steady role has not moved within %g s, because the service is still "
@@ -51,11 +44,11 @@ static int fail_timeout(const json_t *group, const char *target, double timeout_
 // Says what the move is waiting for, once that takes longer than a move usually does.
 static void show_progress(const json_t *group, double waited_s, char shown[static STEP_BYTES])
 {
-    const char *testing = text_of(json_object_get(group, "service"), "testing");
+    const char *testing = rest_text(json_object_get(group, "service"), "testing");
     char step[STEP_BYTES];
     snprintf(step, sizeof step, "%s %.64s",
              testing[0] != '\0' ? "still testing" : "the service is still stopping on",
-             testing[0] != '\0' ? testing : text_of(group, "node"));
+             testing[0] != '\0' ? testing : rest_text(group, "node"));
     if (waited_s >= QUIET_S && strcmp(step, shown) != 0) {
         fail(STATUS_OK, "%s", step);
         memcpy(shown, step, sizeof step);
@@ -68,7 +61,7 @@ static bool is_stopping(const json_t *group)
     const json_t *service = json_object_get(group, "service");
     const json_t *resources = json_object_get(service, "resources");
     for (size_t i = 0; i < json_array_size(resources); i++) {
-        if (strcmp(text_of(json_array_get(resources, i), "state"), "stuck") == 0) {
+        if (strcmp(rest_text(json_array_get(resources, i), "state"), "stuck") == 0) {
             return false;
         }
     }
@@ -91,9 +84,9 @@ int cmd_handover_steady(const struct agent *agent, const struct args *args)
     double begun = number_of(group, "mono"), deadline = begun + timeout_s;
     char tested[65] = "", shown[STEP_BYTES] = "";
     while (group != NULL && !has_moved(group, target) && number_of(group, "mono") < deadline) {
-        const char *testing = text_of(json_object_get(group, "service"), "testing");
+        const char *testing = rest_text(json_object_get(group, "service"), "testing");
         const char *unready =
-            text_of(json_object_get(json_object_get(group, "standbys"), tested), "unready");
+            rest_text(json_object_get(json_object_get(group, "standbys"), tested), "unready");
         if (testing[0] != '\0' || is_stopping(group)) { // the default timeout begins after both
             show_progress(group, number_of(group, "mono") - begun, shown);
             snprintf(tested, sizeof tested, "%s", testing);

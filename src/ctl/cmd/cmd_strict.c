@@ -126,15 +126,9 @@ int cmd_read(const struct agent *agent, const struct args *args)
 
 // --- Members -------------------------------------------------------------------------------------
 
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
-
 static void print_members(const json_t *strict)
 {
-    const char *leader = text_of(strict, "leader");
+    const char *leader = rest_text(strict, "leader");
     const json_t *member;
     size_t i;
     printf("leader %s, term %lld\n", leader[0] != '\0' ? leader : "none",
@@ -143,7 +137,7 @@ static void print_members(const json_t *strict)
     {
         bool is_here = json_is_true(json_object_get(member, "here"));
         bool is_catching_up = json_is_true(json_object_get(member, "catching_up"));
-        printf("%-20s %-9s %s\n", text_of(member, "name"), text_of(member, "role"),
+        printf("%-20s %-9s %s\n", rest_text(member, "name"), rest_text(member, "role"),
                !is_here         ? "silent"
                : is_catching_up ? "catching up"
                                 : "here");
@@ -154,15 +148,15 @@ static void print_problems(const json_t *strict)
 {
     const json_t *member;
     size_t i;
-    if (text_of(strict, "waits_for")[0] != '\0') {
-        printf("not ready: %s\n", text_of(strict, "waits_for"));
+    if (rest_text(strict, "waits_for")[0] != '\0') {
+        printf("not ready: %s\n", rest_text(strict, "waits_for"));
     }
     json_array_foreach(json_object_get(strict, "missing"), i, member)
     {
         char line[512];
-        const char *address = text_of(member, "address");
-        snprintf(line, sizeof line, "missing: %s%s%s: %s", text_of(member, "name"),
-                 address[0] != '\0' ? " at " : "", address, text_of(member, "reason"));
+        const char *address = rest_text(member, "address");
+        snprintf(line, sizeof line, "missing: %s%s%s: %s", rest_text(member, "name"),
+                 address[0] != '\0' ? " at " : "", address, rest_text(member, "reason"));
         escape_print(stdout, line);
         putchar('\n');
     }

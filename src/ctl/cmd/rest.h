@@ -34,6 +34,13 @@ bool rest_group_path(const struct agent *agent, const struct args *args, const c
 json_t *rest_group_call(const struct agent *agent, const struct args *args, const char *method,
                         const char *resource, json_t *body, int *status);
 
+// Returns the string under `key`, or "" if there is none.
+static inline const char *rest_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
 void print_json(const json_t *json);
 
 // Returns whether Jansson rejected valid JSON that it cannot represent: a number out of range, or

@@ -3,16 +3,11 @@
 
 #include "ctl/cmd/cmd_check.h"
 #include "ctl/cmd/escape.h"
+#include "ctl/cmd/rest.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
-}
 
 // Prints one line, with control characters escaped.
 __attribute__((format(printf, 1, 2))) static void print_line(const char *format, ...)
@@ -32,21 +27,21 @@ __attribute__((format(printf, 1, 2))) static void print_line(const char *format,
 static void print_service(const json_t *service)
 {
     const json_t *addresses = json_object_get(service, "addresses"), *resource;
-    const char *node = text_of(service, "node");
+    const char *node = rest_text(service, "node");
     bool is_starting = json_is_true(json_object_get(service, "starting"));
     size_t i;
     print_line("  service: %s on %s", is_starting ? "not up" : "runs",
                node[0] != '\0' ? node : "no host");
     json_array_foreach(json_object_get(service, "resources"), i, resource)
     {
-        const char *kind = text_of(resource, "kind"), *state = text_of(resource, "state");
+        const char *kind = rest_text(resource, "kind"), *state = rest_text(resource, "state");
         size_t count = strcmp(kind, "vip") == 0 ? json_array_size(addresses) : 0;
         for (size_t j = 0; j < count; j++) {
             print_line("    vip %s: %s on this host",
                        json_string_value(json_array_get(addresses, j)), state);
         }
         if (count == 0) {
-            print_line("    %s %s: %s on this host", kind, text_of(resource, "name"), state);
+            print_line("    %s %s: %s on this host", kind, rest_text(resource, "name"), state);
         }
     }
 }
@@ -57,10 +52,10 @@ static void print_standbys(const json_t *group)
     size_t i;
     json_array_foreach(json_object_get(group, "hosts"), i, host)
     {
-        const char *name = text_of(host, "name");
+        const char *name = rest_text(host, "name");
         bool is_able = json_is_true(json_object_get(host, "able"));
-        if (strcmp(name, text_of(group, "steady")) != 0) {
-            print_line("  standby %s: %s", name, is_able ? "ready" : text_of(host, "reason"));
+        if (strcmp(name, rest_text(group, "steady")) != 0) {
+            print_line("  standby %s: %s", name, is_able ? "ready" : rest_text(host, "reason"));
         }
     }
 }
@@ -69,21 +64,21 @@ static void print_voting(const json_t *voting)
 {
     const json_t *cause;
     size_t i;
-    if (text_of(voting, "witness")[0] != '\0') {
-        print_line("  witness: %s", text_of(voting, "witness"));
+    if (rest_text(voting, "witness")[0] != '\0') {
+        print_line("  witness: %s", rest_text(voting, "witness"));
     }
-    print_line("  redundancy: %s", text_of(voting, "redundancy"));
+    print_line("  redundancy: %s", rest_text(voting, "redundancy"));
     json_array_foreach(json_object_get(voting, "causes"), i, cause)
     {
-        print_line("    %s -> %s", text_of(cause, "text"), text_of(cause, "remedy"));
+        print_line("    %s -> %s", rest_text(cause, "text"), rest_text(cause, "remedy"));
     }
 }
 
 static void print_mode(const json_t *mode)
 {
-    const char *name = text_of(mode, "name"), *reason = text_of(mode, "reason");
+    const char *name = rest_text(mode, "name"), *reason = rest_text(mode, "reason");
     if (name[0] != '\0' && strcmp(name, "running") != 0) {
-        print_line("  mode: %s by %s%s%s", name, text_of(mode, "issuer"),
+        print_line("  mode: %s by %s%s%s", name, rest_text(mode, "issuer"),
                    reason[0] != '\0' ? ": " : "", reason);
         print_line("    -> `actorctl %s` ends that",
                    strcmp(name, "paused") == 0 ? "resume" : "start");
@@ -94,7 +89,7 @@ void overview_print(const json_t *group)
 {
     const json_t *verdict = json_object_get(group, "verdict");
     const json_t *incident = json_object_get(group, "last_incident");
-    check_print_verdict(text_of(group, "group"), verdict);
+    check_print_verdict(rest_text(group, "group"), verdict);
     print_mode(json_object_get(verdict, "mode"));
     if (json_is_object(json_object_get(group, "service"))) {
         print_service(json_object_get(group, "service"));
@@ -104,8 +99,8 @@ void overview_print(const json_t *group)
         print_voting(json_object_get(group, "voting"));
     }
     if (json_is_object(incident)) {
-        print_line("  last incident: %s %s", text_of(incident, "began"),
-                   text_of(incident, "summary"));
+        print_line("  last incident: %s %s", rest_text(incident, "began"),
+                   rest_text(incident, "summary"));
     }
 }
 
