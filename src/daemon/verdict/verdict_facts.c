@@ -308,8 +308,9 @@ static void collect_voting(struct collected_facts *collected, const struct agent
     struct diagnostics mistakes = {0};
     voting_mistakes_find(group->agent->settings, group->settings, runners_count(group) > 0,
                          &mistakes);
+    size_t skip = strlen("group : ") + strlen(group->settings->name); // the verdict names it
     for (int i = 0; i < mistakes.count && mistakes.lines[i] != NULL; i++) {
-        causes_add(&facts->reported, CAUSE_VOTING_MISTAKE, "%s", mistakes.lines[i]);
+        causes_add(&facts->reported, CAUSE_VOTING_MISTAKE, "%s", mistakes.lines[i] + skip);
     }
     diagnostics_clear(&mistakes);
     facts->is_voting =
