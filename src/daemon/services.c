@@ -243,25 +243,6 @@ static void check_host(const json_t *service, const struct raw_value *section,
 
 // --- What OCF agents and container engines report ------------------------------------------------
 
-// Returns NULL for a resource of another kind.
-static json_t *read_metadata(const json_t *resource)
-{
-    return ocf_metadata_read(text_of(resource, "root"), text_of(resource, "path"));
-}
-
-static void add_advertised_timeouts(const json_t *service)
-{
-    const json_t *resources = json_object_get(service, "resources");
-    for (size_t i = 0; i < json_array_size(resources); i++) {
-        json_t *timeouts = json_object_get(json_array_get(resources, i), "timeouts");
-        if (timeouts != NULL) {
-            json_t *metadata = read_metadata(json_array_get(resources, i));
-            json_object_update(timeouts, json_object_get(metadata, "timeouts"));
-            json_decref(metadata);
-        }
-    }
-}
-
 // The shell library of the agents reads these parameters, so no agent lists them.
 static bool is_common_parameter(const char *name)
 {
@@ -270,13 +251,16 @@ static bool is_common_parameter(const char *name)
            strcmp(name, "OCF_CHECK_LEVEL") == 0;
 }
 
-static void check_parameters(const json_t *resource, const char *where,
-                             struct diagnostics *warnings)
+// Checks the parameters of an OCF resource, and adds the advertised timeouts unless it has its own.
+static void apply_metadata(const json_t *resource, const char *where, struct diagnostics *warnings)
 {
-    json_t *metadata = read_metadata(resource), *value;
+    json_t *metadata = ocf_metadata_read(text_of(resource, "root"), text_of(resource, "path")),
+           *value;
     json_t *known = json_object_get(metadata, "parameters");
     json_t *given = json_object_get(resource, "params");
     const char *name;
+    json_object_update(json_object_get(resource, "timeouts"),
+                       json_object_get(metadata, "timeouts"));
     json_object_foreach(given, name, value)
     {
         if (known != NULL && json_object_get(known, name) == NULL && !is_common_parameter(name)) {
@@ -357,7 +341,7 @@ void services_inspect(const struct settings *settings, struct diagnostics *warni
             if (is_kind(resource, "container")) {
                 check_restart_policy(resource, origin_of(section, j).text, warnings);
             } else {
-                check_parameters(resource, origin_of(section, j).text, warnings);
+                apply_metadata(resource, origin_of(section, j).text, warnings);
             }
         }
         json_decref(service);
@@ -497,6 +481,7 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
     const char *given = raw_values_text(raw_values, "config");
     char *file = realpath(given != NULL ? given : SETTINGS_FILE, NULL);
     json_t *services = json_object(), *problems = json_object(), *owners = json_object();
+    struct diagnostics warnings = {0};
     for (int i = 0; i < raw_values->groups; i++) {
         const struct raw_value *section =
             raw_values_service_of(settings->raw_values, raw_values->group[i]);
@@ -505,8 +490,10 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
         claim_all(owners, service, section, errors);
         check_votes(settings, service, section, errors);
         check_host(service, section, &lacks);
-        if (raw_values->unsafe_file[0] == '\0') {
-            add_advertised_timeouts(service);
+        const json_t *resources = json_object_get(service, "resources");
+        for (size_t j = 0; j < json_array_size(resources) && raw_values->unsafe_file[0] == '\0';
+             j++) {
+            apply_metadata(json_array_get(resources, j), origin_of(section, j).text, &warnings);
         }
         if (lacks.count > 0) {
             json_object_set_new(problems, raw_values->group[i], json_string(lacks.lines[0]));
@@ -521,6 +508,12 @@ void services_print(const struct settings *settings, struct diagnostics *errors)
                             json_string(raw_values->groups > 0 ? raw_values->group[0] : NULL),
                             "socket", json_string(find_socket_path(raw_values)), "services",
                             services, "problems", problems);
+    json_t *lines = json_array();
+    for (int i = 0; i < warnings.count && i < DIAGNOSTICS_MAX; i++) {
+        json_array_append_new(lines, json_string(warnings.lines[i]));
+    }
+    json_object_set_new(all, "warnings", lines);
+    diagnostics_clear(&warnings);
     if (errors->count == 0) {
         json_dumpf(all, stdout, 0);
         putchar('\n');

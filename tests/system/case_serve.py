@@ -328,6 +328,9 @@ def serve_follows_metadata(world: World) -> None:
 
     pair.write("c", ocf("disk", 'params = { "mrak=1", "trace_ra=1" }'), ocf("route", 'params = "mark=1"'))
     wrong = ["disk: the agent has no parameter mrak", "disk: the agent requires the parameter mark"]
+    pair.write(pair.first, ocf("disk", 'params = "mrak=1"'))
+    preview = ctl(pair.agents[pair.first], "reload", "--dry-run")
+    check(re.findall("service: ocf (.*?);", preview.stdout) == wrong, preview)
     for text, warnings in ((METADATA, wrong), (METADATA[:-20], []), ("", [])):
         (world.dir / "meta-data").write_text(text)
         words = ["env", f"OCF_ROOT={world.dir}", ACTORD, "--check", "-c", world.dir / "c.conf"]

@@ -89,6 +89,10 @@ static void print_services(const json_t *services, bool is_dry_run)
 {
     const json_t *changes = json_object_get(services, "changes");
     const json_t *errors = json_object_get(services, "errors");
+    const json_t *warnings = json_object_get(services, "warnings");
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        print_line("warning: ", json_array_get(warnings, i), "");
+    }
     if (json_array_size(changes) > 0) {
         printf("if this host runs the service, actorctl serve %s:\n",
                is_dry_run ? "would do this" : "now does this");

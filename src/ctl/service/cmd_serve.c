@@ -289,7 +289,8 @@ static json_t *plan_reload(const struct server *server, const json_t *services)
             }
         }
     }
-    return json_pack("{s:o, s:o}", "changes", changes, "errors", errors);
+    return json_pack("{s:o, s:o, s:O*}", "changes", changes, "errors", errors, "warnings",
+                     json_object_get(services, "warnings"));
 }
 
 static void answer_questions(struct server *server)

@@ -13,7 +13,7 @@ struct serve_question {
     struct stream *stream;
     int64_t id;
     int missing;    // the number of answers
-    json_t *result; // the lists "changes" and "errors" of all answers so far
+    json_t *result; // the lists of all answers so far
 };
 
 static void on_closed(void *context, const struct stream *stream)
@@ -32,7 +32,8 @@ void serve_route_ask(struct serve_route *route, struct event_stream *events,
                      const struct request *request, struct response *response)
 {
     int servers = event_stream_count_readers(events, SERVE_ROUTE_GROUP);
-    json_t *result = json_pack("{s:i, s:[], s:[]}", "servers", servers, "changes", "errors");
+    json_t *result =
+        json_pack("{s:i, s:[], s:[], s:[]}", "servers", servers, "changes", "errors", "warnings");
     if (servers == 0) {
         response->body = json_dumps(result, 0);
         json_decref(result);
@@ -65,10 +66,12 @@ void serve_route_ask(struct serve_route *route, struct event_stream *events,
 
 static void add_answer(struct serve_question *question, json_t *answer)
 {
-    json_array_extend(json_object_get(question->result, "changes"),
-                      json_object_get(answer, "changes"));
-    json_array_extend(json_object_get(question->result, "errors"),
-                      json_object_get(answer, "errors"));
+    const char *key;
+    json_t *list;
+    json_object_foreach(question->result, key, list)
+    {
+        json_array_extend(list, json_object_get(answer, key)); // ignores the number
+    }
     if (--question->missing > 0) {
         return;
     }
