@@ -4,9 +4,12 @@
 import contextlib
 import json
 import os
+import pathlib
+import signal
 import subprocess
 
 import api
+from case_serve import keepers_of
 from cases import case
 from clock import Skip, check, check_duration, now, wait_until
 from ctl import ACTORCTL, Runner, ask, ctl, start_agent
@@ -36,6 +39,13 @@ def pair(world: World, *options: str, **how) -> tuple[Node, Node]:
     nodes = [stored(world, name, *options, **how) for name in "ab"]
     standby = world.await_event("steady-ping", 20).node
     return next(node for node in nodes if node is not standby), standby
+
+
+def ancestor_of_keeper(server: int, depth: int) -> int:
+    (pid,) = keepers_of(server)
+    for _ in range(depth):
+        pid = int(pathlib.Path(f"/proc/{pid}/stat").read_text().split()[3])
+    return pid
 
 
 def server_of(world: World) -> Server:
@@ -168,6 +178,19 @@ def history_of_a_service(world: World) -> None:
     await_entry(world, site.agents[new], cause="redundancy-lost")
     site.start(old, service=DISK)
     await_entry(world, site.agents[old], cause="redundancy-restored")
+
+
+@case(seconds=15, timing=STEADY)
+def history_of_a_killed_serve(world: World) -> None:
+    """A kill of any process above the keeper is unplanned, also if the service resumes on its host."""
+    site = Site(world)
+    site.install_ocf_agent()
+    site.start("a", service=DISK)
+    site.serve("a")
+    for count, depth in enumerate((1, 2, 3), 1):
+        world.wait("start", 15, lambda: keepers_of(world.nodes[-1].process.pid) and (world.dir / "a.runs").exists())
+        os.kill(ancestor_of_keeper(world.nodes[-1].process.pid, depth), signal.SIGKILL)
+        await_entry(world, site.agents["a"], cause="runner-lost", planned=False, to="a", count=count)
 
 
 @case(seconds=8, timing=STEADY)

@@ -59,7 +59,9 @@ struct runner {
     // The time just before the current event stream was requested. An earlier timestamp in the
     // response shows that the agent uses a different clock.
     int64_t requested_ns;
-    int64_t started_ns;                   // when the command was last ordered to start
+    int64_t started_ns; // when the command was last ordered to start
+    int64_t down_ns;    // when the last command began to end; 0: it has not
+    pid_t parent;
     int64_t idle_ns;                      // when the wait for leadership or the lock began
     enum subscription_state logged_state; // the last logged error state of the stream
     bool has_response;                    // the current stream has delivered an event
@@ -79,6 +81,13 @@ static void finish(struct runner *runner, int status)
 {
     runner->has_ended = true;
     runner->status = runner->failure != 0 ? runner->failure : status;
+}
+
+static void note_down(struct runner *runner)
+{
+    if (runner->down_ns == 0) {
+        runner->down_ns = clock_boottime_ns();
+    }
 }
 
 // Makes actorctl stop the command and then exit with `status`. Logs `error_text` unless it is NULL.
@@ -374,6 +383,8 @@ static enum subscription_state wait_for_input(struct runner *runner)
 // process, which is a subreaper.
 static void handle_supervisor_death(struct runner *runner)
 {
+    note_down(runner);
+    runner->task_failure.is_external = true;
     pid_t pid = 0;
     for (int kills = 1; pid >= 0; kills++) {
         cgroup_kill(&runner->cgroup);
@@ -431,7 +442,12 @@ static void read_reports(struct runner *runner)
     bool has_ended = false;
     while (supervisor_report(&runner->supervisor, &report, &has_ended)) {
         runner->group = report.pid;
-        runner->has_started |= report.kind == REPORT_STARTED;
+        if (report.kind == REPORT_STARTED) {
+            runner->has_started = true;
+            runner->down_ns = 0;
+        } else {
+            note_down(runner);
+        }
         if (report.kind == REPORT_ENDED) {
             supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_RENEW}, -1);
             handle_command_end(runner, &report);
@@ -454,6 +470,10 @@ static void read_signal(struct runner *runner)
         supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
     }
     runner->control.is_leaving = true;
+    note_down(runner);
+    int death_signal = 0; // `serve` makes its runners end with their parent
+    prctl(PR_GET_PDEATHSIG, &death_signal);
+    runner->task_failure.is_external |= death_signal != 0 && getppid() != runner->parent;
 }
 
 static void follow_role(struct runner *runner)
@@ -492,6 +512,9 @@ static int watch_signals(void)
 static void close_runner(struct runner *runner)
 {
     struct pollfd end = {.fd = runner->supervisor.fd, .events = POLLIN};
+    if (runner->task_failure.time_ns == 0) {
+        runner->task_failure.time_ns = runner->down_ns;
+    }
     runner_registration_end(&runner->registration, &runner->agent, runner->outcome,
                             &runner->task_failure);
     shutdown(end.fd, SHUT_WR);
@@ -512,6 +535,7 @@ int run_task(const struct agent *agent, const struct run_settings *settings)
         .control = {.grace_ns = settings->is_address ? ADDRESS_GRACE_NS : settings->grace_ns},
         .subscription = {.path = settings->lock, .group = settings->group, .on_event = on_event},
         .outcome = "left",
+        .parent = getppid(),
         .idle_ns = clock_boottime_ns()};
     if (settings->kind == ROLE_STEADY) {
         runner_registration_init(&runner.registration, settings->grace_ns, settings->never_waits,

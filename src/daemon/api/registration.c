@@ -35,6 +35,29 @@ static const char *name_of(const struct request *request)
     return is_valid ? name : "";
 }
 
+// A job of `actorctl run --no-wait` is no part of the service.
+static bool is_service(const struct agent_group *group, const char *id)
+{
+    const struct runner_entry *item = NULL;
+    while ((item = runners_next(group, item)) != NULL && strcmp(item->id, id) != 0) {
+    }
+    return item != NULL && !item->is_once;
+}
+
+// A runner that replaces a killed one in time keeps the role here, but the service was down.
+static void note_replacement(struct agent_group *group, const struct runner_entry *runner)
+{
+    for (const struct runner_entry *old = NULL; (old = runners_next(group, old)) != NULL;) {
+        if (old->connection == NULL && !old->is_once && strcmp(old->name, runner->name) == 0) {
+            int64_t ago_ns = clock_boottime_ns() - (old->expires_ns - group->state.gap_ns);
+            json_t *report =
+                json_pack("{sb sI}", "external", true, "ago", (json_int_t)(ago_ns / NS_PER_MS));
+            incidents_runner_ended(group, false, report);
+            json_decref(report);
+        }
+    }
+}
+
 // Returns an error message, or NULL on success.
 static const char *add(struct agent_group *group, const struct request *request,
                        struct stream *stream)
@@ -64,6 +87,9 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (order != NULL) {
         runner.order = strcmp(order, "address") == 0 ? RUNNER_ADDRESS : RUNNER_SERVICE;
     }
+    if (!is_service(group, id)) {
+        note_replacement(group, &runner);
+    }
     if (!runners_add(group, &runner)) {
         return "too many runners; stop some, or use another agent";
     }
@@ -83,15 +109,6 @@ const char *registration_open(struct agent_group *group, const struct request *r
                    group->settings->name, cause);
     }
     return cause;
-}
-
-// A job of `actorctl run --no-wait` is no part of the service.
-static bool is_service(const struct agent_group *group, const char *id)
-{
-    const struct runner_entry *item = NULL;
-    while ((item = runners_next(group, item)) != NULL && strcmp(item->id, id) != 0) {
-    }
-    return item != NULL && !item->is_once;
 }
 
 void registration_report(struct agent_group *group, const json_t *body, struct response *response)

@@ -249,16 +249,18 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
         return;
     }
     struct tenures *tenures = &history->tenures;
-    if (tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED) {
+    if (tenures->exit_ns != 0 && tenures->exit.cause != INCIDENT_RUNNER_STOPPED) {
         return; // the service is still down from the first failure
     }
     json_int_t ago_ms = json_integer_value(json_object_get(report, "ago"));
     tenures->reported_ns = clock_boottime_ns();
     ago_ms = MIN(MAX(ago_ms, 0), (tenures->reported_ns - tenures->taken_ns) / NS_PER_MS);
     tenures->exit_ns = tenures->reported_ns - ago_ms * NS_PER_MS;
-    tenures->exit =
-        new_entry(history, has_failed ? INCIDENT_SERVICE_FAILED : INCIDENT_RUNNER_STOPPED, NULL,
-                  json_string_value(json_object_get(report, "cause")));
+    enum incident_cause end = json_is_true(json_object_get(report, "external"))
+                                  ? INCIDENT_RUNNER_LOST
+                                  : INCIDENT_RUNNER_STOPPED;
+    tenures->exit = new_entry(history, has_failed ? INCIDENT_SERVICE_FAILED : end, NULL,
+                              json_string_value(json_object_get(report, "cause")));
     incident_copy_text(tenures->exit.resource, sizeof tenures->exit.resource,
                        json_string_value(json_object_get(report, "resource")));
     incident_collapse(&history->exchange.table, &tenures->exit);

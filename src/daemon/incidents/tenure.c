@@ -148,7 +148,7 @@ static void follow_exit(struct tenures *tenures, int64_t now_ns)
     struct incident *exit = &tenures->exit;
     bool is_late = now_ns - tenures->reported_ns >= SETTLE_NS;
     bool is_up = is_service_up(tenures) && runners_count(tenures->group) > 0;
-    if (exit->cause != INCIDENT_SERVICE_FAILED) {
+    if (exit->cause == INCIDENT_RUNNER_STOPPED) {
         // With several runners, nothing shows that one is missing.
         tenures->exit_ns = is_up && is_late ? 0 : tenures->exit_ns;
         return;
