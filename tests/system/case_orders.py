@@ -277,3 +277,15 @@ def optional_check_refuses_move(world: World) -> None:
     group.agents["c"] = start_agent(world, "c", *group.options)
     world.wait("the mode", 10, lambda: group.verdict("c")["mode"]["name"] == "stopped")
     group.order("c", "pause", says="paused on [ab]")
+
+
+@case(seconds=10, timing=STEADY)
+def interrupted_start_is_cleaned_up(world: World) -> None:
+    """The lease ends during an OCF start. The agent is asked to stop, although its probe finds nothing."""
+    group = Group(world)
+    for action in ("start", "stop"):
+        (world.dir / f"{group.second}.{action}.hangs").touch()
+    group.order(group.first, "handover", "--steady")
+    world.wait("the start", 10, (world.dir / f"{group.second}.start.waits").exists)
+    group.agents[group.second].kill()
+    world.wait("the stop", 10, (world.dir / f"{group.second}.stop.waits").exists)

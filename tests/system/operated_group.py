@@ -12,10 +12,11 @@ from ctl import ACTORCTL, ask, start_agent
 from processes import family_of
 from site_of_hosts import Site, kill_family, verdict_of
 
-# Logs "HOST ACTION". The file HOST.ACTION makes that action fail, and HOST.ACTION.hangs makes it wait.
+# Logs "HOST ACTION". The file HOST.ACTION makes that action fail, and HOST.ACTION.hangs makes it wait
+# and create HOST.ACTION.waits.
 AGENT = """#!/bin/sh
 [ ! -e "$DIR/$HOST.$1" ] || exit 1
-while [ -e "$DIR/$HOST.$1.hangs" ]; do sleep 0.1; done
+while [ -e "$DIR/$HOST.$1.hangs" ]; do touch "$DIR/$HOST.$1.waits"; sleep 0.1; done
 case $1 in
 start) touch "$DIR/$HOST.runs"; echo "$HOST start" >>"$DIR/log";;
 stop) ! rm "$DIR/$HOST.runs" 2>/dev/null || echo "$HOST stop" >>"$DIR/log";;

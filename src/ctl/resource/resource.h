@@ -35,6 +35,7 @@ struct resource {
     atomic_bool may_run;              // it was started, and has been neither stopped nor fenced
     bool is_hung;                     // a check has failed, and the service sets no `grace`
     bool is_unanswered;               // the last probe has not reached its manager
+    bool is_unfinished;               // an OCF start or stop has not returned
     bool has_run;                     // a start has succeeded
     bool has_external_fault;          // see struct task_failure
     int restarts;                     // its manager's count of automatic restarts

@@ -136,6 +136,7 @@ static void add_resource(struct executor *executor, json_t *definition, int rank
         json_decref(resource->definition);
     }
     resource->may_run = resource->has_run = resource->is_hung = resource->is_unanswered = false;
+    resource->is_unfinished = false;
     resource->kind = kind_of(definition);
     resource->definition = json_incref(definition);
     resource->view = &executor->service->view;
@@ -287,11 +288,31 @@ static void log_finding(const struct executor *executor, const struct resource *
     }
 }
 
+// Returns, only once, whether the last keeper was killed during a start or stop of the resource. A
+// probe may not see what that has left behind.
+static bool take_unfinished(struct service *service, const struct resource *resource)
+{
+    for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
+        struct resource *old = &service->leading[i];
+        if (old->is_unfinished && old->kind == resource->kind &&
+            strcmp(old->name, resource->name) == 0) {
+            old->is_unfinished = false;
+            return true;
+        }
+    }
+    return false;
+}
+
 static void finish(struct executor *executor, int index, enum resource_status status)
 {
     struct resource *resource = &executor->resources[index];
     struct item *item = &executor->sequence.items[index];
     executor->workers[index].pid = 0;
+    resource->is_unfinished = false;
+    if (is_standby(executor) && take_unfinished(executor->service, resource) &&
+        status == RESOURCE_STOPPED) {
+        status = resource_explain(resource, RESOURCE_FAILED, "its start or stop was interrupted");
+    }
     item->interval_ns = MAX(resource->interval_ns, is_standby(executor) ? PROBE_MIN_NS : 0);
     enum finding finding = sequence_result(&executor->sequence, index, status, resource->restarts,
                                            clock_boottime_ns());
@@ -428,6 +449,7 @@ static void execute(struct executor *executor, struct step step)
     if (step.action == ACTION_START || executor->sequence.items[step.index].is_unmanaged) {
         resource->may_run = true;
     }
+    resource->is_unfinished = resource->kind == &ocf_kind && step.action != ACTION_MONITOR;
     if (function == NULL) {
         finish(executor, step.index,
                step.action == ACTION_START ? RESOURCE_RUNNING : RESOURCE_STOPPED);
