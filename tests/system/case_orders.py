@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 
+from case_serve import keepers_of
 from cases import case
 from clock import check
 from ctl import ask, ctl, start_agent
@@ -289,3 +290,15 @@ def interrupted_start_is_cleaned_up(world: World) -> None:
     world.wait("the start", 10, (world.dir / f"{group.second}.start.waits").exists)
     group.agents[group.second].kill()
     world.wait("the stop", 10, (world.dir / f"{group.second}.stop.waits").exists)
+
+
+@case(seconds=10, timing=STEADY)
+def removed_resource_stops_after_kill(world: World) -> None:
+    """A pause defers the reload that removes a resource. Then the keeper is killed, as at the end of a lease."""
+    group = Group(world)
+    group.order(group.first, "pause")
+    (world.dir / f"{group.first}.conf").write_text("group g { service { exec = { sleep, 60 } } }\n")
+    group.order(group.first, "reload", says="stop ocf disk")
+    group.await_monitors(group.first, 2)
+    send_all(keepers_of(group.runners[group.first].process.pid), signal.SIGKILL)
+    world.wait("the stop", 10, lambda: group.log() == [f"{group.first} stop"])

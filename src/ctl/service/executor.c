@@ -237,7 +237,11 @@ void executor_update(struct executor *executor)
     int device = 0, timeout_s = 0;
     json_unpack(definition, "{s:{s:i, s:i}}", "watchdog", "device", &device, "timeout", &timeout_s);
     watchdog_configure(&executor->watchdog, executor->service->name, device, timeout_s);
-    replace_resources(executor, list);
+    if (executor->defers_resources) {
+        executor->version = 0;
+    } else {
+        replace_resources(executor, list);
+    }
     json_decref(definition);
 }
 

@@ -14,9 +14,10 @@ struct executor {
     struct resource *resources; // one for each item of the sequence
     struct sequence sequence;
     struct watchdog watchdog;
-    unsigned version; // of the service's definition
-    int64_t epoch;    // with which the command was defined
-    bool has_grace;   // the service sets `grace`
+    unsigned version;      // of the service's definition
+    int64_t epoch;         // with which the command was defined
+    bool defers_resources; // executor_update() applies all but the list of resources
+    bool has_grace;        // the service sets `grace`
     struct worker {
         pid_t pid; // 0: none
         int64_t deadline_ns;

@@ -108,6 +108,9 @@ static int64_t watch_resources(struct watch *watch)
     const struct service *service = executor->service;
     int64_t next_ns = INT64_MAX;
     // A resource that a reload has removed must stay known here until it has stopped.
+    bool is_probed = watch->terms == service->terms && sequence_is_probed(&executor->sequence);
+    executor->defers_resources =
+        service->terms > 0 && !is_probed && service->applied != service->version;
     if (!watchdog_is_armed(&executor->watchdog) || service->applied == service->version) {
         executor_update(executor);
     }
