@@ -302,3 +302,13 @@ def removed_resource_stops_after_kill(world: World) -> None:
     group.await_monitors(group.first, 2)
     send_all(keepers_of(group.runners[group.first].process.pid), signal.SIGKILL)
     world.wait("the stop", 10, lambda: group.log() == [f"{group.first} stop"])
+
+
+@case(seconds=15, timing=STEADY)
+def non_voter_is_no_standby(world: World) -> None:
+    """Neither the verdict nor a drill counts a host that has the service but cannot lead."""
+    group = Group(world, "abc", options=("--voters", "a,b,c"))
+    group.boot("d")
+    world.wait("its runner", 10, lambda: "d" in ask(group.agents["a"], "status")["groups"][0]["standbys"])
+    group.order("a", "drill")
+    world.wait("the count", 10, lambda: "2 standbys can" in group.verdict("a")["summary"])

@@ -2,6 +2,8 @@
 // Iteration over the agent's groups, and the state of this node in each group.
 #include "agent.h"
 
+#include "asyncactor/voting.h"
+
 #include <string.h>
 
 struct agent_group *agent_next_group_or_drained(struct agent *agent,
@@ -36,6 +38,12 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 bool agent_group_is_enabled(const struct agent_group *group)
 {
     return (group->disable_reasons & ~(unsigned)DISABLED_BY_ORDER) == 0;
+}
+
+bool agent_group_never_leads(const struct agent_group *group)
+{
+    return group->settings->never_leads ||
+           actor_config_non_voter(group->settings->config, group->agent->settings->link) != NULL;
 }
 
 const struct health_check *agent_group_failing_check(const struct agent_group *group)

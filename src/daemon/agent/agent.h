@@ -25,6 +25,9 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 // is joined.
 void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set);
 bool agent_group_is_enabled(const struct agent_group *group);
+
+// Whether this node has the setting `never`, or is missing from the voters.
+bool agent_group_never_leads(const struct agent_group *group);
 // Returns a health check that fails, preferably a required one, or NULL.
 const struct health_check *agent_group_failing_check(const struct agent_group *group);
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.

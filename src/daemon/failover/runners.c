@@ -100,14 +100,15 @@ json_t *runners_names(const char *names)
 
 // Returns why this node cannot run its service, or NULL. A check is not named, because its command
 // may contain a secret.
-static const char *cause_of(const struct agent_group *group)
+static const char *cause_of(const struct agent_group *group, bool is_declared)
 {
     const struct group_runners *state = state_of(group);
+    if ((is_declared || state->placer.placement.self.runners > 0) &&
+        agent_group_never_leads(group)) {
+        return OBSTACLE_NEVER_LEADS;
+    }
     if (state->obstacle[0] != '\0') {
         return state->obstacle;
-    }
-    if (state->placer.placement.self.runners > 0 && group->settings->never_leads) {
-        return OBSTACLE_NEVER_LEADS;
     }
     return state->placer.placement.self.runners == 0 || agent_group_is_enabled(group) ? NULL
            : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? "it is disabled"
@@ -133,7 +134,6 @@ static struct condition condition_of(const struct agent_group *group)
     const struct placement *placement = &state->placer.placement;
     const struct health_check *check = agent_group_failing_check(group);
     const struct raw_values *raw_values = group->agent->settings->raw_values;
-    const char *cause = cause_of(group);
     const struct service_context context = {
         .now_ns = clock_boottime_ns(),
         .runners = placement->self.runners,
@@ -156,6 +156,7 @@ static struct condition condition_of(const struct agent_group *group)
     condition.is_disabled =
         (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 &&
         (!group->settings->is_disabled || context.is_declared || context.runners > 0);
+    const char *cause = cause_of(group, context.is_declared);
     snprintf(condition.obstacle, sizeof condition.obstacle, "%s", cause != NULL ? cause : "");
     return condition;
 }

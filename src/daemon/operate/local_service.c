@@ -74,7 +74,7 @@ int64_t local_service_flags(const struct agent_group *group, int64_t *digest)
 {
     const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
     const struct runner_summary runners = summarize_runners(group);
-    bool serves = (self.wants_service || group->retains_lease) && !group->settings->never_leads;
+    bool serves = (self.wants_service || group->retains_lease) && !agent_group_never_leads(group);
     bool is_able = host_hindrance(&self, 0, clock_boottime_ns()) < HINDRANCE_BACKOFF;
     bool is_pausable = runners.count == 1 && runners.servers == 1 && runners.outdated == 0;
     *digest = (uint32_t)fnv1a(0, self.condition.digests,
