@@ -83,8 +83,8 @@ struct actor_transport_host_ops {
     // host does not call the transport from this function. NULL: packets must not be delayed.
     int64_t (*batch_ns)(void *host);
     // Only for a witness, which watches its server unless this is NULL. `failure` is NULL if the
-    // server is reachable. `has_moved`: further connections go to another address. Returns whether
-    // the transport may leave an address that still works.
+    // server is reachable. `has_moved`: further connections use another address or login. Returns
+    // whether the transport may leave an address that still works.
     bool (*probed)(void *host, const char *failure, bool has_moved);
 };
 

@@ -183,7 +183,7 @@ def voting_manual_steps(world: World) -> None:
 
 @case(seconds=25, timing=STEADY)
 def voting_witness_login(world: World) -> None:
-    """The manual's URL gives a witness its own login and TLS. Its death shows in both verdicts."""
+    """The manual's URL gives a witness its own login and TLS. Both voters notice a wrong password, and its death."""
     ca = Authority(world.dir, "ca")
     certificate, key = ca.certify("broker")
     secret, users = world.dir / "secret", world.dir / "users"
@@ -203,6 +203,10 @@ def voting_witness_login(world: World) -> None:
     nodes = [start_agent(world, name, *PAIR, "-c", str(config), url=f"udp://127.0.0.1:{port}?{peers}")
              for name, port in ports.items()]
     await_roles(world, nodes)
+    secret.write_text("wrong\n")
+    await_causes(world, nodes, "witness-down")
+    secret.write_text("word\n")
+    await_causes(world, nodes, seconds=5 * WAIT)
     broker.kill()
     for node in nodes:
         world.wait("a warning", WAIT, lambda node=node: "is unreachable" in ctl(node, "check").stdout)

@@ -2,11 +2,13 @@
 #include "witness_probe.h"
 
 #include "os/resolver.h"
+#include "util/hash.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { PERIOD_MS = 3000, POLL_MS = 250 };
@@ -45,6 +47,22 @@ static const struct mqtt_address *choose_target(struct witness_probe *probe)
     return addresses->list;
 }
 
+static uint64_t hash_login(const struct actor_transport_config *config)
+{
+    const char *const files[] = {config->password_file, config->ca_file, config->cert_file,
+                                 config->key_file};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        struct stat status;
+        if (files[i] != NULL && stat(files[i], &status) == 0) {
+            hash = murmur_mix(hash + (uint64_t)status.st_ctim.tv_sec +
+                              (uint64_t)status.st_ctim.tv_nsec);
+        }
+    }
+    return hash;
+}
+
+// A changed login is reported like a new address, because it needs a new test too.
 static void report(struct witness_probe *probe, int error)
 {
     bool has_moved = false;
@@ -52,6 +70,11 @@ static void report(struct witness_probe *probe, int error)
     if (error == 0) {
         has_moved = probe->address[0] != '\0' && strcmp(probe->address, probe->target) != 0;
         memcpy(probe->address, probe->target, sizeof probe->address);
+    }
+    if (error == 0 && probe->may_move) {
+        uint64_t login = hash_login(probe->config);
+        has_moved |= login != probe->login;
+        probe->login = login;
     }
     probe->may_move = probe->config->host_ops->probed(
         probe->config->host, error != 0 ? strerror(error) : NULL, has_moved);
@@ -105,6 +128,7 @@ void witness_probe_start(struct witness_probe *probe, const struct actor_transpo
 {
     probe->config = config;
     probe->port = port;
+    probe->login = hash_login(config);
     probe->fd = -1;
     uv_timer_start(&probe->timer, on_timer, 0, 0);
 }

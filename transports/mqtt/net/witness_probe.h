@@ -17,6 +17,7 @@ struct witness_probe {
     struct mqtt_addresses addresses; // of the last lookup that succeeded
     int port, fd;
     uint64_t started_ms;
+    uint64_t login;           // a hash of the versions of the login's files
     struct mqtt_address last; // `target` as a socket address
     unsigned misses;          // probes in a row for which the name has lacked it
     bool has_failed, may_move;
