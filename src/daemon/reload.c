@@ -10,8 +10,8 @@
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
 #include "daemon/output/events_link.h"
-#include "daemon/verdict/voting_mistakes.h"
 #include "groups.h"
+#include "mistakes.h"
 #include "modules.h"
 #include "os/clock.h"
 #include "preflight.h"
@@ -128,9 +128,7 @@ static void check_settings(const struct settings *current, struct settings *next
     services_check(next, current, errors);
     check_joins(current, next, report->restart_cause != NULL, errors);
     preflight_duplicate_listeners(next, errors);
-    for (int i = 0; i < next->group_count; i++) {
-        voting_mistakes_find(next, &next->groups[i], false, &report->warnings);
-    }
+    mistakes_find(next, &report->warnings);
     if (errors->count == 0) {
         listener_check_free(current, next, errors);
     }
