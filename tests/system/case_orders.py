@@ -312,3 +312,15 @@ def non_voter_is_no_standby(world: World) -> None:
     world.wait("its runner", 10, lambda: "d" in ask(group.agents["a"], "status")["groups"][0]["standbys"])
     group.order("a", "drill")
     world.wait("the count", 10, lambda: "2 standbys can" in group.verdict("a")["summary"])
+
+
+@case(seconds=15, timing=STEADY)
+def orders_after_a_removal(world: World) -> None:
+    """A reload that joins the group again, as for new voters, also forgets a host that is gone."""
+    group = Group(world)
+    group.cut_power(group.second)
+    with open(world.dir / f"{group.first}.conf", "a", encoding="ascii") as file:
+        file.write("prefer = 7\n")
+    group.order(group.first, "reload", says="was left")
+    world.wait("the service", 20, lambda: len(group.log()) == 2)
+    group.order(group.first, "stop")

@@ -491,19 +491,24 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
 }
 
 // A reload is the operator's way to declare that the absent members are gone for good.
-static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
-                      bool *has_memory)
+// This includes the groups that it has joined again, as for new voters.
+static void on_reloaded(void *agent, const struct reload_report *report)
 {
-    struct driver *driver = driver_of(group);
-    (void)self;
-    (void)old;
-    (void)has_memory;
-    orders_forget(&driver->orders);
-    FOR_ORDER_HOSTS (host, &driver->orders) {
-        on_message(self, group, host->name, "", 0);
+    if (report->errors.count > 0 || report->restart_cause != NULL) {
+        return;
     }
-    read_settings(driver);
-    review_soon(driver);
+    for (struct agent_group *group = NULL; (group = agent_next_group(agent, group)) != NULL;) {
+        struct driver *driver = driver_of(group);
+        if (driver == NULL) {
+            continue;
+        }
+        orders_forget(&driver->orders);
+        FOR_ORDER_HOSTS (host, &driver->orders) {
+            on_message(agent, group, host->name, "", 0);
+        }
+        read_settings(driver);
+        review_soon(driver);
+    }
 }
 
 static void free_driver(uv_handle_t *timer)
@@ -534,5 +539,5 @@ const struct module orders_module = {.open = open_orders,
                                      .join = on_join,
                                      .event = on_event,
                                      .message = on_message,
-                                     .reload = on_reload,
+                                     .reloaded = on_reloaded,
                                      .part = on_part};
