@@ -742,11 +742,6 @@ static void on_reloaded(void *self, const struct reload_report *report)
     }
 }
 
-static void on_reader_left(void *agent, const struct stream *stream)
-{
-    runners_disconnect(agent, stream);
-}
-
 static enum status open_api(struct agent *agent, void **self)
 {
     struct api *api = calloc(1, sizeof *api);
@@ -754,7 +749,7 @@ static enum status open_api(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     api->agent = agent;
-    api->events = event_stream_new(actor_link_loop(agent->link), on_reader_left, agent);
+    api->events = event_stream_new(actor_link_loop(agent->link), registration_close, agent);
     *self = agent->api = api;
     agent->publish = publish;
     return api->events != NULL ? open_listeners(api) : STATUS_ERROR;

@@ -3,6 +3,7 @@
 
 #include "auth.h"
 
+#include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
@@ -44,20 +45,6 @@ static bool is_service(const struct agent_group *group, const char *id)
     return item != NULL && !item->is_once;
 }
 
-// A runner that replaces a killed one in time keeps the role here, but the service was down.
-static void note_replacement(struct agent_group *group, const struct runner_entry *runner)
-{
-    for (const struct runner_entry *old = NULL; (old = runners_next(group, old)) != NULL;) {
-        if (old->connection == NULL && !old->is_once && strcmp(old->name, runner->name) == 0) {
-            int64_t ago_ns = clock_boottime_ns() - (old->expires_ns - group->state.gap_ns);
-            json_t *report =
-                json_pack("{sb sI}", "external", true, "ago", (json_int_t)(ago_ns / NS_PER_MS));
-            incidents_runner_ended(group, false, report);
-            json_decref(report);
-        }
-    }
-}
-
 // Returns an error message, or NULL on success.
 static const char *add(struct agent_group *group, const struct request *request,
                        struct stream *stream)
@@ -87,8 +74,8 @@ static const char *add(struct agent_group *group, const struct request *request,
     if (order != NULL) {
         runner.order = strcmp(order, "address") == 0 ? RUNNER_ADDRESS : RUNNER_SERVICE;
     }
-    if (!is_service(group, id)) {
-        note_replacement(group, &runner);
+    if (is_service(group, id)) {
+        incidents_runner_returned(group);
     }
     if (!runners_add(group, &runner)) {
         return "too many runners; stop some, or use another agent";
@@ -109,6 +96,18 @@ const char *registration_open(struct agent_group *group, const struct request *r
                    group->settings->name, cause);
     }
     return cause;
+}
+
+void registration_close(void *agent, const struct stream *stream)
+{
+    for (struct agent_group *group = NULL; (group = agent_next_group(agent, group)) != NULL;) {
+        for (const struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
+            if (item->connection == stream && item->has_started && !item->is_once) {
+                incidents_runner_ended(group, false, NULL);
+            }
+        }
+    }
+    runners_disconnect(agent, stream);
 }
 
 void registration_report(struct agent_group *group, const json_t *body, struct response *response)

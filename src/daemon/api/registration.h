@@ -15,6 +15,9 @@ struct stream;
 const char *registration_open(struct agent_group *group, const struct request *request,
                               struct stream *stream);
 
+// Handles the end of any event stream. `agent` is a struct agent.
+void registration_close(void *agent, const struct stream *stream);
+
 // Handles the request in which `actorctl run` reports the state of its command. The body is {"id":
 // ID, "state": WORD}. Has the type control_fn.
 void registration_report(struct agent_group *group, const struct json_t *body,

@@ -243,7 +243,7 @@ json_t *incident_describe(const struct incident *incident)
     }
     if (incident->to[0] != '\0') {
         sentence_add(summary, "; ", "%s %s", incident->to,
-                     strcmp(incident->to, incident->from) == 0 ? "resumed" : "took over");
+                     strcmp(incident->to, incident->from) == 0 ? "leads again" : "took over");
     }
     if (has_outage) {
         sentence_add(summary, " ", "after %.1f s", outage_s);

@@ -36,6 +36,7 @@ struct group_history {
     enum mode_kind mode;
     enum incident_cause unshard_cause; // of the last `unshard`, until the next `shards`
     int64_t rewrite_ns;
+    bool awaits_verdict;             // a condition may have ended, which no event would report
     uint64_t noted[INCIDENT_CAUSES]; // the hash of each condition's last sentence; 0: none
 };
 
@@ -93,6 +94,8 @@ static void follow_condition(struct group_history *history, enum incident_cause 
     bool is_current = clock_boottime_ns() - history->changed_ns >= VERDICT_NS;
     // A stop or a pause hides causes, and so proves no recovery.
     is_current &= history->mode == MODE_RUNNING;
+    history->awaits_verdict |= open != NULL && monitor_is_changing(history->group);
+    is_current &= !monitor_is_changing(history->group); // the next cause may be about to count
     // One shard may fail for days, and must not hide the next.
     bool is_news =
         open == NULL || (begin == INCIDENT_SHARD_FAILED && fnv1a_text(open->detail) != hash);
@@ -185,6 +188,7 @@ static void on_timer(uv_timer_t *timer)
         history->mode = agent_group_mode(history->group);
         history->changed_ns = now_ns;
     }
+    history->awaits_verdict = false;
     bool sends = is_sender(history, now_ns);
     if (sends) {
         follow_verdict(history);
@@ -207,6 +211,9 @@ static void on_timer(uv_timer_t *timer)
         due_ns = MIN(due_ns, history->changed_ns + VACANCY_NS);
     } else if (now_ns < history->changed_ns + VERDICT_NS) {
         due_ns = MIN(due_ns, history->changed_ns + VERDICT_NS);
+    }
+    if (history->awaits_verdict) {
+        due_ns = MIN(due_ns, now_ns + NS_PER_S);
     }
     if (due_ns != INT64_MAX) {
         uv_timer_start(timer, on_timer, (uint64_t)(MAX(due_ns - now_ns, 0) / NS_PER_MS) + 1, 0);
@@ -256,7 +263,7 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
     tenures->reported_ns = clock_boottime_ns();
     ago_ms = MIN(MAX(ago_ms, 0), (tenures->reported_ns - tenures->taken_ns) / NS_PER_MS);
     tenures->exit_ns = tenures->reported_ns - ago_ms * NS_PER_MS;
-    enum incident_cause end = json_is_true(json_object_get(report, "external"))
+    enum incident_cause end = report == NULL || json_is_true(json_object_get(report, "external"))
                                   ? INCIDENT_RUNNER_LOST
                                   : INCIDENT_RUNNER_STOPPED;
     tenures->exit = new_entry(history, has_failed ? INCIDENT_SERVICE_FAILED : end, NULL,
@@ -265,6 +272,14 @@ void incidents_runner_ended(struct agent_group *group, bool has_failed, const js
                        json_string_value(json_object_get(report, "resource")));
     incident_collapse(&history->exchange.table, &tenures->exit);
     wake(history);
+}
+
+void incidents_runner_returned(struct agent_group *group)
+{
+    struct group_history *history = history_of(group);
+    if (history != NULL && history->tenures.exit.cause == INCIDENT_RUNNER_LOST) {
+        history->tenures.exit_ns = 0;
+    }
 }
 
 static const struct incident_table *table_of(const struct agent_group *group)

@@ -16,8 +16,11 @@ void incidents_note(struct agent_group *group, enum incident_cause cause, const 
 void incidents_expect(struct agent_group *group, enum incident_cause cause, const char *detail);
 
 // Records that a runner exits. `report` is its last report (AGENT-PROTOCOL.md, "The runner
-// interface").
+// interface"), or NULL if its connection has closed without one.
 void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report);
+
+// Records that such a runner has only lost its connection.
+void incidents_runner_returned(struct agent_group *group);
 
 // Returns a new object with `incidents` and `receivers`.
 json_t *incidents_describe(const struct agent_group *group);

@@ -71,6 +71,11 @@ bool monitor_has_cause(const struct agent_group *group, enum cause cause)
                                      : cause == CAUSE_NODE_DISABLED;
 }
 
+bool monitor_is_changing(const struct agent_group *group)
+{
+    return watched_of(group) != NULL && verdict_is_changing(&watched_of(group)->verdict);
+}
+
 const char *monitor_sentence(const struct agent_group *group, enum cause cause)
 {
     return watched_of(group) != NULL ? verdict_sentence(&watched_of(group)->verdict, cause)

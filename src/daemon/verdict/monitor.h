@@ -10,6 +10,9 @@
 enum level monitor_level(const struct agent_group *group);
 bool monitor_has_cause(const struct agent_group *group, enum cause cause);
 
+// Whether a cause is about to count or to end.
+bool monitor_is_changing(const struct agent_group *group);
+
 // Returns the sentence of a cause that the group has.
 const char *monitor_sentence(const struct agent_group *group, enum cause cause);
 
