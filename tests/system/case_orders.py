@@ -80,6 +80,7 @@ def pause_allows_work_by_hand(world: World) -> None:
     (world.dir / f"{first}.runs").rename(world.dir / f"{second}.runs")
     group.await_monitors(first, 18)
     check(all(group.verdict(name)["state"] == "ok" for name in "ab"), f"a pause alarms: {group.verdict(first)}")
+    check("is not up" in group.verdict(first)["summary"], group.verdict(first))
     (world.dir / f"{second}.runs").rename(world.dir / f"{first}.runs")
     (world.dir / "sick").unlink()
     group.order(second, "resume", says=f"runs on {first}")

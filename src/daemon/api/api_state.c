@@ -7,6 +7,7 @@
 #include "daemon/incidents/incidents.h"
 #include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
+#include "daemon/verdict/verdict_facts.h"
 #include "os/clock.h"
 
 #include "asyncactor/voting.h"
@@ -201,6 +202,15 @@ static json_t *describe_voting(const struct agent_group *group)
     if (redundancy == ACTOR_REDUNDANCY_OFF) {
         json_decref(causes);
         return NULL;
+    }
+    for (size_t i = 0; i < json_array_size(causes); i++) {
+        json_t *cause = json_array_get(causes, i);
+        if (facts_mode_explains(group, json_string_value(json_object_get(cause, "code")))) {
+            json_object_set_new(cause, "text",
+                                json_string("no failover is prepared during a stop or a pause"));
+            json_object_set_new(cause, "remedy",
+                                json_string("run `actorctl start` or `resume` after the work"));
+        }
     }
     const char *witness =
         actor_config_witness(group->settings->config, group->agent->settings->link);

@@ -141,7 +141,13 @@ static json_t *hosts_json(const struct agent_group *group, const struct facts *f
     char reason[SENTENCE_BYTES];
     for (int i = 0; i < facts->host_count; i++) {
         bool is_able = verdict_is_able(service, &facts->hosts[i], reason);
-        if (is_able && facts->is_voting && !actor_is_voting(group->actor, facts->hosts[i].name)) {
+        if (is_able && group->orders != NULL &&
+            orders_exclude(group->orders, facts->hosts[i].name)) {
+            is_able = false;
+            snprintf(reason, sizeof reason, "it waits for `actorctl %s`",
+                     agent_group_mode(group) == MODE_STOPPED ? "start" : "resume");
+        } else if (is_able && facts->is_voting &&
+                   !actor_is_voting(group->actor, facts->hosts[i].name)) {
             is_able = false;
             snprintf(reason, sizeof reason, "it does not vote at the moment");
         }

@@ -281,8 +281,9 @@ static void collect_shards(struct collected_facts *collected, const struct agent
 }
 
 // Only a standby that may lead holds the witness, and without a leader no voter votes.
-static bool is_explained(enum mode_kind mode, const char *weakness)
+bool facts_mode_explains(const struct agent_group *group, const char *weakness)
 {
+    enum mode_kind mode = agent_group_mode(group);
     if (strcmp(weakness, "witness-unready") == 0 || strcmp(weakness, "witness-unproved") == 0) {
         return mode != MODE_RUNNING;
     }
@@ -293,7 +294,7 @@ static void add_weakness(void *context, const struct actor_weakness *weakness)
 {
     struct collected_facts *collected = context;
     struct causes *causes = &collected->facts.reported;
-    if (is_explained(agent_group_mode(collected->group), weakness->code)) {
+    if (facts_mode_explains(collected->group, weakness->code)) {
         return;
     }
     causes->is_voting_broken |= strcmp(weakness->code, "witness-down") == 0;

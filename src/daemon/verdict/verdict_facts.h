@@ -48,6 +48,9 @@ struct collected_facts {
     struct host_record hosts[HOSTS_MAX];
 };
 
+// Whether a stop or a pause causes the voters' weakness with this code.
+bool facts_mode_explains(const struct agent_group *group, const char *weakness);
+
 // The result is valid until the loop runs again.
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
                    const struct recollection *past, const struct link_findings *findings);

@@ -108,6 +108,10 @@ void verdict_mode_summarize(const struct orders *orders, const char *summary, bo
             sentence_add(sentence, " ", "(%s)", mode->reason);
         }
     }
+    const struct order_host *paused = orders_find(orders, mode->node);
+    if (is_ok && mode->kind == MODE_PAUSED && paused != NULL && !host_reports(paused, REPORT_UP)) {
+        sentence_add(sentence, "; ", "the service is not up");
+    }
     if (mode->kind == MODE_RUNNING || !is_ok) {
         sentence_add(sentence, "; ", "%s", summary);
     }
