@@ -143,6 +143,12 @@ static void absorb(struct incident *into, const struct incident *old)
     into->first = first;
 }
 
+// All hosts must drop the same entry from a full table, so the order of arrival decides no tie.
+static bool is_older(const struct incident *a, const struct incident *b)
+{
+    return a->time_ms != b->time_ms ? a->time_ms < b->time_ms : a->last < b->last;
+}
+
 struct incident *incident_merge(struct incident_table *table, const struct incident *account)
 {
     struct incident merged = *account, *old;
@@ -157,7 +163,7 @@ struct incident *incident_merge(struct incident_table *table, const struct incid
         memmove(old, old + 1, (size_t)(list + table->count - old) * sizeof *old);
     }
     int at = table->count;
-    for (; at > 0 && list[at - 1].time_ms < merged.time_ms; at--) {
+    for (; at > 0 && is_older(&list[at - 1], &merged); at--) {
         list[at] = list[at - 1];
     }
     // A clock that is far behind must not cost a notification.
