@@ -37,9 +37,11 @@ def unicast(*peers: str) -> str:
 
 
 def kill_family(server: Node) -> None:
-    for pid in family_of(server.process.pid) if server.process.poll() is None else ():
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGKILL)
+    """Suspends the processes first, so that no survivor starts an action that writes into the directory."""
+    for number in (signal.SIGSTOP, signal.SIGKILL):
+        for pid in family_of(server.process.pid) if server.process.poll() is None else ():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
 
 
 class Site:
