@@ -10,7 +10,8 @@
 // the one that is cut off.
 #define FAILOVER_NS (15 * NS_PER_S)
 
-enum { INQUIRIES = 5 }; // they end before a newcomer can lead (rule L1)
+enum { INQUIRIES = 5 };  // they end before a newcomer can lead (rule L1)
+enum { INFORMANTS = 8 }; // all hosts answer each inquiry, so none is repeated after so many reports
 
 static int64_t repeat_ns(const struct orders_view *view)
 {
@@ -316,6 +317,15 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
     return accept_request(orders, view, host, &message->request);
 }
 
+static int count_fresh(const struct orders *orders, const struct orders_view *view)
+{
+    int count = 0;
+    FOR_ORDER_HOSTS (host, orders) {
+        count += orders_is_fresh(host, view);
+    }
+    return count;
+}
+
 static bool must_inquire(const struct orders *orders, const struct orders_view *view)
 {
     if (view->waits_for_all && view->now_ns >= orders->current_until_ns) {
@@ -339,6 +349,9 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     self->clock_ms = view->now_ns / NS_PER_MS;
     self->has_mode = true;
     orders->bar = decide(orders, view, has_led);
+    if (orders->inquiries < INQUIRIES && count_fresh(orders, view) > INFORMANTS) {
+        orders->inquiries = 0;
+    }
     if (has_changed && view->now_ns < orders->watched_until_ns) {
         orders->send_ns = 0;
     } else if (must_inquire(orders, view)) {
