@@ -237,6 +237,18 @@ START_TEST(other_layout_keeps_node_out)
 }
 END_TEST
 
+START_TEST(endless_moves_do_not_starve_a_join)
+{
+    for (int second = 2; second <= 10; second++) {
+        go_to(second);
+        HEAR(.owns = 3);
+        go_to(second + 0.05);
+        HEAR(.owns = 1, .wants = 2);
+    }
+    SEES("> shards wants");
+}
+END_TEST
+
 START_TEST(lower_layout_wins_when_both_are_ready)
 {
     go_to(4.5);
@@ -506,6 +518,7 @@ int main(void)
     tcase_add_test(tests, reconnected_node_does_not_shorten_its_record);
     tcase_add_loop_test(tests, missed_messages_restart_listening, 0, 3);
     tcase_add_test(tests, new_gap_shortens_lease_and_restarts_listening);
+    tcase_add_test(tests, endless_moves_do_not_starve_a_join);
     tcase_add_test(tests, other_layout_keeps_node_out);
     tcase_add_loop_test(tests, lower_layout_wins_when_both_are_ready, 0, 2);
     tcase_add_test(tests, recovered_node_stays_unready_for_a_lease);

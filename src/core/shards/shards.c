@@ -9,6 +9,7 @@
 #include "shard_records.h"
 
 enum { SHARD_NEWCOMERS_MAX = 8 }; // a larger group has other takers
+enum { SHARD_QUEUE_MAX = 16 };    // in a larger group, joins one after another would take too long
 
 static const struct shard_set none;
 
@@ -341,7 +342,8 @@ static void on_message(const struct engine *e, const struct message *m, struct e
     }
     // Rule N2: after a move, a node that waits to leave goes before one that waits to join.
     bool ends_move = shard_set_intersects(&record->wants, &owns) && shard_set_is_empty(&wants);
-    if (ends_move && !s->is_ready) {
+    int64_t yield_end_ns = s->silence_end_ns + lease_ns(s); // so that no join starves
+    if (ends_move && !s->is_ready && e->now_ns < yield_end_ns) {
         listen_until(e, e->now_ns + s->gap_ns / 8);
     }
     record->seq = m->lease.seq;
@@ -436,7 +438,8 @@ static void survey_records(const struct engine *e, struct survey *survey)
                 record->layout < s->setup.layout || !shard_set_is_empty(&record->owns);
         }
     }
-    survey->has_move = has_owner && !shard_set_is_empty(&wanted);
+    survey->has_move =
+        has_owner && !shard_set_is_empty(&wanted) && s->records.count <= SHARD_QUEUE_MAX;
 }
 
 static bool is_able(const struct engine *e)
