@@ -679,6 +679,21 @@ START_TEST(test_begins_a_gap_after_the_last_attempt)
 }
 END_TEST
 
+START_TEST(overtaken_answer_closes_no_connection)
+{
+    begin_test();
+    double first_s = clock_s;
+    deputy_has(0, 0.4);
+    answer(first_s);
+    forget(s);
+    for (int i = 0; i < 20; i++) {
+        at(s, clock_s += 0.2);
+        hear(vote_with(2));
+    }
+    ck_assert(status().is_unproved);
+}
+END_TEST
+
 START_TEST(refused_tests_become_rarer)
 {
     begin_test();
@@ -841,6 +856,7 @@ int main(void)
     tcase_add_test(c, deputy_must_return_at_its_first_attempt);
     tcase_add_test(c, deputy_at_a_new_address_reports_no_first_attempt);
     tcase_add_test(c, test_begins_a_gap_after_the_last_attempt);
+    tcase_add_test(c, overtaken_answer_closes_no_connection);
     tcase_add_test(c, refused_tests_become_rarer);
     tcase_add_test(c, test_without_result_is_repeated);
     tcase_add_loop_test(c, deputy_counts_the_witness_unless_the_leader_reports_its_failure, 0, 2);

@@ -94,7 +94,8 @@ static void handle_answer(struct engine *e, int64_t sent_ns, struct effects *fx)
 {
     struct witness *witness = &e->witness;
     witness->answered_ns = later(witness->answered_ns, sent_ns);
-    witness->unanswered_ns = sent_ns >= witness->requested_ns ? NEVER : witness->requested_ns;
+    witness->unanswered_ns =
+        witness->answered_ns >= witness->requested_ns ? NEVER : witness->requested_ns;
     if (sent_ns >= witness->suspected_ns && !witness->is_shared) {
         witness->is_shared = true;
         emit_note(fx, NOTE_WITNESS_SHARED, NAME_NONE);
