@@ -372,6 +372,18 @@ START_TEST(answer_of_an_earlier_connection_does_not_count)
 }
 END_TEST
 
+START_TEST(overtaken_answer_closes_no_connection)
+{
+    start("ma");
+    at(s, 4.6);
+    witness(INPUT_WITNESS_UP);
+    answer_between(4.6, 7.2);
+    answer(4.6);
+    at(s, 10.2);
+    ck_assert(!happened("witness disconnect"));
+}
+END_TEST
+
 START_TEST(silent_connection_is_closed_after_a_lease)
 {
     start("ma");
@@ -679,21 +691,6 @@ START_TEST(test_begins_a_gap_after_the_last_attempt)
 }
 END_TEST
 
-START_TEST(overtaken_answer_closes_no_connection)
-{
-    begin_test();
-    double first_s = clock_s;
-    deputy_has(0, 0.4);
-    answer(first_s);
-    forget(s);
-    for (int i = 0; i < 20; i++) {
-        at(s, clock_s += 0.2);
-        hear(vote_with(2));
-    }
-    ck_assert(status().is_unproved);
-}
-END_TEST
-
 START_TEST(refused_tests_become_rarer)
 {
     begin_test();
@@ -835,6 +832,7 @@ int main(void)
     tcase_add_test(c, claim_needs_a_connection_older_than_any_lease);
     tcase_add_loop_test(c, heartbeat_needs_a_connection_from_before_the_last_quarter_gap, 0, 2);
     tcase_add_test(c, answer_of_an_earlier_connection_does_not_count);
+    tcase_add_test(c, overtaken_answer_closes_no_connection);
     tcase_add_test(c, silent_connection_is_closed_after_a_lease);
     c = add_case(suite, "U5: who connects");
     tcase_add_test(c, leader_connects_when_votes_are_a_quarter_gap_overdue);
@@ -856,7 +854,6 @@ int main(void)
     tcase_add_test(c, deputy_must_return_at_its_first_attempt);
     tcase_add_test(c, deputy_at_a_new_address_reports_no_first_attempt);
     tcase_add_test(c, test_begins_a_gap_after_the_last_attempt);
-    tcase_add_test(c, overtaken_answer_closes_no_connection);
     tcase_add_test(c, refused_tests_become_rarer);
     tcase_add_test(c, test_without_result_is_repeated);
     tcase_add_loop_test(c, deputy_counts_the_witness_unless_the_leader_reports_its_failure, 0, 2);
