@@ -457,6 +457,10 @@ void services_describe(const struct settings *settings, const char *group)
         printf("%s%s\n", addresses == NULL ? " " : "",
                addresses == NULL ? printable_text(text_of(resource, "name")).text : "");
     }
+    if (watchdog_number(service, "device") >= 0) {
+        printf("  watchdog: /dev/watchdog%d, timeout %d s\n", watchdog_number(service, "device"),
+               watchdog_number(service, "timeout"));
+    }
     if (json_object_get(service, "shards") != NULL) {
         printf("  shards: %s; their failover takes at most 3.2 gap, whoever leads\n",
                printable_text(text_of(service, "shards")).text);

@@ -13,6 +13,9 @@
 // The obstacle of a host whose runners wait only for a health check.
 #define OBSTACLE_UNHEALTHY "a health check fails there"
 
+// Ends the `pending` of a leader that waits under rule L12.
+#define PENDING_WATCHDOG "for any previous leader's watchdog"
+
 enum { CONDITION_TEXT_MAX = 200, CONDITION_DIGESTS_MAX = 48 };
 
 // Texts are empty where they do not apply.

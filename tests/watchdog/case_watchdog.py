@@ -43,7 +43,7 @@ SLOW = "echo sleep 12 >/run/stop"  # longer than the lease, the allowance and th
 DETACH = """mkdir /run/v1; mount -t cgroup -o freezer none /run/v1; cd /run/v1; mkdir f; echo FROZEN >f/freezer.state
 echo 'mkdir /run/detached && echo $$ >/run/v1/f/tasks; exit 0' >/run/stop; actorctl handover --steady --timeout 1
 until [ -e /run/detached ]; do sleep 1; done"""
-WAITS = "waits for the previous leader's watchdog"
+WAITS = "waits 14 s for any previous leader's watchdog"
 EXPIRED, UNFED = "had not stopped after the end of its lease", "nothing fed it"
 
 
@@ -260,9 +260,12 @@ def watchdog_serves_two_groups(world: World) -> None:
 def watchdog_is_checked(world: World) -> None:
     """`--check` and the verdict name each defect."""
     leader, standby = Site(world).settle()
+    for words in "starts by itself", "/dev/watchdog0 is armed":
+        check(words in leader.log(), f"the leader has not logged `{words}`")
     check("watchdog /dev" not in leader.run("actord --check"), "our own feeder makes the device busy")
     second = "s|/dev/watchdog|&1|"
     for before, change, words in (
+        (":", "", "watchdog: /dev/watchdog0, timeout 5 s"),
         (":", second, "there is no such device"),
         ("insmod /lib/softdog.ko", second, "is softdog, which cannot reset"),
         ("rmmod softdog; insmod /lib/softdog.ko nowayout=1", second, "cannot be disarmed"),

@@ -21,8 +21,15 @@ static void wake_standby(const struct executor *executor)
 static bool arm(struct executor *executor)
 {
     char error[FEEDER_TEXT_BYTES] = "";
+    bool was_confirmed = executor->watchdog.is_confirmed;
     watchdog_renew(&executor->watchdog, executor->service->view.until_ns);
     if (executor->sequence.mode != SEQUENCE_LEADING || watchdog_arm(&executor->watchdog, error)) {
+        if (executor->watchdog.is_confirmed && !was_confirmed) {
+            service_log(
+                executor->service,
+                "/dev/watchdog%d is armed: a stop that fails beyond `grace` resets this host",
+                executor->watchdog.table->device);
+        }
         return true;
     }
     if (error[0] != '\0') {

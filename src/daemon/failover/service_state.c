@@ -196,8 +196,8 @@ struct condition service_state_condition(const struct service_state *state,
     }
     condition.watchdog_s = state->watchdog_s;
     if (condition.is_starting && succession_must_wait(&state->succession, context->now_ns)) {
-        snprintf(condition.pending, CONDITION_TEXT_MAX,
-                 "the start waits for the previous leader's watchdog");
+        snprintf(condition.pending, CONDITION_TEXT_MAX, "the start waits %g s " PENDING_WATCHDOG,
+                 (double)watchdog_wait_ns(state->succession.timeout_s) / 1e9);
     }
     if (!is_reported && state->resources != NULL && context->has_server) {
         snprintf(has_role ? condition.pending : condition.unready, CONDITION_TEXT_MAX,

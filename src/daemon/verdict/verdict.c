@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "verdict.h"
 
+#include "placement/condition.h"
 #include "util/hash.h"
 #include "util/time_units.h"
 #include "util/utf8.h"
@@ -32,9 +33,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "start, enable or repair enough members; `actorctl why` shows the election"},
     [CAUSE_VOTING_UNSAFE] = {"voting-unsafe", LEVEL_FAILED, false,
                              "act before the network splits; see Voting in doc/failures.md"},
-    [CAUSE_WATCHDOG_MISSING] =
-        {"watchdog-missing", LEVEL_FAILED, false,
-         "upgrade that host and give its service a `watchdog`, or disable it"},
+    [CAUSE_WATCHDOG_MISSING] = {"watchdog-missing", LEVEL_FAILED, false,
+                                "set `watchdog` on all hosts or none; on one with release 0.4.0, "
+                                "upgrade or run `actorctl disable`"},
     [CAUSE_SERVICE_STUCK] = {"service-stuck", LEVEL_FAILED, false,
                              "stop it by hand, because it may run on two hosts; see `journalctl -u "
                              "actord-serve` there"},
@@ -244,6 +245,10 @@ const char *verdict_sentence(const struct verdict *verdict, enum cause cause)
 
 const char *verdict_remedy(const struct verdict *verdict, enum cause cause)
 {
+    if (cause == CAUSE_SERVICE_DOWN &&
+        strstr(verdict->causes.sentences[cause], PENDING_WATCHDOG) != NULL) {
+        return "wait; the service then starts by itself";
+    }
     const char *remedy = cause == CAUSE_NO_STANDBY ? verdict->causes.standby_remedy : NULL;
     return remedy != NULL ? remedy : kinds[cause].remedy;
 }
