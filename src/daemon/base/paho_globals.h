@@ -3,8 +3,8 @@
 #ifndef DAEMON_PAHO_GLOBALS_H
 #define DAEMON_PAHO_GLOBALS_H
 
-// Turns Paho's call tracing off. Paho frees the trace buffer with its last client, while its
-// threads may still write to it. Call before the first link is opened.
-void paho_disable_tracing(void);
+// Turns off Paho's call tracing and OpenSSL's clean-up at exit. Both free memory that other threads
+// may still use. Call before the first link is opened, and before libcurl initializes OpenSSL.
+void paho_configure_process(void);
 
 #endif
