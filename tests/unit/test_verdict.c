@@ -332,6 +332,8 @@ static const struct {
     {"llllbbbb", "uuuuuuuf", 1, 0},
     {"ddddddddddddddddddddddddddddddd", "ooooooooooooooooooooooooooooood", 1, 0},
     {"lllllll", "uuuuuuf", 1, 0},
+    {".llllbbbbb..", "oooofffffffo", 2, 2}, // no `ok` between two causes
+    {".sssslll..", "ooooddddoo", 1, 1},
     {"ssss", "uuud", 1, 0},
     {".llll...", "ooooffoo", 1, 1},
     {".llll.l.l..", "ooooffffffo", 1, 1}, // short recoveries
@@ -363,12 +365,13 @@ START_TEST(causes_count_after_a_delay)
                        "text");
         }
         const struct verdict_changes changes = verdict_update(&verdict, &causes, &timing);
+        int earlier = begins + ends;
         for (int cause = 0; cause < CAUSE_COUNT; cause++) {
             begins += changes.begins[cause];
             ends += changes.ends[cause];
         }
         levels[i] = level_text(verdict_level(&verdict))[0];
-        ck_assert(changes.is_any == (verdict_level(&verdict) != before));
+        ck_assert(changes.is_any == (verdict_level(&verdict) != before || begins + ends > earlier));
     }
     ck_assert_str_eq(levels, series[_i].levels);
     ck_assert(begins == series[_i].begins && ends == series[_i].ends);

@@ -185,6 +185,18 @@ static bool is_due(struct cause_state *state, const char *sentence, bool begins,
     return begins || (state->counts && now_ns - state->hash_ns >= END_NS);
 }
 
+// Whether a failure holds but does not count yet. No cause ends meanwhile, or the verdict would be
+// `ok` for some seconds whenever one cause gives way to another.
+static bool is_failure_pending(const struct verdict *verdict, const struct causes *causes)
+{
+    bool is_pending = false;
+    for (int i = 0; i < CAUSE_COUNT; i++) {
+        is_pending |= kinds[i].level == LEVEL_FAILED && causes->sentences[i][0] != '\0' &&
+                      !verdict->states[i].counts;
+    }
+    return is_pending;
+}
+
 struct verdict_changes verdict_update(struct verdict *verdict, const struct causes *causes,
                                       const struct verdict_timing *timing)
 {
@@ -193,6 +205,7 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
     bool has_stalled = verdict->updated_ns != 0 && now_ns - verdict->updated_ns > STALL_NS;
     // The service's time begins after the first election.
     bool is_electing = !verdict->is_known && causes->sentences[CAUSE_NO_LEADER][0] != '\0';
+    bool may_end = !is_failure_pending(verdict, causes);
     bool holds_any = false, counts_any = false;
     for (int i = 0; i < CAUSE_COUNT; i++) {
         struct cause_state *state = &verdict->states[i];
@@ -207,7 +220,7 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
             changes.begins[i] =
                 !state->counts && !has_stalled && now_ns - state->since_ns >= delay_ns;
             state->counts |= changes.begins[i];
-        } else if (!state->counts || now_ns - state->seen_ns >= END_NS) {
+        } else if (!state->counts || (may_end && now_ns - state->seen_ns >= END_NS)) {
             changes.ends[i] = state->counts;
             *state = (struct cause_state){0};
         }
