@@ -177,6 +177,16 @@ def standby_is_tested(pair: Pair) -> None:
     check(leader.run(show) == before, "the service was interrupted")
 
 
+# The first query after the kill dies, as the supervisor's does when the runner reaches the deadline a little later.
+INTERRUPTED_SYSTEMCTL = """#!/bin/sh
+case "$*" in
+*ControlGroup*) ;;
+*"show --property="*) mkdir /run/interrupted 2>/dev/null && kill -KILL $$ ;;
+esac
+exec /bin/systemctl "$@"
+"""
+
+
 def parts_and_stop_commands(pair: Pair) -> None:
     """a standby starts no part of a declared unit, and a lost lease kills the part but lets ExecStop= finish"""
     head = "[Unit]\nWants=part.service slow.service\n"
@@ -196,10 +206,13 @@ def parts_and_stop_commands(pair: Pair) -> None:
     new = next(guest for guest in pair.guests if guest is not old)
     wait("a standby", 30, lambda: "1 standby can take over" in old.attempt("actorctl check").stdout)
     new.run("systemctl restart head; sleep 1; test ! -e /run/part")
+    old.write("/usr/local/bin/systemctl", INTERRUPTED_SYSTEMCTL)
+    old.run("chmod +x /usr/local/bin/systemctl")
     old.run("systemctl kill --kill-who=main --signal=STOP actord")
     wait("the part on the successor", 30, lambda: new.succeeds("test -e /run/part"))
     check(not old.succeeds("pgrep -fx 'sleep 601'"), "the part has outlived the lease")
     wait("the stop commands", 10, lambda: old.succeeds("test ! -e /run/head -a ! -e /run/part -a ! -e /run/slow"))
+    old.run("rm /usr/local/bin/systemctl; rmdir /run/interrupted")
     old.attempt("systemctl kill --kill-who=main --signal=CONT actord")
     pair.everywhere("systemctl stop --no-block actord")
     pair.everywhere("systemctl kill --signal=KILL part || true; systemctl stop actord")

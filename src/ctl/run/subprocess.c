@@ -66,14 +66,19 @@ static int await_exit(const struct subprocess *call, pid_t pid)
     int status = 0, options = call->timeout_ms > 0 ? WNOHANG : 0;
     int64_t since_ns = clock_monotonic_ns();
     pid_t ended = 0;
+    bool is_overdue = false;
     while ((ended = waitpid(pid, &status, options)) == 0) {
         if (call->may_wait != NULL && call->may_wait(call->context)) {
             since_ns = clock_monotonic_ns();
         } else if (clock_monotonic_ns() - since_ns >= call->timeout_ms * NS_PER_MS) {
             kill(pid, SIGKILL);
             options = 0;
+            is_overdue = true;
         }
         poll(NULL, 0, POLL_MS);
+    }
+    if (call->is_interrupted != NULL && WIFSIGNALED(status) && !is_overdue) {
+        *call->is_interrupted = true;
     }
     return ended == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }

@@ -15,6 +15,7 @@ struct subprocess {
     int timeout_ms; // the program is killed after this time; 0: never
     // While this returns true, the timeout does not begin. May be NULL.
     bool (*may_wait)(const void *context);
+    bool *is_interrupted; // set if a signal, and not the timeout, ends the program; may be NULL
 };
 
 // Returns the exit status, which is 126 or 127 if the program cannot be run, or -1 if it was

@@ -340,11 +340,13 @@ enum resource_status unit_set_stop(struct unit_set *set)
     }
 }
 
-void unit_set_kill_cgroups(const struct unit_set *set)
+void unit_set_kill_cgroups(struct unit_set *set)
 {
-    for (const struct unit *unit = set->list; unit < set->list + set->count; unit++) {
+    for (struct unit *unit = set->list; unit < set->list + set->count; unit++) {
         if (unit->has_cgroup_path && !unit->only_cleans_up) {
             unit_cgroup_kill(unit->cgroup_path, unit->stop_pid);
+            // A second call would hit the stop commands that follow the workload's end.
+            unit->only_cleans_up = unit->state.activity == UNIT_DEACTIVATING;
         }
     }
 }
@@ -369,24 +371,32 @@ static void on_state(void *context, char *line)
 // `systemctl stop` prevents an automatic restart. `systemctl kill` covers units that have begun to
 // start since the last poll, and systems without cgroup.kill. In any other unit the workload is
 // dead, so the processes there are stop commands.
+//
+// At the deadline the runner kills all descendants of the supervisor, including its systemctl, and
+// then calls this itself. An interrupted call therefore neither escalates nor reports success.
 bool unit_set_kill(const struct unit_set *set, bool is_final)
 {
-    const struct subprocess quiet = {.is_quiet = true, .timeout_ms = KILL_TIMEOUT_MS};
+    bool is_interrupted = false;
     struct states states = {0};
+    const struct subprocess quiet = {
+        .is_quiet = true, .timeout_ms = KILL_TIMEOUT_MS, .is_interrupted = &is_interrupted};
+    const struct subprocess query = {.on_line = on_state,
+                                     .context = &states,
+                                     .timeout_ms = KILL_TIMEOUT_MS,
+                                     .is_interrupted = &is_interrupted};
     bool is_stopping = systemctl(WORDS("stop", "--no-block"), set->list, set->count,
                                  (struct subprocess){.timeout_ms = KILL_TIMEOUT_MS});
-    if (is_final || access("/sys/fs/cgroup/init.scope/cgroup.kill", W_OK) != 0 ||
-        !systemctl(WORDS("show", "--property=" UNIT_STATE_PROPERTIES), set->list, set->count,
-                   (struct subprocess){
-                       .on_line = on_state, .context = &states, .timeout_ms = KILL_TIMEOUT_MS})) {
+    bool has_states =
+        !is_final && access("/sys/fs/cgroup/init.scope/cgroup.kill", W_OK) == 0 &&
+        systemctl(WORDS("show", "--property=" UNIT_STATE_PROPERTIES), set->list, set->count, query);
+    if (!has_states && !is_interrupted) {
         systemctl(WORDS("kill", "--signal=KILL"), set->list, set->count, quiet);
-        return is_stopping;
     }
-    for (size_t i = 0; i < set->count; i++) {
+    for (size_t i = 0; has_states && i < set->count; i++) {
         if (states.list[i].start_us != 0 &&
             !unit_state_is_same_run(&states.list[i], set->list[i].active_us)) {
             systemctl(WORDS("kill", "--signal=KILL"), &set->list[i], 1, quiet);
         }
     }
-    return is_stopping;
+    return is_stopping && !is_interrupted;
 }

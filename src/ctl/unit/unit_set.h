@@ -52,7 +52,7 @@ enum resource_status unit_set_probe(struct unit_set *set);
 enum resource_status unit_set_stop(struct unit_set *set);
 
 // Kills the workload in the units' known cgroups. Works at once, even if systemd is busy.
-void unit_set_kill_cgroups(const struct unit_set *set);
+void unit_set_kill_cgroups(struct unit_set *set);
 
 // Has systemd stop the units, and kill whatever unit_set_kill_cgroups() may have missed, or with
 // `is_final` also the stop commands. Returns whether systemd has accepted the stop.
