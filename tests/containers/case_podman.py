@@ -51,7 +51,6 @@ def start_pair(world: World, block: str) -> Pair:
     subprocess.run(["install", "/dev/stdin", world.dir / "engine"], input=ENGINE.encode(), check=True)
     for host in "ab":
         shell(world, host, CREATE)
-        world.stack.callback(shell, world, host, '"$DIR/engine" rm --force --time 0 box')
     for old, new in (
         ("192.0.2.", "10.77.0."),
         ('/dev/sdb1"', f'{world.dir}/disk", "options=bind"'),
@@ -60,7 +59,11 @@ def start_pair(world: World, block: str) -> Pair:
         ("= podman", f'= "{world.dir}/engine"'),
     ):
         block = block.replace(old, new)
-    return Pair(world, *block.split("service {")[1].splitlines()[:-2], ocf_root="/usr/lib/ocf")
+    pair = Pair(world, *block.split("service {")[1].splitlines()[:-2], ocf_root="/usr/lib/ocf")
+    # This precedes the pair's end, which kills the containers' monitors. Podman cannot remove one without it.
+    for host in (pair.second, pair.first):
+        world.stack.callback(shell, world, host, '"$DIR/engine" rm --force --time 0 box')
+    return pair
 
 
 def check_move(world: World, fault: Callable[[Pair], object], last_word: str) -> Pair:
