@@ -12,7 +12,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <openssl/crypto.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -603,8 +602,6 @@ static bool copy_broker(struct mqtt_broker *copy, const struct mqtt_broker *brok
 
 static bool start_thread(struct mqtt_worker *worker)
 {
-    // An abandoned thread may outlive main(), so OpenSSL must not free its state at exit.
-    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     bool started = thread_start(&worker->thread, run_thread, worker);
     if (started) {
         pthread_setname_np(worker->thread, "actor-mqtt");
