@@ -276,7 +276,7 @@ def bloc_many(world: World) -> None:
     check(503 in statuses and statuses.index(503) > 4000, f"{statuses.count(503)} were refused")
     grown = service.nodes[0].resident_kb() - before
     world.note(f"grown by {grown} KB")
-    check(grown < 4000, f"grown by {grown} KB")
+    check(grown < 1000, f"grown by {grown} KB")
 
 
 @case(seconds=2)
