@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "sim_network.h"
 
+#include "sim_records.h"
 #include "xalloc.h"
 
 #include <string.h>
@@ -148,6 +149,10 @@ static bool is_connected(const struct member *member)
 
 void network_update_presence(struct world *w, int index)
 {
+    if (w->config.records != RECORDS_NONE) {
+        sim_records_update(w, index);
+        return;
+    }
     const struct member *member = &w->nodes[index];
     int64_t queued_ns =
         has_presence(w) && w->config.broker_ns > 0 ? network_queue_at_broker(w, true) : 0;

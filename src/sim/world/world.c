@@ -3,6 +3,7 @@
 
 #include "sim_bond.h"
 #include "sim_network.h"
+#include "sim_records.h"
 #include "sim_witness.h"
 #include "xalloc.h"
 
@@ -188,6 +189,10 @@ static void step(struct world *w, int index, struct input input)
 // before it is told that the link is up.
 static void raise_link(struct world *w, int index)
 {
+    if (w->config.records != RECORDS_NONE) {
+        sim_records_subscribe(w, index);
+        sim_records_update(w, index);
+    }
     if (w->config.broker_ns == 0) {
         step(w, index, (struct input){.type = INPUT_LINK_UP});
         network_update_presence(w, index);
@@ -212,7 +217,7 @@ static void reconnect_if_dropped(struct world *w, int index)
     }
 }
 
-static int find_node(const struct world *w, struct name name)
+int world_find(const struct world *w, struct name name)
 {
     int index = w->count - 1;
     while (index >= 0 && !name_equal(name_of(w->nodes[index].name), name)) {
@@ -225,6 +230,9 @@ static int find_node(const struct world *w, struct name name)
 static void read_packet(struct world *w, int index, const struct sim_packet *packet)
 {
     const struct input input = sim_packet_input(packet);
+    if (w->config.records != RECORDS_NONE && !sim_records_receive(w, index, &input)) {
+        return;
+    }
     if (input.type == INPUT_MESSAGE && input.message->type == MESSAGE_TELL &&
         w->config.receive_tell != NULL) {
         w->config.receive_tell(w->config.watch_context, index, input.message);
@@ -232,7 +240,7 @@ static void read_packet(struct world *w, int index, const struct sim_packet *pac
     }
     if (input.type == INPUT_PEER_GONE && w->config.watch != NULL) {
         const struct world_event world_event = {WORLD_NOTIFIED_GONE, w->now_ns, index, NULL,
-                                                find_node(w, input.peer.name)};
+                                                world_find(w, input.peer.name)};
         w->config.watch(w->config.watch_context, &world_event);
     }
     step(w, index, input);
@@ -366,6 +374,7 @@ void world_start(struct world *w, int index)
         .value = value_of(member),
         .lease_ns = needs_acks ? w->config.lease_ns : 0,
         .echoes = w->config.echoes,
+        .lingers = w->config.records != RECORDS_NONE,
         .lacks_presence = !w->config.hints.given && !w->config.manual_presence,
         .takeover = w->config.takeover,
         .steady_lease_ns = w->config.steady_lease_ns > 0 ? w->config.steady_lease_ns : 1,
@@ -385,6 +394,7 @@ void world_start(struct world *w, int index)
     begin_incarnation(member);
     member->engine = engine_init(member->memory, &config);
     member->dropped = false;
+    memset(member->known, 0, sizeof member->known);
     emit(w, WORLD_STARTED, index, NULL);
     if (member->up) {
         raise_link(w, index);

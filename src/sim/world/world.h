@@ -24,6 +24,15 @@ struct presence_model {
     bool restarts_timeout; // only an unbroken silence of that length drops a connection
 };
 
+// Whether presence notifications are an MQTT broker's records and wills. A partition is then a
+// broken bridge, which causes no notification.
+enum records {
+    RECORDS_NONE,       // the transport knows exactly who is connected
+    RECORDS_RETAINED,   // a node that connects receives the stored records, even of dead nodes
+    RECORDS_UNRETAINED, // it receives none, as from a broker that retains nothing for wildcards
+};
+enum { RECORDS_MAX = 64 }; // nodes in a world with records
+
 // Models how an application reacts to losing its shard index (rule S4): it takes `span` to stop its
 // work, and may then report that.
 struct drain_model {
@@ -109,6 +118,7 @@ struct world_config {
     bool manual_acks; // acknowledgements come only from world_input()
     bool echoes;      // senders receive their own messages
     struct presence_model hints;
+    enum records records;   // needs `hints`
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // when a node may take over from a leader that is gone (rule H2)
     bool has_roster;        // nodes publish member lists (rule S1)
@@ -143,6 +153,11 @@ int world_add(struct world *world, const char *name, int value);
 void world_start(struct world *world, int node); // starts a new process, with its link up
 void world_kill(struct world *world, int node);
 void world_stop(struct world *world, int node); // shuts the node down gracefully
+// Kills a node together with its site's bridged broker: no will is sent, and its record stays.
+void world_kill_behind_bridge(struct world *world, int node);
+// Ends all connections of a world with records. The caller reconnects each node with world_link();
+// one that is frozen or cut off reconnects by itself when it resumes.
+void world_restart_broker(struct world *world, bool sends_wills, bool keeps_records);
 void world_freeze(struct world *world, int node);
 void world_thaw(struct world *world, int node);
 void world_cut(struct world *world, int node, bool cut);
@@ -209,6 +224,9 @@ int64_t world_now_ns(const struct world *world);
 int64_t world_next_ns(const struct world *world); // the time of the next event, or NEVER
 int world_count(const struct world *world);
 const char *world_name(const struct world *world, int node);
+int world_find(const struct world *world, struct name name); // -1 if no node has that name
+// Whether a node that connects now receives a presence record of this one.
+bool world_has_record(const struct world *world, int node);
 int world_partition(const struct world *world, int node);
 bool world_is_running(const struct world *world, int node); // also true if frozen or cut off
 bool world_is_frozen(const struct world *world, int node);

@@ -35,6 +35,12 @@ struct member_witness {
     bool is_probing, is_unreachable;
 };
 
+// The presence record that a node has received of another.
+struct known_record {
+    uint64_t nonce; // 0: none
+    bool is_confirmed;
+};
+
 struct member {
     char name[NAME_MAX_BYTES + 1];
     uint64_t nonce;
@@ -62,6 +68,9 @@ struct member {
     struct bond_rules bond;
     int voters; // used at the next start
     struct member_witness witness;
+    uint64_t record; // the nonce in the broker's record of this node, or 0
+    bool has_will;
+    struct known_record known[RECORDS_MAX];
 };
 
 struct world {
