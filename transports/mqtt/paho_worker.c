@@ -508,14 +508,6 @@ static void withdraw(struct mqtt_worker *worker)
     post_lost(worker, MQTT_NOT_READ);
 }
 
-static void free_secret(char *secret)
-{
-    if (secret != NULL) {
-        explicit_bzero(secret, strlen(secret));
-    }
-    free(secret);
-}
-
 static void dispose(struct mqtt_worker *worker)
 {
     pthread_mutex_lock(&workers_lock);
@@ -529,17 +521,7 @@ static void dispose(struct mqtt_worker *worker)
     free(worker->lost);
     pthread_cond_destroy(&worker->changed);
     pthread_mutex_destroy(&worker->lock);
-    free((char *)worker->broker.host);
-    free((char *)worker->broker.path);
-    free((char *)worker->broker.alpn);
-    free((char *)worker->broker.client_id);
-    free((char *)worker->broker.user);
-    free_secret((char *)worker->broker.password);
-    free((char *)worker->broker.password_file);
-    free((char *)worker->broker.ca_file);
-    free((char *)worker->broker.cert_file);
-    free((char *)worker->broker.key_file);
-    free((char *)worker->broker.will);
+    mqtt_broker_free(&worker->broker);
     free(worker);
 }
 
@@ -577,28 +559,6 @@ static void *run_thread(void *context)
 }
 
 // --- Calls from the loop thread ------------------------------------------------------------------
-
-static bool copy_string(const char **copy, const char *text)
-{
-    *copy = text != NULL ? strdup(text) : NULL;
-    return text == NULL || *copy != NULL;
-}
-
-static bool copy_broker(struct mqtt_broker *copy, const struct mqtt_broker *broker)
-{
-    copy->port = broker->port;
-    copy->tls = broker->tls;
-    copy->is_urgent = broker->is_urgent;
-    return copy_string(&copy->host, broker->host) && copy_string(&copy->path, broker->path) &&
-           copy_string(&copy->alpn, broker->alpn) &&
-           copy_string(&copy->client_id, broker->client_id) &&
-           copy_string(&copy->user, broker->user) &&
-           copy_string(&copy->password, broker->password) &&
-           copy_string(&copy->password_file, broker->password_file) &&
-           copy_string(&copy->ca_file, broker->ca_file) &&
-           copy_string(&copy->cert_file, broker->cert_file) &&
-           copy_string(&copy->key_file, broker->key_file) && copy_string(&copy->will, broker->will);
-}
 
 static bool start_thread(struct mqtt_worker *worker)
 {
@@ -639,7 +599,7 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     pthread_mutex_lock(&workers_lock);
     LIST_INSERT_HEAD(&workers, worker, entry);
     pthread_mutex_unlock(&workers_lock);
-    if (!copy_broker(&worker->broker, broker) || !start_thread(worker)) {
+    if (!mqtt_broker_copy(&worker->broker, broker) || !start_thread(worker)) {
         dispose(worker);
         return NULL;
     }

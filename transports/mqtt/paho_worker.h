@@ -6,6 +6,7 @@
 #define TRANSPORTS_MQTT_PAHO_WORKER_H
 
 #include "negotiation.h"
+#include "transports/mqtt/net/broker.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,22 +27,6 @@ enum {
 // Suffix of the topic for dummy requests, appended to the prefix. No node has this name, and no
 // other client subscribes to the topic.
 #define MQTT_NOOP_TOPIC "/@/@/prove"
-
-struct mqtt_broker {
-    const char *host;
-    int port;
-    bool tls;
-    const char *path; // WebSocket path with its leading slash; NULL for plain MQTT
-    const char *alpn; // TLS ALPN protocol, or NULL
-    const char *client_id;
-    const char *user;                           // may be NULL
-    const char *password;                       // may be NULL
-    const char *password_file;                  // may be NULL
-    const char *ca_file, *cert_file, *key_file; // for TLS; may be NULL
-    const char *will;                           // topic that the broker clears on connection loss
-    // A connect must be fast: it reuses an address that has worked, and wakes Paho's receiver.
-    bool is_urgent;
-};
 
 enum mqtt_item_type {
     MQTT_CONNECT,
