@@ -84,7 +84,8 @@ struct actor_transport_host_ops {
     int64_t (*batch_ns)(void *host);
     // Only for a witness, which watches its server unless this is NULL. `failure` is NULL if the
     // server is reachable. `has_moved`: further connections use another address or login. Returns
-    // whether the transport may leave an address that still works.
+    // whether the transport may leave an address that still works. Ignored in a program's own
+    // copy of this struct, which may end before it.
     bool (*probed)(void *host, const char *failure, bool has_moved);
 };
 
@@ -112,6 +113,8 @@ struct actor_transport_config {
     const char *prefix;                         // the prefix of all group names
     uint64_t incarnation; // random; distinguishes this process from others with the same name
     int64_t keepalive_ns;
+    // A program's own copy of this struct may end here, so built-in transports never read the rest
+    // from it. They use the values of the link that is being opened, or else zero.
     bool is_encrypted;           // the host authenticates every packet, and drops copies
     const char *state_directory; // for files that outlive the process; NULL: none
     bool is_minimal;             // send nothing that only repeats earlier information

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "host.h"
+#include "transports/transports.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -8,6 +9,34 @@
 #include <string.h>
 
 enum { LINE_MAX_BYTES = 1024 };
+
+// The argument of the transport_open() in progress, or NULL.
+static _Thread_local const struct actor_transport_config *opening;
+
+int transport_open(const struct actor_transport_ops *ops, struct actor_transport **transport,
+                   const struct actor_transport_config *config, char *why, size_t why_size)
+{
+    const struct actor_transport_config *outer = opening;
+    opening = config;
+    int error = ops->open(transport, config, why, why_size);
+    opening = outer;
+    return error;
+}
+
+struct actor_transport_config host_copy_config(const struct actor_transport_config *config)
+{
+    struct actor_transport_config copy = {0};
+    if (opening != NULL) {
+        copy = *opening;
+    }
+    memcpy(&copy, config, offsetof(struct actor_transport_config, is_encrypted));
+    return copy;
+}
+
+bool host_has_all_ops(const struct actor_transport_config *config)
+{
+    return opening != NULL && opening->host_ops == config->host_ops;
+}
 
 void host_log(const struct actor_transport_config *config, enum actor_log_level level,
               const char *format, ...)

@@ -17,6 +17,13 @@ struct host_status {
     int64_t acked_ns;             // send time of the last acknowledged packet
 };
 
+// Returns the configuration that was passed to open(). A program may have allocated it with the
+// size of the first release, so later members come from transport_open(), or are zero outside it.
+struct actor_transport_config host_copy_config(const struct actor_transport_config *config);
+
+// Whether the library has allocated `host_ops`, which then has all members. Call during open().
+bool host_has_all_ops(const struct actor_transport_config *config);
+
 // Logs one line through the host.
 __attribute__((format(printf, 3, 4))) void host_log(const struct actor_transport_config *config,
                                                     enum actor_log_level level, const char *format,

@@ -2,6 +2,7 @@
 #include "witness_connection.h"
 
 #include "paho.h"
+#include "transports/common/host.h"
 #include "transports/mqtt/net/witness_probe.h"
 
 #include <errno.h>
@@ -113,7 +114,7 @@ int mqtt_witness_open(struct actor_transport **opened, const struct actor_transp
         free(witness);
         return -ENOMEM;
     }
-    witness->config = *config;
+    witness->config = host_copy_config(config);
     witness->keepalive_s = keepalive_s;
     witness->wakeup.data = witness->timer.data = witness->probe.timer.data = witness;
     snprintf(witness->topic, sizeof witness->topic, "%s" MQTT_NOOP_TOPIC, config->prefix);
@@ -128,7 +129,8 @@ int mqtt_witness_open(struct actor_transport **opened, const struct actor_transp
     uv_timer_init(config->loop, &witness->timer);
     uv_timer_init(config->loop, &witness->probe.timer);
     witness->handles = 3;
-    if (config->host_ops->probed != NULL && !mqtt_paho_follows_proxy(&broker)) {
+    if (host_has_all_ops(config) && config->host_ops->probed != NULL &&
+        !mqtt_paho_follows_proxy(&broker)) {
         witness_probe_start(&witness->probe, &witness->config, broker.port);
     }
     *opened = (struct actor_transport *)witness;

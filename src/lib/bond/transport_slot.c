@@ -2,6 +2,7 @@
 // Opens a transport with its own settings, and counts its packets and outages.
 #include "transport_slot.h"
 #include "os/clock.h"
+#include "transports/transports.h"
 #include "wire/transcode.h"
 
 #include <errno.h>
@@ -102,7 +103,7 @@ int transport_slot_open(struct transport_slot *slot, const struct actor_transpor
             return reject_option(slot->ops, option->key, error_text, error_size);
         }
     }
-    int opened = slot->ops->open(&slot->transport, &config, error_text, error_size);
+    int opened = transport_open(slot->ops, &slot->transport, &config, error_text, error_size);
     if (opened != 0) {
         slot->transport = NULL;
     }
