@@ -31,6 +31,15 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 
 void mqtt_connection_start(struct actor_transport *transport)
 {
+    if (transport->is_plain) {
+        char will[PLAIN_WILL_MAX] = "";
+        if (!transport->plain.prepare(transport->config.host, will)) {
+            transport->generation = 0;
+            mqtt_connection_set_state(transport, WAITING, 0);
+            return;
+        }
+        mqtt_worker_set_will(transport->worker, will);
+    }
     mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
     transport->generation =
         mqtt_worker_connect(transport->worker, &transport->negotiation.connect_params);
@@ -39,6 +48,13 @@ void mqtt_connection_start(struct actor_transport *transport)
     } else {
         mqtt_publish_schedule_flush(transport);
         mqtt_connection_set_state(transport, CONNECTING, 0);
+    }
+}
+
+void mqtt_connection_retry_now(struct actor_transport *transport)
+{
+    if (transport->state == WAITING || transport->state == SEND_ONLY) {
+        mqtt_connection_set_state(transport, transport->state, 1);
     }
 }
 
@@ -67,6 +83,7 @@ static void disconnect(struct actor_transport *transport)
 {
     mqtt_worker_disconnect(transport->worker);
     transport->generation = 0; // events still queued for the old connection will be ignored
+    transport->unacked = 0;
     mqtt_presence_down(transport->presence);
     forget_echoes(transport);
 }
@@ -119,8 +136,10 @@ void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
         mqtt_connection_set_state(transport, SUBSCRIBING, delay_ms);
     } else if (is_ready) {
         mqtt_connection_set_state(transport, UP, 0);
-        mqtt_presence_up(transport->presence, transport->limits.retains,
-                         transport->negotiation.connect_params.keepalive_s);
+        if (!transport->is_plain) {
+            mqtt_presence_up(transport->presence, transport->limits.retains,
+                             transport->negotiation.connect_params.keepalive_s);
+        }
         host_report_up(&transport->config, &transport->reported);
     }
 }
@@ -144,6 +163,18 @@ static void subscribe_all(struct actor_transport *transport)
     {
         // The result is ignored: if subscribing fails, the SUBSCRIBING state times out.
         mqtt_worker_subscribe(transport->worker, topic->text, false);
+    }
+    mqtt_publish_schedule_flush(transport);
+    mqtt_connection_report_up_if_verified(transport);
+}
+
+static void subscribe_plain(struct actor_transport *transport)
+{
+    mqtt_connection_set_state(transport, SUBSCRIBING, PLAIN_ANSWER_MS);
+    transport->unverified_count = 0;
+    for (const char *const *filter = transport->plain.filters; *filter != NULL; filter++) {
+        mqtt_worker_subscribe(transport->worker, *filter, false);
+        transport->unverified_count++;
     }
     mqtt_publish_schedule_flush(transport);
     mqtt_connection_report_up_if_verified(transport);
@@ -178,7 +209,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     if (found[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_NOTICE, "%s", found);
     }
-    subscribe_all(transport);
+    (transport->is_plain ? subscribe_plain : subscribe_all)(transport);
 }
 
 static void forget_flapping(struct actor_transport *transport)
@@ -353,8 +384,11 @@ static void on_timer(uv_timer_t *timer)
     case SEND_ONLY:
         subscribe_all(transport);
         break;
-    case CONNECTING:
     case UP:
+        mqtt_connection_retry_later(transport, RETRY_MAX_MS,
+                                    "the broker does not acknowledge messages");
+        break;
+    case CONNECTING:
     case CLOSING:
         break;
     }

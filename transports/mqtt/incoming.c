@@ -207,6 +207,7 @@ void mqtt_incoming_handle(struct actor_transport *transport, const struct mqtt_i
     }
     if (is_response(item)) {
         // Publishes that were queued later may have been submitted at the same moment.
-        on_confirmed(transport, item->queued_ns != 0 ? item->queued_ns : item->sent_ns);
+        on_confirmed(transport, item->type == MQTT_PUBLISH && item->queued_ns != 0 ? item->queued_ns
+                                                                                   : item->sent_ns);
     }
 }

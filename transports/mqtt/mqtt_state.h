@@ -22,18 +22,21 @@ enum {
     RETRY_REFUSED_MS = 5000,      // retry delay after an error that needs a configuration change
     RETRY_LIMITS_MS = 60000,      // retry delay after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
-    FLAP_FIRST_MS = 1000, // initial reconnect delay after two short-lived connections in a row
-    FLAP_MAX_MS = 23000,  // maximum of that delay; under 30 s with jitter and PROBE_MS added
-    PROBE_MS = 500,       // time for a TCP test of whether the broker is still running
-    FLAP_WARN_COUNT = 4,  // short-lived connections in a row that trigger a warning
-    SUBSCRIBE_MS = 10000, // timeout for the confirmation of all subscriptions
+    FLAP_FIRST_MS = 1000,    // initial reconnect delay after two short-lived connections in a row
+    FLAP_MAX_MS = 23000,     // maximum of that delay; under 30 s with jitter and PROBE_MS added
+    PROBE_MS = 500,          // time for a TCP test of whether the broker is still running
+    FLAP_WARN_COUNT = 4,     // short-lived connections in a row that trigger a warning
+    SUBSCRIBE_MS = 10000,    // timeout for the confirmation of all subscriptions
+    PLAIN_ANSWER_MS = 30000, // a plain connection waits this long for any acknowledgement
     // While a node subscribes, each arrival of another node beyond the first few delays it.
     ARRIVALS_FREE = 8,
     ARRIVALS_OF_CROWD = 48, // assumed as soon as packets show a crowd
     ARRIVALS_MAX = 300,
     ARRIVAL_MS = 100,  // the longest delay for each
     PACKET_MAX = 4096, // maximum packet size (PROTOCOL.md M2)
-    CLIENT_ID_MAX = 128,
+    PUBLISH_MAX = 1024 * 1024,
+    TOPIC_MAX = 512,
+    CLIENT_ID_MAX = 144,
 };
 
 #define UNCONFIRMED "the broker does not acknowledge subscriptions"
@@ -73,6 +76,7 @@ struct actor_transport {
     uv_async_t wakeup;
     uv_timer_t timer;      // timeout of the current state
     uv_timer_t echo_timer; // runs while the broker has yet to send back a published packet
+    uv_timer_t pause;      // runs between two batches of a plain connection
     int batch_fd;          // timerfd for event batching; -1 until needed
     uv_poll_t batch_poll;  // watches batch_fd
     uv_idle_t requests;    // wakes the worker once per loop iteration
@@ -107,6 +111,9 @@ struct actor_transport {
     unsigned unverified_count;     // topics not yet known to deliver messages
     struct mqtt_echo_list missing; // packets of all topics that the broker has not yet echoed back
     struct mqtt_presence *presence;
+    bool is_plain; // see transports/plain.h
+    struct plain_config plain;
+    unsigned unacked; // QoS 1 publishes of a plain connection that await their answer
     struct ratelimit unsent, retained, refused, unanswered, too_large;
     char client_id[CLIENT_ID_MAX];
 };

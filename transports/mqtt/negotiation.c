@@ -32,6 +32,12 @@ void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s
     };
 }
 
+void mqtt_negotiation_set_plain(struct mqtt_negotiation *negotiation, bool has_will)
+{
+    negotiation->connect_params.retains = false;
+    negotiation->wants_no_will = negotiation->is_will_logged = !has_will;
+}
+
 void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns)
 {
     if (negotiation->unanswered == 0) {
@@ -49,6 +55,9 @@ void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns
     }
     if (negotiation->connect_params.version == MQTT_5) {
         negotiation->v5_requested_ns = now_ns;
+    }
+    if (negotiation->wants_no_will) {
+        negotiation->connect_params.will = MQTT_WILL_NONE;
     }
 }
 

@@ -49,6 +49,7 @@ struct mqtt_negotiation {
     // True if the broker seems overloaded: the last connect succeeded, but slowly and only after
     // unanswered attempts. The next connect then tries MQTT 5 again.
     bool is_busy;
+    bool wants_no_will;
     bool has_v5_worked; // MQTT 5 has worked during this process's lifetime
     // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
     bool is_downgraded;
@@ -60,6 +61,9 @@ struct mqtt_negotiation {
 };
 
 void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s);
+
+// Call after mqtt_negotiation_init() for a plain connection, whose will, if any, is not retained.
+void mqtt_negotiation_set_plain(struct mqtt_negotiation *negotiation, bool has_will);
 
 // Call before each connect, with the CLOCK_BOOTTIME time. Periodically requests all features again,
 // because the broker may have been replaced.

@@ -24,9 +24,12 @@ enum {
     PUBLISHES_PER_TOPIC = 4,         // capacity per topic
     MESSAGES_MAX = 4096,             // received messages queued for the loop
     MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
-    WINDOW = 16,          // maximum requests awaiting a response; the broker may allow fewer
-    WINDOW_QOS0 = 128,    // maximum QoS 0 publishes that are not yet written to the socket
-    UNANSWERED_MAX = 256, // timed-out requests after which the connection is closed
+    PLAIN_PUBLISHES_MAX = 1024,
+    PLAIN_MESSAGES_MAX = 12288, // the wills of 10,000 stations may arrive at once
+    PLAIN_BATCH_MAX = 512,      // items that the loop handles in one iteration
+    WINDOW = 16,                // maximum requests awaiting a response; the broker may allow fewer
+    WINDOW_QOS0 = 128,          // maximum QoS 0 publishes that are not yet written to the socket
+    UNANSWERED_MAX = 256,       // timed-out requests after which the connection is closed
 };
 
 // After this time without a response, a request no longer counts toward the limit on requests in
@@ -175,14 +178,24 @@ static void post(struct mqtt_worker *worker, struct mqtt_item *item)
     }
 }
 
+static size_t message_size(const struct mqtt_item *item)
+{
+    return strlen(item->text) + item->len;
+}
+
+static void uncount_message(struct mqtt_worker *worker, const struct mqtt_item *item)
+{
+    worker->messages--;
+    worker->message_bytes -= message_size(item);
+}
+
 // If the loop falls behind, drops the oldest messages, but never results or connection events.
 static void drop_oldest_messages(struct mqtt_worker *worker, size_t len)
 {
-    while (worker->messages >= MESSAGES_MAX ||
+    while (worker->messages >= (worker->broker.is_plain ? PLAIN_MESSAGES_MAX : MESSAGES_MAX) ||
            (worker->messages > 0 && worker->message_bytes + len > MESSAGE_BYTES_MAX)) {
         struct mqtt_item *item = remove_oldest(&worker->results, MQTT_MESSAGE);
-        worker->messages--;
-        worker->message_bytes -= item->len;
+        uncount_message(worker, item);
         worker->overrun++;
         free(item);
     }
@@ -264,17 +277,19 @@ static void on_arrived(void *context, const char *topic, const void *bytes, size
                        bool retained)
 {
     struct mqtt_worker *worker = context;
+    size_t kept = worker->broker.is_plain && len > ACTOR_CLIENT_PAYLOAD_MAX ? 0 : len;
     struct mqtt_item *item =
-        len <= MQTT_MESSAGE_MAX ? item_new(MQTT_MESSAGE, topic, bytes, len) : NULL;
+        kept <= MQTT_MESSAGE_MAX ? item_new(MQTT_MESSAGE, topic, bytes, kept) : NULL;
     pthread_mutex_lock(&worker->lock);
     if (item == NULL) {
         worker->overrun++;
     } else {
-        drop_oldest_messages(worker, len);
+        drop_oldest_messages(worker, message_size(item));
         item->generation = worker->generation;
         item->retain = retained;
+        item->received_len = len;
         worker->messages++;
-        worker->message_bytes += len;
+        worker->message_bytes += message_size(item);
         post(worker, item);
     }
     pthread_mutex_unlock(&worker->lock);
@@ -495,11 +510,17 @@ static bool loop_resumes(struct mqtt_worker *worker)
 static void withdraw(struct mqtt_worker *worker)
 {
     int64_t until_ns = clock_monotonic_ns() + WITHDRAW_NS;
-    struct mqtt_item *item = item_new(MQTT_PUBLISH, worker->broker.will, NULL, 0);
+    const struct mqtt_broker *broker = &worker->broker;
+    size_t len = strlen(broker->will_text);
+    struct mqtt_item *item = NULL;
+    if (!broker->is_plain || len > 0) {
+        item = item_new(MQTT_PUBLISH, broker->will, broker->will_text, len);
+    }
     worker->phase = WITHDRAWING;
     if (item != NULL) {
         item->generation = worker->generation;
-        item->retain = worker->limits.retains;
+        item->retain = worker->limits.retains && !broker->is_plain;
+        item->is_internal = broker->is_plain;
         run(worker, item);
     }
     while (worker->unconfirmed > 0 && worker->end_by_ns == 0 && clock_monotonic_ns() < until_ns) {
@@ -560,15 +581,6 @@ static void *run_thread(void *context)
 
 // --- Calls from the loop thread ------------------------------------------------------------------
 
-static bool start_thread(struct mqtt_worker *worker)
-{
-    bool started = thread_start(&worker->thread, run_thread, worker);
-    if (started) {
-        pthread_setname_np(worker->thread, "actor-mqtt");
-    }
-    return started;
-}
-
 static void init_lock(struct mqtt_worker *worker)
 {
     pthread_condattr_t monotonic;
@@ -592,23 +604,26 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
     TAILQ_INIT(&worker->results);
     worker->wake = wake;
     worker->batch_fd = -1;
-    worker->publishes_max = PUBLISHES_MIN;
+    worker->publishes_max = broker->is_plain ? PLAIN_PUBLISHES_MAX : PUBLISHES_MIN;
     worker->paho.ops = &paho_ops;
     worker->paho.context = worker;
     worker->paho.broker = &worker->broker;
     pthread_mutex_lock(&workers_lock);
     LIST_INSERT_HEAD(&workers, worker, entry);
     pthread_mutex_unlock(&workers_lock);
-    if (!mqtt_broker_copy(&worker->broker, broker) || !start_thread(worker)) {
+    if (!mqtt_broker_copy(&worker->broker, broker) ||
+        !thread_start(&worker->thread, run_thread, worker)) {
         dispose(worker);
         return NULL;
     }
+    pthread_setname_np(worker->thread, "actor-mqtt");
     return worker;
 }
 
 static void enqueue(struct mqtt_worker *worker, struct mqtt_item *item)
 {
     item->generation = worker->requested;
+    item->queued_ns = clock_boottime_ns();
     TAILQ_INSERT_TAIL(&worker->requests, item, entry);
     worker->publishes += item->type == MQTT_PUBLISH;
 }
@@ -635,6 +650,13 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker,
     enqueue(worker, item);
     pthread_mutex_unlock(&worker->lock);
     return generation;
+}
+
+void mqtt_worker_set_will(struct mqtt_worker *worker, const char *text)
+{
+    pthread_mutex_lock(&worker->lock);
+    snprintf(worker->broker.will_text, sizeof worker->broker.will_text, "%s", text);
+    pthread_mutex_unlock(&worker->lock);
 }
 
 void mqtt_worker_disconnect(struct mqtt_worker *worker)
@@ -687,12 +709,16 @@ int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const voi
     if (item == NULL) {
         return -ENOMEM;
     }
-    item->queued_ns = clock_boottime_ns();
     item->retain = publish_options.retain;
     item->expiry_s = publish_options.expiry_s;
     item->is_qos0 = publish_options.is_qos0;
     pthread_mutex_lock(&worker->lock);
     if (worker->publishes >= worker->publishes_max) {
+        if (worker->broker.is_plain) {
+            pthread_mutex_unlock(&worker->lock);
+            free(item);
+            return -ENOMEM;
+        }
         dropped = remove_oldest(&worker->requests, MQTT_PUBLISH);
         worker->publishes--;
     }
@@ -722,12 +748,18 @@ void mqtt_worker_flush(struct mqtt_worker *worker)
 bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun)
 {
     pthread_mutex_lock(&worker->lock);
-    TAILQ_CONCAT(items, &worker->results, entry);
-    worker->messages = 0;
-    worker->message_bytes = 0;
+    size_t room = worker->broker.is_plain ? PLAIN_BATCH_MAX : SIZE_MAX;
+    for (; room > 0 && !TAILQ_EMPTY(&worker->results); room--) {
+        struct mqtt_item *item = TAILQ_FIRST(&worker->results);
+        TAILQ_REMOVE(&worker->results, item, entry);
+        TAILQ_INSERT_TAIL(items, item, entry);
+        if (item->type == MQTT_MESSAGE) {
+            uncount_message(worker, item);
+        }
+    }
     *overrun = worker->overrun;
     worker->overrun = 0;
-    worker->results_since_ns = 0;
+    worker->results_since_ns = TAILQ_EMPTY(&worker->results) ? 0 : clock_monotonic_ns();
     if (worker->is_in_grace) {
         pthread_cond_signal(&worker->changed);
     }

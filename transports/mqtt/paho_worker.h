@@ -47,7 +47,7 @@ struct mqtt_item {
     unsigned generation; // sequence number of the connection that the item belongs to
     int code;            // 0: success; positive: MQTT reason code; negative: Paho error
     int64_t sent_ns;     // CLOCK_BOOTTIME when submitted; 0 if no acknowledgement is expected
-    int64_t queued_ns;   // MQTT_PUBLISH: CLOCK_BOOTTIME when the loop queued it; otherwise 0
+    int64_t queued_ns;   // CLOCK_BOOTTIME when the loop queued the request; otherwise 0
     struct mqtt_connect_params connect_params; // MQTT_CONNECT: the requested options
     struct mqtt_limits limits;                 // MQTT_CONNECT: the broker's limits
     int fd;            // MQTT_CONNECT: the connection's socket, if `port` is not 0
@@ -63,6 +63,7 @@ struct mqtt_item {
     char *text;
     unsigned char *bytes; // MQTT_PUBLISH and MQTT_MESSAGE: the payload
     size_t len;
+    size_t received_len; // MQTT_MESSAGE: exceeds `len` if the payload was too large to keep
 };
 TAILQ_HEAD(mqtt_items, mqtt_item);
 
@@ -84,6 +85,9 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
 unsigned mqtt_worker_connect(struct mqtt_worker *worker,
                              const struct mqtt_connect_params *connect_params);
 
+// Sets the will of the next plain connection; there must be no current one.
+void mqtt_worker_set_will(struct mqtt_worker *worker, const char *text);
+
 // Queue a request for the current connection; the request is discarded if the connection ends.
 // Return 0 or -ENOMEM. `no_local` suppresses this node's own messages, with MQTT 5 only.
 int mqtt_worker_subscribe(struct mqtt_worker *worker, const char *filter, bool no_local);
@@ -91,6 +95,7 @@ int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter);
 // mqtt_worker_size_queue() sets the capacity of the publish queue to 4 messages per topic and at
 // least 256, because every topic publishes when the link comes up. mqtt_worker_publish() queues a
 // message and returns 0, -ENOMEM, or 1 if the queue was full and its oldest message was dropped.
+// A plain connection drops nothing, and returns -ENOMEM instead.
 void mqtt_worker_size_queue(struct mqtt_worker *worker, unsigned topics);
 int mqtt_worker_publish(struct mqtt_worker *worker, const char *topic, const void *bytes,
                         size_t len, struct mqtt_publish_options publish_options);
@@ -108,7 +113,7 @@ void mqtt_worker_disconnect(struct mqtt_worker *worker);
 
 // Moves all queued results and events to `items`; the caller must free() each. Sets *overrun to the
 // number of messages dropped since the last call. Returns false if the thread has ended and nothing
-// more will follow.
+// more will follow. A plain connection gets a limited batch, and is not woken for the rest.
 bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun);
 
 // Asks the thread to end once pending requests are complete, or after `timeout_ns` at the latest.

@@ -10,7 +10,6 @@
 
 enum {
     TOPICS_MANY = 200, // from this many topics (two per group), use QoS 0 and batching
-    TOPIC_MAX = 512,
 };
 
 static void on_requests(uv_idle_t *idle);
@@ -88,6 +87,10 @@ void mqtt_publish_next_noop_type(struct actor_transport *transport)
 
 static void request_ack(struct actor_transport *transport)
 {
+    if (transport->is_plain) {
+        mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE); // see mqtt_plain_prove()
+        return;
+    }
     if (transport->confirmed_ns < transport->noop_sent_ns) {
         mqtt_publish_next_noop_type(transport);
     }

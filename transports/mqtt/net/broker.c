@@ -13,6 +13,7 @@ static bool copy_string(const char **copy, const char *text)
 bool mqtt_broker_copy(struct mqtt_broker *copy, const struct mqtt_broker *broker)
 {
     copy->port = broker->port;
+    copy->is_plain = broker->is_plain;
     copy->tls = broker->tls;
     copy->is_urgent = broker->is_urgent;
     return copy_string(&copy->host, broker->host) && copy_string(&copy->path, broker->path) &&

@@ -3,6 +3,8 @@
 #ifndef TRANSPORTS_MQTT_NET_BROKER_H
 #define TRANSPORTS_MQTT_NET_BROKER_H
 
+#include "transports/plain.h"
+
 #include <stdbool.h>
 
 struct mqtt_broker {
@@ -19,6 +21,8 @@ struct mqtt_broker {
     const char *will;                           // topic that the broker clears on connection loss
     // A connect must be fast: it reuses an address that has worked, and wakes Paho's receiver.
     bool is_urgent;
+    bool is_plain;                  // the will is `will_text`, and not a presence record's end
+    char will_text[PLAIN_WILL_MAX]; // "": no will
 };
 
 // Copies the settings and their strings into zeroed memory. Returns false when out of memory. In

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: MIT
+// A client: a plain MQTT connection beside a link, for traffic that must not delay the link's
+// groups. It runs on the link's loop, and uses the address, login and TLS settings of the link's
+// first broker. It has no will and no presence record. It connects and reconnects by itself, but
+// only while the link's own connection to that broker is up.
+#ifndef ASYNCACTOR_CLIENT_H
+#define ASYNCACTOR_CLIENT_H
+
+#include <asyncactor/actor.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+struct actor_client;
+
+enum { ACTOR_CLIENT_PAYLOAD_MAX = 16384 };
+
+enum actor_client_event_type {
+    ACTOR_CLIENT_UP,      // connected, and every subscription is granted or refused
+    ACTOR_CLIENT_DOWN,    // `reason`; messages without an acknowledgement may be lost
+    ACTOR_CLIENT_MESSAGE, // also the client's own; may precede ACTOR_CLIENT_UP
+    ACTOR_CLIENT_ACKED,   // actor_client_unacked() has fallen, or actor_client_proven() has risen
+    ACTOR_CLIENT_OVERRUN, // messages came faster than they were read, and the oldest were dropped
+    ACTOR_CLIENT_REFUSED  // `topic` and `reason`: the broker has denied a publish or subscription
+};
+
+// Valid during the callback. Only the library allocates this struct.
+struct actor_client_event {
+    enum actor_client_event_type type;
+    const char *topic;
+    const void *payload; // NULL if `len` exceeds ACTOR_CLIENT_PAYLOAD_MAX
+    size_t len;
+    bool is_retained;
+    const char *reason;
+};
+
+// May call any function below, including actor_client_free().
+typedef void actor_client_fn(void *context, const struct actor_client_event *event);
+
+// Opens a client. `suffix` has 1 to 16 bytes, and follows the link's client identifier after a
+// hyphen. `filters` ends with NULL, may be empty, and is copied; subscriptions have QoS 0. Returns
+// ACTOR_EUNSUPPORTED if the link has no broker.
+int actor_client_new(struct actor_client **client, struct actor_link *link, const char *suffix,
+                     const char *const *filters, actor_client_fn *on_event, void *context);
+
+enum {
+    ACTOR_PUBLISH_RETAINED = 1,
+    ACTOR_PUBLISH_ACKED = 2 // QoS 1
+};
+
+// Queues a message; messages keep their order. Returns ACTOR_ESTATE while the client is down,
+// ACTOR_ENOMEM while 1,024 messages are waiting, and ACTOR_EINVAL for an invalid topic or a message
+// that is too large for the broker.
+int actor_client_publish(struct actor_client *client, const char *topic, const void *payload,
+                         size_t len, unsigned flags);
+
+// Returns how many QoS 1 messages of this connection have no answer yet. A refusal is an answer.
+unsigned actor_client_unacked(const struct actor_client *client);
+
+// Sends a request that needs no permission, after the queued messages.
+void actor_client_prove(struct actor_client *client);
+
+// Returns the send time of the latest request that the broker has answered, or 0.
+int64_t actor_client_proven(const struct actor_client *client);
+
+// Closes the client, which may be NULL; no event follows. Queued messages are delivered for up to a
+// second, for which actor_link_free() waits. Free every client before its link.
+void actor_client_free(struct actor_client *client);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

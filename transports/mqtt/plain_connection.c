@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: MIT
+#include "plain_connection.h"
+#include "connection.h"
+#include "publish.h"
+#include "util/utf8.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { UNSUBSCRIBE_MS = 1000 }; // after this time, the broker is assumed to ignore an UNSUBSCRIBE
+
+// --- Requests ------------------------------------------------------------------------------------
+
+// A broker disconnects a client whose topic has a wildcard, a control character or a noncharacter.
+static bool is_topic(const char *topic)
+{
+    size_t len = strlen(topic);
+    for (size_t at = 0; at < len;) {
+        uint32_t code = 0;
+        if (utf8_char_len((const uint8_t *)topic + at, len - at) == 0) {
+            return false;
+        }
+        at += utf8_decode(topic + at, &code);
+        bool is_control = code < ' ' || (code >= 0x7f && code <= 0x9f);
+        bool is_noncharacter = (code >= 0xfdd0 && code <= 0xfdef) || (code & 0xfffe) == 0xfffe;
+        if (is_control || is_noncharacter || code == '+' || code == '#') {
+            return false;
+        }
+    }
+    return len > 0 && len <= UINT16_MAX;
+}
+
+int mqtt_plain_publish(struct actor_transport *transport, const char *topic, const void *payload,
+                       size_t len, unsigned flags)
+{
+    const struct mqtt_publish_options options = {.retain = (flags & ACTOR_PUBLISH_RETAINED) != 0,
+                                                 .is_qos0 = (flags & ACTOR_PUBLISH_ACKED) == 0};
+    if (!is_topic(topic) || len > PUBLISH_MAX) {
+        return ACTOR_EINVAL;
+    }
+    if (transport->state != UP) {
+        return ACTOR_ESTATE;
+    }
+    int error = mqtt_publish(transport, topic, payload, len, options);
+    if (error != 0) {
+        return error == -EMSGSIZE ? ACTOR_EINVAL : ACTOR_ENOMEM;
+    }
+    if (!options.is_qos0 && transport->unacked++ == 0) {
+        mqtt_connection_set_state(transport, UP, PLAIN_ANSWER_MS);
+    }
+    return ACTOR_OK;
+}
+
+unsigned mqtt_plain_unacked(const struct actor_transport *transport)
+{
+    return transport->unacked;
+}
+
+static void on_unsubscribe_ignored(uv_timer_t *timer)
+{
+    mqtt_publish_noop(timer->data, NOOP_SUBSCRIBE);
+}
+
+// Only an UNSUBSCRIBE needs no permission, so a SUBSCRIBE is left for brokers that ignore it.
+void mqtt_plain_prove(struct actor_transport *transport)
+{
+    if (transport->state != UP) {
+        return;
+    }
+    transport->wants_ack = true;
+    mqtt_publish_schedule_flush(transport);
+    if (transport->noop_type != NOOP_UNSUBSCRIBE &&
+        !uv_is_active((uv_handle_t *)&transport->echo_timer)) {
+        uv_timer_start(&transport->echo_timer, on_unsubscribe_ignored, UNSUBSCRIBE_MS, 0);
+    }
+}
+
+void mqtt_plain_reconnect(struct actor_transport *transport, const char *reason)
+{
+    if (transport->state == UP) {
+        mqtt_connection_retry_later(transport, RETRY_FIRST_MS, reason);
+    }
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+// An earlier callback may have closed the connection.
+static void emit(const struct actor_transport *transport, struct actor_client_event event)
+{
+    if (mqtt_is_connected(transport)) {
+        transport->plain.event(transport->config.host, &event);
+    }
+}
+
+static void report_refusal(const struct actor_transport *transport, const struct mqtt_item *item)
+{
+    char reason[HOST_REASON_MAX];
+    snprintf(reason, sizeof reason, "the broker does not allow %s to %s (%s)",
+             item->type == MQTT_PUBLISH ? "publishing" : "subscribing", item->text,
+             mqtt_reason_name(item->code));
+    emit(transport, (struct actor_client_event){
+                        .type = ACTOR_CLIENT_REFUSED, .topic = item->text, .reason = reason});
+}
+
+static void on_answer(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    if (item->type == MQTT_UNSUBSCRIBE) {
+        transport->noop_type = NOOP_UNSUBSCRIBE;
+        uv_timer_stop(&transport->echo_timer);
+    } else if (item->type == MQTT_PUBLISH) {
+        transport->unacked--;
+        mqtt_connection_set_state(transport, UP, transport->unacked > 0 ? PLAIN_ANSWER_MS : 0);
+    } else if (transport->state == SUBSCRIBING) {
+        transport->unverified_count--;
+    }
+    if (item->code > 0 && !mqtt_is_noop_topic(item->text)) {
+        report_refusal(transport, item);
+    }
+    mqtt_connection_report_up_if_verified(transport);
+    if (transport->state == UP && item->sent_ns != 0) {
+        host_report_ack(&transport->config, &transport->reported, item->queued_ns);
+    }
+    if (transport->state == UP) {
+        emit(transport, (struct actor_client_event){.type = ACTOR_CLIENT_ACKED});
+    }
+}
+
+void mqtt_plain_handle(struct actor_transport *transport, const struct mqtt_item *item)
+{
+    if (transport->state == CLOSING || item->generation != transport->generation) {
+        return;
+    }
+    switch (item->type) {
+    case MQTT_CONNECT:
+        (item->code == 0 ? mqtt_connection_accepted : mqtt_connection_failed)(transport, item);
+        break;
+    case MQTT_LOST:
+        mqtt_connection_lost(transport, item);
+        break;
+    case MQTT_SUBSCRIBE:
+    case MQTT_UNSUBSCRIBE:
+    case MQTT_PUBLISH:
+        // An error of Paho is no answer; the loss of the connection follows it.
+        if (item->code >= 0 && !item->is_qos0) {
+            on_answer(transport, item);
+        }
+        break;
+    case MQTT_MESSAGE:
+        emit(transport, (struct actor_client_event){
+                            .type = ACTOR_CLIENT_MESSAGE,
+                            .topic = item->text,
+                            .payload = item->len == item->received_len ? item->bytes : NULL,
+                            .len = item->received_len,
+                            .is_retained = item->retain});
+        break;
+    case MQTT_UNANSWERED:
+        break;
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MIT
+// A plain connection to a broker: the MQTT transport without groups, probes and presence records.
+// It sends only what its host requests, and MQTT's pings.
+#ifndef TRANSPORTS_PLAIN_H
+#define TRANSPORTS_PLAIN_H
+
+#include "asyncactor/client.h"
+#include "asyncactor/transport.h"
+
+enum { PLAIN_WILL_MAX = 128 };
+
+// The callbacks get the `host` of the transport's configuration, and are called from the loop. Of
+// `host_ops`, the connection calls up(), down(), proof(), overrun(), closed() and log().
+struct plain_config {
+    const char *const *filters; // ends with NULL; outlives the connection
+    const char *will_topic;     // NULL: no will
+    bool is_second;             // another connection of this process is up whenever this connects
+    // Precedes each attempt, and writes the text of its will, which is not retained. Returns false
+    // to make no attempt until retry() of actor_transport_info. Must not call the connection.
+    bool (*prepare)(void *host, char will[PLAIN_WILL_MAX]);
+    actor_client_fn *event; // gets ACTOR_CLIENT_MESSAGE, _ACKED and _REFUSED
+};
+
+// A plain connection also takes keepalive_ns(), other_end() and close() of the MQTT transport, and
+// the functions of its actor_transport_info. Neither close() nor reconnect() causes the will.
+struct actor_plain_ops {
+    // Like open() of a transport. `config` has the size of this release.
+    int (*open)(struct actor_transport **connection, const struct actor_transport_config *config,
+                const struct plain_config *plain, char *why, size_t why_size);
+    // These three work like their namesakes in client.h.
+    int (*publish)(struct actor_transport *connection, const char *topic, const void *payload,
+                   size_t len, unsigned flags);
+    unsigned (*unacked)(const struct actor_transport *connection);
+    void (*prove)(struct actor_transport *connection);
+    // Replaces a connection that is up. Calls down() with `reason` before it returns.
+    void (*reconnect)(struct actor_transport *connection, const char *reason);
+};
+
+#endif
