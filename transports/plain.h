@@ -19,6 +19,8 @@ struct plain_config {
     // to make no attempt until retry() of actor_transport_info. Must not call the connection.
     bool (*prepare)(void *host, char will[PLAIN_WILL_MAX]);
     actor_client_fn *event; // gets ACTOR_CLIENT_MESSAGE, _ACKED and _REFUSED
+    // A denied publish or subscription ends the connection, and counts like a refused login.
+    bool is_refusal_fatal;
 };
 
 // A plain connection also takes keepalive_ns(), other_end() and close() of the MQTT transport, and
@@ -34,6 +36,8 @@ struct actor_plain_ops {
     void (*prove)(struct actor_transport *connection);
     // Replaces a connection that is up. Calls down() with `reason` before it returns.
     void (*reconnect)(struct actor_transport *connection, const char *reason);
+    // Lets any MQTT connection connect without delay beside an idle one. Call right after open().
+    void (*hurry)(struct actor_transport *connection);
 };
 
 #endif

@@ -213,11 +213,11 @@ struct actor_transport_info {
     const struct actor_transport_ops *witness;
     // Reports the bytes that an open transport has moved over the network. May be NULL.
     void (*count_bytes)(struct actor_transport *transport, uint64_t *sent, uint64_t *received);
-    // Implements actor_link_retry() for an open transport. May be NULL.
-    void (*retry)(struct actor_transport *transport);
-    // Lets the delay between connection attempts grow to `failed_ns`, and to `refused_ns` after a
-    // refused login or certificate. 0: the delay stays short. May be NULL.
-    void (*set_retry_max)(struct actor_transport *transport, int64_t failed_ns, int64_t refused_ns);
+    // Implements actor_link_retry() for an open transport. Without `has_changed`, the host only
+    // suspects a change, which is no reason to repeat a refused login. May be NULL.
+    void (*retry)(struct actor_transport *transport, bool has_changed);
+    // Passes on actor_link_config_set_metered() and actor_link_set_urgent(). May be NULL.
+    void (*set_pace)(struct actor_transport *transport, bool is_metered, bool is_urgent);
     const struct actor_plain_ops *plain; // private to the library; NULL: no broker for client.h
 };
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 #include "host.h"
 #include "transports/transports.h"
+#include "util/hash.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { LINE_MAX_BYTES = 1024 };
 
@@ -106,6 +108,21 @@ const char *host_option(const struct actor_transport_config *config, const char 
         option++;
     }
     return option != NULL && option->key != NULL ? option->value : NULL;
+}
+
+uint64_t host_login_stamp(const struct actor_transport_config *config)
+{
+    const char *const files[] = {config->password_file, config->ca_file, config->cert_file,
+                                 config->key_file};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        struct stat status;
+        if (files[i] != NULL && stat(files[i], &status) == 0) {
+            hash = murmur_mix(hash + (uint64_t)status.st_ctim.tv_sec +
+                              (uint64_t)status.st_ctim.tv_nsec);
+        }
+    }
+    return hash;
 }
 
 bool host_error(char error[HOST_REASON_MAX], const char *format, ...)

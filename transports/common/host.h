@@ -53,6 +53,9 @@ int host_store_about(char **stored, const char *about, size_t max);
 // Returns the value of a URL option, or NULL.
 const char *host_option(const struct actor_transport_config *config, const char *key);
 
+// Returns a number that changes with the files of the password and the certificates.
+uint64_t host_login_stamp(const struct actor_transport_config *config);
+
 // Formats an error message into `error`. Always returns false, so that a failing function can write
 // `return host_error(...)`.
 __attribute__((format(printf, 2, 3))) bool host_error(char error[HOST_REASON_MAX],

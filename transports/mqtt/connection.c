@@ -22,6 +22,7 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
         transport->probe_fd = -1;
     }
     transport->state = state;
+    transport->retry_ms = 0;
     uv_timer_stop(&transport->timer);
     if (timeout_ms > 0) {
         uv_update_time(transport->config.loop);
@@ -41,8 +42,13 @@ void mqtt_connection_start(struct actor_transport *transport)
         mqtt_worker_set_will(transport->worker, will);
     }
     mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
-    transport->generation =
-        mqtt_worker_connect(transport->worker, &transport->negotiation.connect_params);
+    struct mqtt_connect_params params = transport->negotiation.connect_params;
+    // A diagnosis costs as much traffic as the attempt.
+    params.keeps_diagnosis = transport->slow_attempts % DIAGNOSIS_INTERVAL != 0;
+    if (transport->pace.is_metered) {
+        transport->login_stamp = host_login_stamp(&transport->config);
+    }
+    transport->generation = mqtt_worker_connect(transport->worker, &params);
     if (transport->generation == 0) {
         mqtt_connection_set_state(transport, WAITING, RETRY_MAX_MS);
     } else {
@@ -51,11 +57,55 @@ void mqtt_connection_start(struct actor_transport *transport)
     }
 }
 
-void mqtt_connection_retry_now(struct actor_transport *transport)
+void mqtt_connection_retry_now(struct actor_transport *transport, bool has_changed)
 {
+    if (transport->is_refused && !has_changed) {
+        return;
+    }
+    // A new network may need a few attempts, until its routes and name servers work.
+    if (has_changed) {
+        transport->pace.failed_ms = 0;
+        transport->slow_attempts = 0;
+    }
     if (transport->state == WAITING || transport->state == SEND_ONLY) {
         mqtt_connection_set_state(transport, transport->state, 1);
     }
+}
+
+void mqtt_connection_set_pace(struct actor_transport *transport, bool is_metered, bool is_urgent)
+{
+    transport->pace.is_metered = is_metered;
+    transport->pace.is_urgent = is_urgent;
+    // Jitter adds up to a quarter to this backoff.
+    transport->flap_backoff.max_ms =
+        MAX(FLAP_MAX_MS, retry_pace_max_ms(&transport->pace, false) * 4 / 5);
+    if (is_urgent && transport->retry_ms != 0) {
+        mqtt_connection_retry_now(transport, false);
+    }
+}
+
+// Waits in steps if new credentials may end the wait.
+static void wait_until(struct actor_transport *transport, enum state state, uint64_t retry_ms)
+{
+    uint64_t left_ms = retry_ms - uv_now(transport->config.loop);
+    mqtt_connection_set_state(transport, state,
+                              transport->login_stamp != 0 ? MIN(left_ms, LOGIN_POLL_MS) : left_ms);
+    transport->retry_ms = retry_ms;
+}
+
+// Waits for about `delay_ms` after a failure, and longer if a metered link keeps failing.
+static void wait_after_failure(struct actor_transport *transport, enum state state,
+                               uint64_t delay_ms)
+{
+    uint64_t now_ms = uv_now(transport->config.loop);
+    uint64_t slow_ms = retry_pace_take_ms(&transport->pace, transport->is_refused, now_ms);
+    if (slow_ms <= delay_ms) {
+        transport->slow_attempts = 0;
+        mqtt_connection_set_state(transport, state, jitter_around_ms(delay_ms));
+        return;
+    }
+    transport->slow_attempts++;
+    wait_until(transport, state, now_ms + slow_ms - jitter_within_ms(slow_ms / 4));
 }
 
 void mqtt_connection_set_verified(struct actor_transport *transport, struct topic *topic,
@@ -92,7 +142,7 @@ void mqtt_connection_retry_later(struct actor_transport *transport, uint64_t del
                                  const char *reason)
 {
     disconnect(transport);
-    mqtt_connection_set_state(transport, WAITING, jitter_around_ms(delay_ms));
+    wait_after_failure(transport, WAITING, delay_ms);
     host_report_down(&transport->config, &transport->reported, reason);
 }
 
@@ -114,7 +164,7 @@ void mqtt_connection_report_send_only(struct actor_transport *transport, const s
     mqtt_presence_down(transport->presence);
     mqtt_publish_schedule_flush(transport);
     forget_echoes(transport);
-    mqtt_connection_set_state(transport, SEND_ONLY, jitter_around_ms(RETRY_REFUSED_MS));
+    wait_after_failure(transport, SEND_ONLY, RETRY_REFUSED_MS);
     host_report_down(&transport->config, &transport->reported, reason);
 }
 
@@ -136,6 +186,8 @@ void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
         mqtt_connection_set_state(transport, SUBSCRIBING, delay_ms);
     } else if (is_ready) {
         mqtt_connection_set_state(transport, UP, 0);
+        transport->pace.failed_ms = 0;
+        transport->slow_attempts = 0;
         if (!transport->is_plain) {
             mqtt_presence_up(transport->presence, transport->limits.retains,
                              transport->negotiation.connect_params.keepalive_s);
@@ -186,6 +238,10 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     transport->earlier_traffic.sent += transport->traffic.sent;
     transport->earlier_traffic.received += transport->traffic.received;
     transport->traffic = (struct mqtt_traffic){0};
+    transport->is_refused = false;
+    if (!transport->plain.is_refusal_fatal) {
+        transport->pace.refused_ms = 0;
+    }
     transport->socket_fd = item->fd;
     transport->socket_port = item->port;
     transport->limits = item->limits;
@@ -249,14 +305,19 @@ void mqtt_connection_failed(struct actor_transport *transport, const struct mqtt
     bool took_long = clock_boottime_ns() - item->sent_ns > 2 * NS_PER_S;
     const char *next =
         was_reached ? mqtt_negotiation_refused(&transport->negotiation, refusal) : NULL;
+    transport->is_refused = item->is_certificate_refused || mqtt_is_login_refusal(refusal) ||
+                            refusal == MQTTREASONCODE_BANNED;
     if (!was_reached) {
         mqtt_negotiation_unreachable(&transport->negotiation);
     }
     if (next != NULL && next[0] != '\0') {
         host_log(&transport->config, ACTOR_LOG_INFO, "%s", next);
     }
-    if (next != NULL && !took_long) {
+    // A broker that names what it refuses is back, so the other options follow without delay.
+    if (next != NULL && refusal != 0 && !took_long) {
         mqtt_connection_set_state(transport, WAITING, jitter_around_ms(RETRY_FIRST_MS));
+    } else if (next != NULL && !took_long) {
+        wait_after_failure(transport, WAITING, RETRY_FIRST_MS);
     } else if (item->code > 0) {
         mqtt_describe_refusal(item->code, transport->config.user, reason, sizeof reason);
         mqtt_connection_retry_later(
@@ -367,6 +428,14 @@ struct topic *mqtt_find_topic(const struct actor_transport *transport, const cha
 static void on_timer(uv_timer_t *timer)
 {
     struct actor_transport *transport = timer->data;
+    if (uv_now(transport->config.loop) < transport->retry_ms) {
+        if (host_login_stamp(&transport->config) == transport->login_stamp) {
+            wait_until(transport, transport->state, transport->retry_ms);
+            return;
+        }
+        transport->login_stamp = host_login_stamp(&transport->config);
+        transport->slow_attempts = 0;
+    }
     switch (transport->state) {
     case WAITING:
         mqtt_connection_start(transport);

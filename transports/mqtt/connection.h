@@ -12,8 +12,9 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 // Starts a connect attempt. There must be no current connection.
 void mqtt_connection_start(struct actor_transport *transport);
 
-// Ends the wait for the next attempt, if there is one.
-void mqtt_connection_retry_now(struct actor_transport *transport);
+// These implement retry() and set_pace() of actor_transport_info.
+void mqtt_connection_retry_now(struct actor_transport *transport, bool has_changed);
+void mqtt_connection_set_pace(struct actor_transport *transport, bool is_metered, bool is_urgent);
 
 // Records whether the subscription to `topic` is known to deliver messages, and updates the count
 // of topics for which that is still unknown.

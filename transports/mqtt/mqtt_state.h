@@ -11,20 +11,21 @@
 #include "paho_worker.h"
 #include "transports/common/channel_table.h"
 #include "transports/common/host.h"
+#include "transports/retry_pace.h"
 
 #include <uv.h>
 
 enum {
     RETRY_FIRST_MS = 100,         // initial backoff, doubled after each failure
-    RETRY_MAX_MS = 1200,          // maximum backoff: reconnects within 2 s of the broker's return
     RESTART_MS = 3000,            // duration of fast retries after the connection is lost
     RESTART_POLL_MS = 150,        // interval of those fast retries, which keep an outage short
-    RETRY_REFUSED_MS = 5000,      // retry delay after an error that needs a configuration change
     RETRY_LIMITS_MS = 60000,      // retry delay after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
     FLAP_FIRST_MS = 1000,    // initial reconnect delay after two short-lived connections in a row
     FLAP_MAX_MS = 23000,     // maximum of that delay; under 30 s with jitter and PROBE_MS added
     PROBE_MS = 500,          // time for a TCP test of whether the broker is still running
+    LOGIN_POLL_MS = 1000,    // how often a long wait looks for new credentials
+    DIAGNOSIS_INTERVAL = 4,  // one in so many delayed attempts has its failure diagnosed
     FLAP_WARN_COUNT = 4,     // short-lived connections in a row that trigger a warning
     SUBSCRIBE_MS = 10000,    // timeout for the confirmation of all subscriptions
     PLAIN_ANSWER_MS = 30000, // a plain connection waits this long for any acknowledgement
@@ -89,6 +90,11 @@ struct actor_transport {
     int64_t noop_sent_ns;      // when the host last had a ping sent to the broker; 0: never
     bool wants_ack;            // send a ping at the end of this loop iteration
     struct backoff retry;
+    struct retry_pace pace;
+    bool is_refused;             // the last attempt failed because of a login or certificate
+    unsigned slow_attempts;      // how many attempts in a row `pace` has delayed
+    uint64_t retry_ms;           // uv_now() time of such an attempt; 0: none is planned
+    uint64_t login_stamp;        // host_login_stamp() at the last attempt of a metered link
     struct backoff flap_backoff; // backoff after short-lived connections
     int flap_count;              // short-lived connections in a row
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1

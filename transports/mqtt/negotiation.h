@@ -28,8 +28,9 @@ struct mqtt_connect_params {
     bool retains; // the will is retained
     int qos;      // QoS of the will
     int keepalive_s;
-    int timeout_s;    // connect timeout
-    char address[64]; // numeric; "": look the host up
+    int timeout_s;        // connect timeout
+    bool keeps_diagnosis; // a failure is assumed to have the same cause as the last one
+    char address[64];     // numeric; "": look the host up
 };
 
 // The limits in a broker's CONNACK. MQTT 3.1.1 reports none.

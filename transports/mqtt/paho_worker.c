@@ -652,6 +652,11 @@ unsigned mqtt_worker_connect(struct mqtt_worker *worker,
     return generation;
 }
 
+void mqtt_worker_hurry(struct mqtt_worker *worker)
+{
+    worker->broker.is_urgent = true;
+}
+
 void mqtt_worker_set_will(struct mqtt_worker *worker, const char *text)
 {
     pthread_mutex_lock(&worker->lock);

@@ -50,14 +50,15 @@ struct mqtt_item {
     int64_t queued_ns;   // CLOCK_BOOTTIME when the loop queued the request; otherwise 0
     struct mqtt_connect_params connect_params; // MQTT_CONNECT: the requested options
     struct mqtt_limits limits;                 // MQTT_CONNECT: the broker's limits
-    int fd;            // MQTT_CONNECT: the connection's socket, if `port` is not 0
-    unsigned port;     // its local port
-    bool unanswered;   // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
-    bool retain;       // MQTT_PUBLISH and MQTT_MESSAGE: the retain flag
-    bool is_internal;  // the loop has not made the request, and gets no result
-    bool is_qos0;      // MQTT_PUBLISH: send with QoS 0
-    bool no_local;     // MQTT_SUBSCRIBE: the MQTT 5 No Local option
-    unsigned expiry_s; // MQTT_PUBLISH: the message expiry; 0 means never
+    int fd;          // MQTT_CONNECT: the connection's socket, if `port` is not 0
+    unsigned port;   // its local port
+    bool unanswered; // the request timed out; for MQTT_CONNECT, TCP connected but no CONNACK came
+    bool is_certificate_refused; // MQTT_CONNECT: by this node or by the broker
+    bool retain;                 // MQTT_PUBLISH and MQTT_MESSAGE: the retain flag
+    bool is_internal;            // the loop has not made the request, and gets no result
+    bool is_qos0;                // MQTT_PUBLISH: send with QoS 0
+    bool no_local;               // MQTT_SUBSCRIBE: the MQTT 5 No Local option
+    unsigned expiry_s;           // MQTT_PUBLISH: the message expiry; 0 means never
     // The topic. For a connect: the broker's address, an error message, or "" if `code` gives the
     // reason.
     char *text;
@@ -84,6 +85,9 @@ struct mqtt_worker *mqtt_worker_start(const struct mqtt_broker *broker, struct u
 // MQTT_LOST item, unless mqtt_worker_disconnect() closed it.
 unsigned mqtt_worker_connect(struct mqtt_worker *worker,
                              const struct mqtt_connect_params *connect_params);
+
+// Sets `is_urgent` of the broker. Call before the first connect.
+void mqtt_worker_hurry(struct mqtt_worker *worker);
 
 // Sets the will of the next plain connection; there must be no current one.
 void mqtt_worker_set_will(struct mqtt_worker *worker, const char *text);

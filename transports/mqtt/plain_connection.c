@@ -93,12 +93,17 @@ static void emit(const struct actor_transport *transport, struct actor_client_ev
     }
 }
 
-static void report_refusal(const struct actor_transport *transport, const struct mqtt_item *item)
+static void report_refusal(struct actor_transport *transport, const struct mqtt_item *item)
 {
     char reason[HOST_REASON_MAX];
     snprintf(reason, sizeof reason, "the broker does not allow %s to %s (%s)",
              item->type == MQTT_PUBLISH ? "publishing" : "subscribing", item->text,
              mqtt_reason_name(item->code));
+    if (transport->plain.is_refusal_fatal) {
+        transport->is_refused = true;
+        mqtt_connection_retry_later(transport, RETRY_REFUSED_MS, reason);
+        return;
+    }
     emit(transport, (struct actor_client_event){
                         .type = ACTOR_CLIENT_REFUSED, .topic = item->text, .reason = reason});
 }
@@ -110,6 +115,9 @@ static void on_answer(struct actor_transport *transport, const struct mqtt_item 
         uv_timer_stop(&transport->echo_timer);
     } else if (item->type == MQTT_PUBLISH) {
         transport->unacked--;
+        if (item->code == 0) {
+            transport->pace.refused_ms = 0;
+        }
         mqtt_connection_set_state(transport, UP, transport->unacked > 0 ? PLAIN_ANSWER_MS : 0);
     } else if (transport->state == SUBSCRIBING) {
         transport->unverified_count--;

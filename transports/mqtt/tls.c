@@ -118,6 +118,22 @@ static const char *handshake(SSL *ssl, int fd, const bool *is_wanted, char *text
     return result == 1 ? NULL : describe_error(ssl, *is_wanted, text, size);
 }
 
+// A certificate that is not yet valid is no refusal, because this host's clock may soon be set.
+static bool is_certificate_refused(const SSL *ssl)
+{
+    long result = SSL_get_verify_result(ssl);
+    if (result != X509_V_OK) {
+        return result != X509_V_ERR_CERT_NOT_YET_VALID;
+    }
+    int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
+    if (alert >= SSL_AD_HANDSHAKE_FAILURE && alert <= SSL_AD_DECRYPT_ERROR) {
+        return true;
+    }
+    // With TLS 1.3, a server checks the client's certificate last, and may close without an alert.
+    char finished;
+    return SSL_get_certificate(ssl) != NULL && SSL_get_finished(ssl, &finished, 1) > 0;
+}
+
 // Loads the CA, certificate and key files. Returns an error message in `text`, or NULL on success.
 static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker, char *text,
                               size_t size)
@@ -138,7 +154,7 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
 }
 
 const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
-                              size_t alpn_len, char *text, size_t size)
+                              size_t alpn_len, bool *is_refused, char *text, size_t size)
 {
     const char *error_message = "TLS: out of memory";
     bool is_wanted = false;
@@ -160,6 +176,7 @@ const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const un
     error_message = file_error != NULL ? file_error : error_message;
     if (ssl != NULL) {
         error_message = handshake(ssl, fd, &is_wanted, text, size);
+        *is_refused = error_message != NULL && (is_wanted || is_certificate_refused(ssl));
     }
     ERR_clear_error();
     SSL_free(ssl);

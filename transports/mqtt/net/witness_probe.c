@@ -2,13 +2,12 @@
 #include "witness_probe.h"
 
 #include "os/resolver.h"
-#include "util/hash.h"
+#include "transports/common/host.h"
 
 #include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum { PERIOD_MS = 3000, POLL_MS = 250 };
@@ -47,21 +46,6 @@ static const struct mqtt_address *choose_target(struct witness_probe *probe)
     return addresses->list;
 }
 
-static uint64_t hash_login(const struct actor_transport_config *config)
-{
-    const char *const files[] = {config->password_file, config->ca_file, config->cert_file,
-                                 config->key_file};
-    uint64_t hash = 0;
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-        struct stat status;
-        if (files[i] != NULL && stat(files[i], &status) == 0) {
-            hash = murmur_mix(hash + (uint64_t)status.st_ctim.tv_sec +
-                              (uint64_t)status.st_ctim.tv_nsec);
-        }
-    }
-    return hash;
-}
-
 // A changed login is reported like a new address, because it needs a new test too.
 static void report(struct witness_probe *probe, int error)
 {
@@ -72,7 +56,7 @@ static void report(struct witness_probe *probe, int error)
         memcpy(probe->address, probe->target, sizeof probe->address);
     }
     if (error == 0 && probe->may_move) {
-        uint64_t login = hash_login(probe->config);
+        uint64_t login = host_login_stamp(probe->config);
         has_moved |= login != probe->login;
         probe->login = login;
     }
@@ -128,7 +112,7 @@ void witness_probe_start(struct witness_probe *probe, const struct actor_transpo
 {
     probe->config = config;
     probe->port = port;
-    probe->login = hash_login(config);
+    probe->login = host_login_stamp(config);
     probe->fd = -1;
     uv_timer_start(&probe->timer, on_timer, 0, 0);
 }
