@@ -68,6 +68,23 @@ int64_t actor_client_proven(const struct actor_client *client);
 // second, for which actor_link_free() waits. Free every client before its link.
 void actor_client_free(struct actor_client *client);
 
+// Requests an acknowledgement now, if the link is up; see actor_link_proven().
+void actor_link_prove(struct actor_link *link);
+
+// Saves traffic while a broker fails: the delay between connection attempts grows to the keepalive,
+// and to about a quarter of an hour after a refused login or certificate. A change of the network
+// or of a credential file ends the wait. Default: off, unless the link is minimal.
+int actor_link_config_set_metered(struct actor_link_config *config, bool metered);
+// An urgent link, on which a service depends, slows down only after refusals. Default: false.
+void actor_link_set_urgent(struct actor_link *link, bool is_urgent);
+// Makes the next connection attempt at once, if the link or one of its clients waits for one.
+void actor_link_retry(struct actor_link *link);
+// Reports the longest delays between attempts to reach a broker, after a failure and a refusal.
+void actor_link_config_retry_delays(const struct actor_link_config *config, bool is_urgent,
+                                    int64_t *failed_ns, int64_t *refused_ns);
+// Returns the longest delay after a failure for any node with this link's settings, urgent or not.
+int64_t actor_link_retry_max(const struct actor_link *link);
+
 #ifdef __cplusplus
 }
 #endif

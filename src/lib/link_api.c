@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The public calls of an open link: queries, reloading and publishing.
+#include "asyncactor/client.h"
 #include "lib/link/link.h"
 
 #include <string.h>
@@ -68,6 +69,48 @@ int64_t actor_link_proven(const struct actor_link *link)
     return link->acked_ns;
 }
 
+void actor_link_prove(struct actor_link *link)
+{
+    if (link == NULL) {
+        return;
+    }
+    LINK_LOCK_SCOPE(link);
+    if (link->state == LINK_UP && link->ops->prove != NULL) {
+        link->ops->prove(link->transport);
+        link_wake(link);
+    }
+}
+
+void actor_link_set_urgent(struct actor_link *link, bool is_urgent)
+{
+    if (link == NULL) {
+        return;
+    }
+    LINK_LOCK_SCOPE(link);
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        transport_slot_set_pace(&link->slots[i], &link->config, is_urgent);
+    }
+    link_wake(link);
+}
+
+void actor_link_retry(struct actor_link *link)
+{
+    if (link != NULL) {
+        LINK_LOCK_SCOPE(link);
+        link_retry(link, true);
+        link_wake(link);
+    }
+}
+
+int64_t actor_link_retry_max(const struct actor_link *link)
+{
+    int64_t failed_ns = 0, refused_ns = 0;
+    if (link != NULL) {
+        actor_link_config_retry_delays(&link->config, false, &failed_ns, &refused_ns);
+    }
+    return failed_ns;
+}
+
 bool actor_link_is_up(const struct actor_link *link)
 {
     if (link == NULL) {
@@ -81,9 +124,7 @@ bool actor_link_is_up(const struct actor_link *link)
 static const struct actor_transport_info *built_in_info(const struct actor_link *link,
                                                         const struct transport_slot *slot)
 {
-    const struct actor_transport_info *info = actor_transport_describe(slot->settings->url.scheme);
-    bool is_open = link_is_open(link) && slot->transport != NULL;
-    return is_open && info != NULL && info->ops == slot->ops ? info : NULL;
+    return link_is_open(link) && slot->transport != NULL ? slot->info : NULL;
 }
 
 unsigned actor_link_transports(const struct actor_link *link, actor_transport_state_fn *tell,

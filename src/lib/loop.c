@@ -197,6 +197,10 @@ void actor_link_free(struct actor_link *link)
         abort_misuse("actor_link_free() was called for a link that still has groups; call "
                      "actor_free() for each group first");
     }
+    if (!LIST_EMPTY(&link->clients)) {
+        abort_misuse("actor_link_free() was called for a link that still has clients; call "
+                     "actor_client_free() for each client first");
+    }
     link_close(link);
 }
 

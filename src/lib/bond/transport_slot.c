@@ -15,6 +15,10 @@ void transport_slot_init(struct transport_slot *slot, const struct actor_link_co
     *slot = (struct transport_slot){.settings = &config->transports[index],
                                     .ops = link_config_transport(config, index),
                                     .reason = "not connected yet"};
+    const struct actor_transport_info *info = actor_transport_describe(slot->settings->url.scheme);
+    if (info != NULL && info->ops == slot->ops) {
+        slot->info = info;
+    }
 }
 
 static bool has_option(const struct actor_transport_ops *ops, const char *key)
@@ -108,6 +112,21 @@ int transport_slot_open(struct transport_slot *slot, const struct actor_transpor
         slot->transport = NULL;
     }
     return transport_open_error(opened);
+}
+
+void transport_slot_retry(const struct transport_slot *slot, bool has_changed)
+{
+    if (slot->transport != NULL && slot->info != NULL && slot->info->retry != NULL) {
+        slot->info->retry(slot->transport, has_changed);
+    }
+}
+
+void transport_slot_set_pace(const struct transport_slot *slot,
+                             const struct actor_link_config *config, bool is_urgent)
+{
+    if (slot->transport != NULL && slot->info != NULL && slot->info->set_pace != NULL) {
+        slot->info->set_pace(slot->transport, config->is_metered || config->is_minimal, is_urgent);
+    }
 }
 
 void transport_slot_set_state(struct transport_slot *slot, const char *reason)

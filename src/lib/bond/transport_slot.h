@@ -5,10 +5,14 @@
 
 #include "lib/config/link_config.h"
 
+#include <sys/queue.h>
+
 struct transport_slot {
     const struct transport_settings *settings;
     const struct actor_transport_ops *ops;
+    const struct actor_transport_info *info; // NULL: a program's own transport
     struct actor_transport *transport;
+    LIST_ENTRY(transport_slot) entry; // in the link's `clients`, if this is a client's connection
     struct actor_transport_option options[URL_OPTIONS_MAX + 1]; // from the URL
     bool is_up;
     bool has_reported;              // the transport has reported its state at least once
@@ -27,6 +31,12 @@ void transport_slot_init(struct transport_slot *slot, const struct actor_link_co
 // `error_text`.
 int transport_slot_open(struct transport_slot *slot, const struct actor_transport_config *common,
                         char *error_text, size_t error_size);
+
+// Call the functions of actor_transport_info with these names, if the transport is open and has
+// them.
+void transport_slot_retry(const struct transport_slot *slot, bool has_changed);
+void transport_slot_set_pace(const struct transport_slot *slot,
+                             const struct actor_link_config *config, bool is_urgent);
 
 // Records that the transport is up if `reason` is NULL, and otherwise that it is down for `reason`.
 void transport_slot_set_state(struct transport_slot *slot, const char *reason);

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: MIT
 // The public setters of a link's configuration, and their validation.
 #include "link_config.h"
+#include "asyncactor/client.h"
 #include "format/url.h"
 #include "os/endpoint.h"
+#include "transports/retry_pace.h"
 
 #include <net/if.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #define KEEPALIVE_DEFAULT_NS (5 * NS_PER_S)
@@ -327,6 +330,30 @@ int actor_link_config_set_minimal(struct actor_link_config *config, bool minimal
         config->keepalive_ns = minimal ? KEEPALIVE_MINIMAL_PROFILE_NS : KEEPALIVE_DEFAULT_NS;
     }
     return ACTOR_OK;
+}
+
+int actor_link_config_set_metered(struct actor_link_config *config, bool metered)
+{
+    if (config == NULL) {
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
+    }
+    config->is_metered = metered;
+    return ACTOR_OK;
+}
+
+void actor_link_config_retry_delays(const struct actor_link_config *config, bool is_urgent,
+                                    int64_t *failed_ns, int64_t *refused_ns)
+{
+    if (config == NULL || failed_ns == NULL || refused_ns == NULL) {
+        return;
+    }
+    const struct retry_pace pace = {.is_metered = config->is_metered || config->is_minimal,
+                                    .is_urgent = is_urgent,
+                                    .keepalive_ms = (uint64_t)(config->keepalive_ns / NS_PER_MS)};
+    // Jitter adds up to a quarter to the short delays.
+    *failed_ns = (int64_t)MAX(retry_pace_max_ms(&pace, false), RETRY_MAX_MS * 5 / 4) * NS_PER_MS;
+    *refused_ns =
+        (int64_t)MAX(retry_pace_max_ms(&pace, true), RETRY_REFUSED_MS * 5 / 4) * NS_PER_MS;
 }
 
 int actor_link_config_set_tag(struct actor_link_config *config, const char *key, const char *text)

@@ -48,7 +48,7 @@ struct actor_link_config {
     char address[ADDRESS_MAX + 1];      // the announced address or its interface; "": automatic
     char uuid[NAME_MAX_BYTES + 1];      // "": the node's name
     int64_t keepalive_ns;
-    bool is_keepalive_set, is_minimal;
+    bool is_keepalive_set, is_minimal, is_metered;
     int tag_count;
     struct tag tags[TAGS_MAX];
     const struct actor_transport_ops *ops; // NULL: the built-in transport for the scheme

@@ -106,12 +106,13 @@ struct actor_link {
     bool is_up;            // the state last reported by the transport
     int64_t acked_ns;      // the send time of the last acknowledged packet
     int64_t ack_received_ns;
-    unsigned closing_members; // databases of Raft members, and witnesses, that are still closing
+    unsigned closing_members; // Raft databases, witnesses and clients that are still closing
     int64_t hand_over_ns;     // when the shutdown began to wait for shards, or 0
     bool is_finished;         // the transport has closed, or the shutdown has run out of time
     bool shutdown;            // the application has called actor_link_shutdown()
     struct announcer announcer;
     struct transport_slot slots[BOND_MAX];
+    LIST_HEAD(, transport_slot) clients; // the connections of client.h
     struct peer_query peer_query;
     // Scratch space shared by all groups: the election engine's output, and the message being
     // decoded.

@@ -172,6 +172,22 @@ void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t 
 
 // --- Transport callbacks -------------------------------------------------------------------------
 
+static void retry_clients(const struct actor_link *link, bool has_changed)
+{
+    for (const struct transport_slot *slot = LIST_FIRST(&link->clients); slot != NULL;
+         slot = LIST_NEXT(slot, entry)) {
+        transport_slot_retry(slot, has_changed);
+    }
+}
+
+void link_retry(struct actor_link *link, bool has_changed)
+{
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        transport_slot_retry(&link->slots[i], has_changed);
+    }
+    retry_clients(link, has_changed);
+}
+
 static void log_state(const struct actor_link *link, const struct transport_slot *slot)
 {
     const char *url = slot->settings->url.text;
@@ -202,6 +218,7 @@ static void on_transport_changed(void *host, const struct transport_slot *slot)
     log_state(link, slot);
     if (slot->is_up) {
         announce_link_up(link);
+        retry_clients(link, true);
     }
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
@@ -223,6 +240,7 @@ static void on_up(void *host)
         peers_link_up(&link->peers);
     }
     record_state(link, NULL);
+    retry_clients(link, true);
     announce_link_up(link);
     link_run_deferred(link);
 }
@@ -368,7 +386,10 @@ static void on_peer_changed(void *context, const char *node)
 
 static void on_addresses_changed(void *context)
 {
-    announce_node(context);
+    struct actor_link *link = context;
+    uint64_t serial = link->peers.serial;
+    announce_node(link);
+    link_retry(link, link->peers.serial != serial);
 }
 
 static void notify_group(struct actor_link *link, struct link_group *handle,
@@ -616,6 +637,9 @@ int actor_link_new(struct actor_link **result, struct actor_link_config *config)
         close_loop(link);
         free_link(link);
         return error;
+    }
+    for (unsigned i = 0; i < config->transport_count; i++) {
+        transport_slot_set_pace(&link->slots[i], config, false);
     }
     warn_of_unusable_names(link);
     *result = link;

@@ -31,6 +31,9 @@ void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t 
 // again afterwards.
 void link_run_deferred(struct actor_link *link);
 
+// Ends the wait of every connection for its next attempt; see retry() of actor_transport_info.
+void link_retry(struct actor_link *link, bool has_changed);
+
 // Loads the keys for packet encryption, if the link has a keys file. A failure keeps the previous
 // keys, and returns ACTOR_EINVAL with a message in `error_text`.
 int link_load_keys(struct actor_link *link, char *error_text, size_t error_size);
