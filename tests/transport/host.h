@@ -22,7 +22,10 @@ struct host {
     uv_loop_t loop;
     const struct actor_transport_ops *ops;
     struct actor_transport_config config; // may be changed until it is opened
-    struct actor_transport *transport;    // NULL: not open yet, or close() was called
+    // Calls open() in place of the host, if it is set.
+    int (*opener)(const struct actor_transport_ops *ops, struct actor_transport **transport,
+                  const struct actor_transport_config *config, char *why, size_t why_size);
+    struct actor_transport *transport; // NULL: not open yet, or close() was called
     pid_t thread;
     bool is_open;
     bool frozen;  // its loop is not run

@@ -198,6 +198,7 @@ START_TEST(with_a_key_a_listed_host_may_send_from_any_port)
 {
     struct node a, listed, translated, stranger;
     prepare(&a, "127.0.0.1", 0, PEERS("127.0.0.2"));
+    a.host.opener = transport_open;
     a.host.config.is_encrypted = true;
     host_open(&a.host);
     host_join(&a.host, "g");
@@ -447,6 +448,7 @@ END_TEST
 static void start_with_state(struct node *node, const char *directory)
 {
     prepare(node, "127.0.0.2", 0, PEERS("a", "b"));
+    node->host.opener = transport_open;
     node->host.config.state_directory = directory;
     host_open(&node->host);
     host_join(&node->host, "g");
