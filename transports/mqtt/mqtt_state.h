@@ -3,7 +3,6 @@
 #ifndef TRANSPORTS_MQTT_MQTT_STATE_H
 #define TRANSPORTS_MQTT_MQTT_STATE_H
 
-#include "broker_socket.h"
 #include "echo.h"
 #include "mqtt_presence.h"
 #include "os/backoff.h"
@@ -11,6 +10,7 @@
 #include "paho_worker.h"
 #include "transports/common/channel_table.h"
 #include "transports/common/host.h"
+#include "transports/mqtt/net/broker_socket.h"
 #include "transports/retry_pace.h"
 
 #include <uv.h>
