@@ -14,11 +14,21 @@ enum agent_need {
     AGENT_UNUSED   // the command needs no agent, or finds it itself
 };
 
+enum help_section {
+    HELP_EVERYDAY,
+    HELP_MEMBERSHIP,
+    HELP_OPERATE,
+    HELP_RUN,
+    HELP_STRICT,
+    HELP_DEBUG
+};
+
 struct command {
     const char *name, *arguments;
     int min_arguments, max_arguments;
     command_fn *handler;
     enum agent_need agent;
+    enum help_section section;
     const char *help;
 };
 

@@ -124,7 +124,7 @@ static const char *complete(const char *text, const char *begun)
 
 START_TEST(each_word_is_completed_by_what_may_stand_there)
 {
-    ck_assert_str_eq(complete("actorctl", "st"), "status stop start strict ");
+    ck_assert_str_eq(complete("actorctl", "st"), "status stations stop start strict ");
     ck_assert_str_eq(complete("actorctl -g status", "ha"), "handover ");
     ck_assert_str_eq(complete("actorctl -g", ""), "");
     ck_assert_str_eq(complete("actorctl status", ""), "");

@@ -162,3 +162,12 @@ int cmd_tell(const struct agent *agent, const struct args *args)
 {
     return send_to(agent, args, "POST", "/tell", read_json(args->arguments[0]));
 }
+
+int cmd_forget(const struct agent *agent, const struct args *args)
+{
+    json_t *body = json_pack("{s:s}", "name", args->arguments[0]);
+    if (body == NULL) {
+        return fail(STATUS_USAGE, "the name is not valid UTF-8");
+    }
+    return send_to(agent, args, "POST", "/forget", body);
+}

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { TAGS_MAX_BYTES = 512 };
+
 void columns_add(struct columns *table, const char *text)
 {
     if (table->count == table->capacity) {
@@ -22,6 +24,20 @@ void columns_add(struct columns *table, const char *text)
     if (copy != NULL) {
         table->cells[table->count++] = copy;
     }
+}
+
+void columns_add_tags(struct columns *table, json_t *tags)
+{
+    char cell[TAGS_MAX_BYTES] = "";
+    const char *key;
+    const json_t *value;
+    json_object_foreach(tags, key, value)
+    {
+        size_t used = strlen(cell);
+        snprintf(cell + used, sizeof cell - used, "%s%s=%s", used > 0 ? " " : "", key,
+                 json_is_string(value) ? json_string_value(value) : "?");
+    }
+    columns_add(table, cell);
 }
 
 static size_t count_columns(const struct columns *table)

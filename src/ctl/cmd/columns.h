@@ -3,6 +3,7 @@
 #ifndef CTL_CMD_COLUMNS_H
 #define CTL_CMD_COLUMNS_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -19,6 +20,9 @@ struct columns {
 // Appends a cell, with control characters escaped. NULL and "" are shown as "-". The cell is
 // dropped if memory runs out.
 void columns_add(struct columns *table, const char *text);
+
+// Appends one cell with the members of an object, as KEY=VALUE. `tags` may be NULL.
+void columns_add_tags(struct columns *table, json_t *tags);
 
 // Prints all complete rows.
 void columns_print(const struct columns *table, FILE *out, bool is_terminal);

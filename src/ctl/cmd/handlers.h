@@ -11,11 +11,13 @@ typedef int command_fn(const struct agent *agent, const struct args *args);
 
 // Defined in cmd_status.c.
 command_fn cmd_status, cmd_members, cmd_watch;
+// Defined in cmd_stations.c.
+command_fn cmd_stations;
 // Defined in cmd_check.c.
 command_fn cmd_check;
 // Defined in cmd_control.c.
 command_fn cmd_value, cmd_set_enabled, cmd_drain, cmd_handover, cmd_epoch, cmd_away, cmd_set,
-    cmd_tell, cmd_solo;
+    cmd_tell, cmd_solo, cmd_forget;
 // Defined in cmd_order.c.
 command_fn cmd_order;
 // Defined in cmd_debug.c.

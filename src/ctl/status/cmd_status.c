@@ -218,20 +218,6 @@ static void add_list(struct columns *table, const json_t *list)
     columns_add(table, cell);
 }
 
-static void add_tags(struct columns *table, json_t *tags)
-{
-    char cell[CELL_MAX] = "";
-    const char *key;
-    const json_t *value;
-    json_object_foreach(tags, key, value)
-    {
-        size_t used = strlen(cell);
-        snprintf(cell + used, sizeof cell - used, "%s%s=%s", used > 0 ? " " : "", key,
-                 json_is_string(value) ? json_string_value(value) : "?");
-    }
-    columns_add(table, cell);
-}
-
 static void add_member(struct columns *table, const json_t *group, const char *node,
                        const json_t *about)
 {
@@ -243,7 +229,7 @@ static void add_member(struct columns *table, const json_t *group, const char *n
     }
     columns_add(table, string_of(about, "version"));
     add_list(table, json_object_get(about, "addresses"));
-    add_tags(table, json_object_get(about, "tags"));
+    columns_add_tags(table, json_object_get(about, "tags"));
 }
 
 static void add_members(struct columns *table, const json_t *group)

@@ -85,12 +85,25 @@ static void print_mode(const json_t *mode)
     }
 }
 
+void overview_print_station_counts(const json_t *counts)
+{
+    printf("%" JSON_INTEGER_FORMAT " online, %" JSON_INTEGER_FORMAT " asleep, %" JSON_INTEGER_FORMAT
+           " offline\n",
+           json_integer_value(json_object_get(counts, "online")),
+           json_integer_value(json_object_get(counts, "asleep")),
+           json_integer_value(json_object_get(counts, "offline")));
+}
+
 void overview_print(const json_t *group)
 {
     const json_t *verdict = json_object_get(group, "verdict");
     const json_t *incident = json_object_get(group, "last_incident");
     check_print_verdict(rest_text(group, "group"), verdict);
     print_mode(json_object_get(verdict, "mode"));
+    if (json_is_object(json_object_get(group, "stations"))) {
+        fputs("  stations: ", stdout);
+        overview_print_station_counts(json_object_get(group, "stations"));
+    }
     if (json_is_object(json_object_get(group, "service"))) {
         print_service(json_object_get(group, "service"));
         print_standbys(group);

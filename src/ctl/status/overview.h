@@ -13,4 +13,7 @@ void overview_print(const json_t *group);
 // Whether the group has a use for the role, which is "turn" or "index".
 bool overview_has_role(const json_t *group, const char *role);
 
+// Prints the line "N online, N asleep, N offline".
+void overview_print_station_counts(const json_t *counts);
+
 #endif

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: MIT
+// Implements `actorctl stations`: reads the pages of the agent's register, and prints one list.
+#include "ctl/cmd/columns.h"
+#include "ctl/cmd/handlers.h"
+#include "ctl/cmd/rest.h"
+#include "overview.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { PATH_MAX_BYTES = 512, CELL_MAX_BYTES = 64 };
+
+#define ALL_STATIONS "/stations?limit=1000"
+#define MISSING_STATIONS ALL_STATIONS "&state=offline"
+
+// Returns the page that follows the name `after`, or NULL with the exit status in `*status`.
+static json_t *fetch_next_page(const struct agent *agent, const char *first_path, const char *after,
+                               int *status)
+{
+    char path[2 * PATH_MAX_BYTES];
+    char *escaped = curl_easy_escape(NULL, after, 0);
+    if (escaped == NULL) {
+        *status = fail(STATUS_REFUSED, "out of memory");
+        return NULL;
+    }
+    snprintf(path, sizeof path, "%s&after=%s", first_path, escaped);
+    curl_free(escaped);
+    return rest_call(agent, "GET", path, NULL, status);
+}
+
+// Appends the rows of all pages to `stations`. Returns the last page, which has the newest counts,
+// or NULL with the exit status in `*status`.
+static json_t *fetch_stations(const struct agent *agent, const char *path, json_t *stations,
+                              int *status)
+{
+    json_t *page = rest_call(agent, "GET", path, NULL, status);
+    while (page != NULL) {
+        json_array_extend(stations, json_object_get(page, "stations"));
+        const char *after = rest_text(page, "next");
+        if (after[0] == '\0') {
+            break;
+        }
+        json_t *next = fetch_next_page(agent, path, after, status);
+        json_decref(page);
+        page = next;
+    }
+    return page;
+}
+
+// The longest absence comes first. Times compare as text, because all are UTC in one format.
+static int compare_absences(const void *left, const void *right)
+{
+    const json_t *a = *(json_t *const *)left, *b = *(json_t *const *)right;
+    int order = strcmp(rest_text(a, "since"), rest_text(b, "since"));
+    if (order != 0) {
+        return order;
+    }
+    return strcmp(rest_text(a, "name"), rest_text(b, "name"));
+}
+
+// Returns false if memory runs out.
+static bool sort_by_absence(json_t *stations)
+{
+    size_t count = json_array_size(stations);
+    json_t **rows = calloc(count + 1, sizeof(json_t *));
+    if (rows == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        rows[i] = json_incref(json_array_get(stations, i));
+    }
+    qsort(rows, count, sizeof(json_t *), compare_absences);
+    for (size_t i = 0; i < count; i++) {
+        json_array_set_new(stations, i, rows[i]);
+    }
+    free(rows);
+    return true;
+}
+
+static void add_reason(struct columns *table, const json_t *station)
+{
+    if (json_is_true(json_object_get(station, "duplicate"))) {
+        columns_add(table, "duplicate name");
+    } else if (rest_text(station, "until")[0] != '\0') {
+        char cell[CELL_MAX_BYTES];
+        snprintf(cell, sizeof cell, "until %s", rest_text(station, "until"));
+        columns_add(table, cell);
+    } else {
+        columns_add(table, rest_text(station, "reason"));
+    }
+}
+
+static void print_stations(const json_t *stations)
+{
+    struct columns table = {
+        .headings = {"NAME", "STATE", "REASON", "SINCE", "SEEN", "IP", "VERSION", "TAGS"}};
+    const json_t *station;
+    size_t i;
+    json_array_foreach(stations, i, station)
+    {
+        columns_add(&table, rest_text(station, "name"));
+        columns_add(&table, rest_text(station, "state"));
+        add_reason(&table, station);
+        columns_add(&table, rest_text(station, "since"));
+        columns_add(&table, rest_text(station, "seen"));
+        columns_add(&table, rest_text(station, "ip"));
+        columns_add(&table, rest_text(station, "version"));
+        columns_add_tags(&table, json_object_get(station, "tags"));
+    }
+    if (table.count > 0) {
+        columns_print(&table, stdout, isatty(STDOUT_FILENO));
+    }
+    columns_free(&table);
+}
+
+static int print_register(const struct args *args, json_t *counts, json_t *stations)
+{
+    if (!args->is_for_all && !sort_by_absence(stations)) {
+        return fail(STATUS_REFUSED, "out of memory");
+    }
+    if (args->is_json) {
+        json_t *result = json_pack("{s:O?, s:O}", "counts", counts, "stations", stations);
+        print_json(result);
+        json_decref(result);
+    } else {
+        overview_print_station_counts(counts);
+        print_stations(stations);
+    }
+    return STATUS_OK;
+}
+
+int cmd_stations(const struct agent *agent, const struct args *args)
+{
+    char path[PATH_MAX_BYTES];
+    int status = STATUS_USAGE;
+    const char *resource = args->is_for_all ? ALL_STATIONS : MISSING_STATIONS;
+    if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
+        return status;
+    }
+    json_t *stations = json_array();
+    if (stations == NULL) {
+        return fail(STATUS_REFUSED, "out of memory");
+    }
+    json_t *page = fetch_stations(agent, path, stations, &status);
+    if (page != NULL) {
+        status = print_register(args, json_object_get(page, "counts"), stations);
+    }
+    json_decref(page);
+    json_decref(stations);
+    return status;
+}
