@@ -41,6 +41,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No agent of group {{ $labels.group }} responds."
+  - name: actord-stations
+    rules:
+      # Each agent counts the whole fleet. The highest count applies, because a disconnected agent sees nobody leave.
+      - alert: StationsMissing
+        expr: max by (group) (actord_stations{state="offline"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} misses {{ $value }} of its stations; `actorctl stations` lists them."
   - name: actord-strict
     rules:
       - alert: StrictFrequentElections

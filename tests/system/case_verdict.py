@@ -179,6 +179,7 @@ def pair(**changes: str) -> dict[str, str]:
             ("actord_build_info", "", 1),
             ("actord_verdict", ',group="g"', 0),
             ("actord_steady_leader", ',group="g"', leads),
+            ("actord_stations", ',group="g",state="offline"', None),
             ("actord_verdict_cause", ',group="g",code="no-standby",state="degraded"', None),
         ):
             values = changes.get(f"{metric.removeprefix('actord_')}_{name}", None if value is None else f"{value}x20")
@@ -202,6 +203,8 @@ def alert_rules(world: World) -> None:
         (pair(verdict_b="0x4 2x15"), {"GroupFailed"}),
         (pair(verdict_a="1x20", verdict_cause_a="1x20"), {"GroupDegraded"}),
         (pair(steady_leader_b="0x4 1x15"), {"TwoSteadyLeaders"}),
+        (pair(stations_a="0x20", stations_b="0x4 3x2 0x12"), set()),
+        (pair(stations_a="0x20", stations_b="0x4 3x15"), {"StationsMissing"}),
         (pair(**dead("b")), {"AgentDown"}),
         (pair(**dead("a"), **dead("b")), {"AgentDown", "NoAgent", "GroupVanished"}),
     )
