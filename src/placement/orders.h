@@ -5,8 +5,7 @@
 #ifndef PLACEMENT_ORDERS_H
 #define PLACEMENT_ORDERS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "host_record.h"
 
 enum { ORDERS_HOSTS_MAX = 64, ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201 };
 
@@ -20,40 +19,6 @@ struct mode {
     char issuer[ORDERS_NAME_BYTES];
     char node[ORDERS_NAME_BYTES]; // the only host that may lead while paused
     char reason[ORDERS_TEXT_BYTES];
-};
-
-// The values travel between hosts.
-enum report_flag {
-    REPORT_SERVES = 1 << 0,       // the host has a service, and is not configured never to lead
-    REPORT_ABLE = 1 << 1,         // it would accept a planned move
-    REPORT_LEADS = 1 << 2,        // it has the steady role, or retains it while the service stops
-    REPORT_ACTIVE = 1 << 3,       // it leads, or a part of the service may run there
-    REPORT_UP = 1 << 4,           // the service runs there, and its checks have passed
-    REPORT_BUSY = 1 << 5,         // it starts or stops the service, or waits for a successor's test
-    REPORT_PAUSABLE = 1 << 6,     // all its runners can pause
-    REPORT_PAUSED = 1 << 7,       // `actorctl serve` has confirmed the pause
-    REPORT_PREEMPTS = 1 << 8,     // it has the setting `preempt`
-    REPORT_STORED = 1 << 9,       // its mode is on disk
-    REPORT_NO_DISK = 1 << 10,     // it has no state directory, or the last write has failed
-    REPORT_DRILLING = 1 << 11,    // it runs a drill, so no host may preempt
-    REPORT_SHARDS_ONLY = 1 << 12, // its service does not follow the steady role
-};
-
-// A drill has run the service on a host.
-struct drill_result {
-    int64_t time_s; // on the wall clock; 0: none
-    int64_t outage_ms;
-    int64_t digest; // of the service at that time
-};
-
-// What a host says about itself. It has no padding, so memcmp() finds a change.
-struct host_report {
-    int64_t flags;     // a bit mask of enum report_flag
-    int64_t run_epoch; // under `wait-for-all`: the epoch of its last run of the service
-    int64_t failures;  // changes whenever the service fails there
-    int64_t prefer;
-    struct drill_result drill;
-    int64_t optional_failures; // the number of optional checks that fail there
 };
 
 // The values travel between hosts.
