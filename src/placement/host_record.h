@@ -70,8 +70,8 @@ struct host_record {
     int troubles; // a bit mask of enum trouble
     int prefer;
     int fewer_failures; // fewer optional checks fail there than here, by its last response
-    char name[65];
     char names[HOST_NAMES_BYTES]; // of the runners; a newline ends each
+    bool is_placed;               // it has sent either, and the placer has not forgotten it since
     bool has_announced;
     bool is_settled;       // `runners` has not grown within RUNNER_START_NS
     bool is_off_transport; // it has left the transport, which a strict group does not need
@@ -83,7 +83,21 @@ struct host_record {
     bool is_unheard;    // the transport reports it as present, but it has sent nothing
     bool is_unknown;    // it may have lost its record, because the group is too large
     bool wants_service; // it has, had or is configured to have a runner
+    // The name, and what follows from its `orders:` messages, outlast its membership.
+    char name[65];
+    bool serves;    // it could start the service, so it must store each order
+    bool is_voter;  // set by the driver
+    bool may_serve; // set by the driver for a member that could have hooks
+    bool has_mode;  // its last message had this host's mode
+    int64_t heard_ns, clock_ms;
+    int64_t request_id; // of its last request that was carried out here
+    struct host_report report;
 };
+
+static inline bool host_reports(const struct host_record *host, int flags)
+{
+    return (host->report.flags & flags) != 0;
+}
 
 // Returns 0 once the host's announcement has expired.
 int host_runners(const struct host_record *host, int64_t now_ns);

@@ -37,14 +37,14 @@ static enum progress about(const struct context *c, const char *node, enum progr
     return progress;
 }
 
-static bool is_present(const struct context *c, const struct order_host *host)
+static bool is_present(const struct context *c, const struct host_record *host)
 {
     return host != NULL && host->heard_ns >= c->op->begun_ns && orders_is_fresh(host, c->view);
 }
 
-static const struct order_host *find_reporting(const struct context *c, int flags)
+static const struct host_record *find_reporting(const struct context *c, int flags)
 {
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         if (is_present(c, host) && host_reports(host, flags)) {
             return host;
         }
@@ -55,7 +55,7 @@ static const struct order_host *find_reporting(const struct context *c, int flag
 // Whether the group's only work is shards. Otherwise, orders follow the steady leader's service.
 static bool is_sharded(const struct context *c)
 {
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         if (is_present(c, host) && host_reports(host, REPORT_SERVES) &&
             !host_reports(host, REPORT_SHARDS_ONLY)) {
             return false;
@@ -65,14 +65,14 @@ static bool is_sharded(const struct context *c)
 }
 
 // Whether the operation must wait for the host.
-static bool is_required(const struct context *c, const struct order_host *host)
+static bool is_required(const struct context *c, const struct host_record *host)
 {
     return host->serves && (!c->op->is_forced || is_present(c, host));
 }
 
-static const struct order_host *find_absent(const struct context *c)
+static const struct host_record *find_absent(const struct context *c)
 {
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         bool is_unknown = host->heard_ns == 0 && (host->is_voter || host->may_serve);
         if ((host->serves || is_unknown) && !is_present(c, host)) {
             return host;
@@ -93,18 +93,18 @@ static enum mode_kind mode_after(enum verb verb)
 
 // Returns the host on which to pause, or NULL. A stopped service may be taken up on this one, if it
 // has the service.
-static const struct order_host *choose_paused(const struct context *c)
+static const struct host_record *choose_paused(const struct context *c)
 {
     const struct orders *orders = c->orders;
-    const struct order_host *leader = find_reporting(c, REPORT_LEADS);
+    const struct host_record *leader = find_reporting(c, REPORT_LEADS);
     if (orders->mode.kind == MODE_PAUSED) {
-        return orders_find(orders, orders->mode.node);
+        return host_table_find(orders->hosts, orders->mode.node);
     }
     if (leader != NULL || orders->mode.kind == MODE_RUNNING) {
         return leader;
     }
-    const struct order_host *latest = orders->hosts;
-    FOR_ORDER_HOSTS (host, orders) {
+    const struct host_record *latest = orders->self;
+    FOR_RECORDS (host, orders->hosts) {
         bool is_later = c->view->waits_for_all && host->report.run_epoch > latest->report.run_epoch;
         if (is_later || (!latest->serves && host_reports(host, REPORT_ABLE))) {
             latest = host;
@@ -118,7 +118,7 @@ static enum progress issue(const struct context *c)
     struct operation *op = c->op;
     struct mode mode = {.kind = mode_after(op->verb)};
     if (mode.kind == MODE_PAUSED) {
-        const struct order_host *host = choose_paused(c);
+        const struct host_record *host = choose_paused(c);
         if (host == NULL) {
             return PROGRESS_NO_LEADER;
         }
@@ -150,10 +150,10 @@ static enum progress change_mode(const struct context *c)
         op->stage = STAGE_FOLLOW;
         return PROGRESS_ELECTING;
     }
-    if (!op->is_forced && c->orders->has_overflowed) {
+    if (!op->is_forced && c->orders->hosts->has_overflowed) {
         return PROGRESS_TOO_MANY;
     }
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         if (!op->is_forced && host->serves && host_reports(host, REPORT_NO_DISK)) {
             return about(c, host->name, PROGRESS_NO_DISK);
         }
@@ -164,7 +164,7 @@ static enum progress change_mode(const struct context *c)
 static enum progress await_storage(const struct context *c)
 {
     int accepted = c->op->is_forced ? REPORT_STORED | REPORT_NO_DISK : REPORT_STORED;
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         if (!is_required(c, host) || (host->has_mode && host_reports(host, accepted))) {
             continue;
         }
@@ -179,7 +179,7 @@ static enum progress await_storage(const struct context *c)
 
 static enum progress await_stop(const struct context *c)
 {
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         if (is_required(c, host) && host_reports(host, REPORT_ACTIVE)) {
             return about(c, host->name, PROGRESS_STOPPING);
         }
@@ -189,7 +189,7 @@ static enum progress await_stop(const struct context *c)
 
 static enum progress await_pause(const struct context *c)
 {
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         bool must_lead = strcmp(host->name, c->orders->mode.node) == 0;
         if (must_lead && !host_reports(host, REPORT_LEADS)) {
             return PROGRESS_ELECTING;
@@ -218,12 +218,12 @@ static enum progress request(const struct context *c, enum verb verb, const char
     return about(c, next.to, verb == VERB_RECORD_DRILL ? PROGRESS_DRILLED : PROGRESS_REQUESTING);
 }
 
-static bool is_standby(const struct context *c, const struct order_host *host)
+static bool is_standby(const struct context *c, const struct host_record *host)
 {
     return host->serves && is_present(c, host) && strcmp(host->name, c->op->home) != 0;
 }
 
-static bool ranks_above(const struct order_host *host, const struct order_host *other)
+static bool ranks_above(const struct host_record *host, const struct host_record *other)
 {
     if (host->report.optional_failures != other->report.optional_failures) {
         return host->report.optional_failures < other->report.optional_failures;
@@ -232,10 +232,10 @@ static bool ranks_above(const struct order_host *host, const struct order_host *
 }
 
 // Without an able standby, returns another one, so that the leader says what it lacks.
-static const struct order_host *choose_standby(const struct context *c)
+static const struct host_record *choose_standby(const struct context *c)
 {
-    const struct order_host *best = NULL;
-    FOR_ORDER_HOSTS (host, c->orders) {
+    const struct host_record *best = NULL;
+    FOR_RECORDS (host, c->orders->hosts) {
         if (!is_standby(c, host)) {
             continue;
         }
@@ -250,12 +250,12 @@ static const struct order_host *choose_standby(const struct context *c)
 static enum progress move(const struct context *c)
 {
     struct operation *op = c->op;
-    const struct order_host *target =
-        op->node[0] != '\0' ? orders_find(c->orders, op->node) : choose_standby(c);
+    const struct host_record *target =
+        op->node[0] != '\0' ? host_table_find(c->orders->hosts, op->node) : choose_standby(c);
     if (target == NULL) {
         return PROGRESS_NO_STANDBY;
     }
-    FOR_ORDER_HOSTS (host, c->orders) {
+    FOR_RECORDS (host, c->orders->hosts) {
         if (!is_present(c, host) || !host_reports(host, REPORT_ABLE) ||
             !ranks_above(host, target)) {
             continue;
@@ -273,8 +273,8 @@ static enum progress move(const struct context *c)
 static enum progress drill_next(const struct context *c)
 {
     struct operation *op = c->op;
-    while (op->drilled < c->orders->count) {
-        const struct order_host *host = &c->orders->hosts[op->drilled++];
+    while (op->drilled < c->orders->hosts->count) {
+        const struct host_record *host = &c->orders->hosts->list[op->drilled++];
         if (host->serves && host->heard_ns >= op->begun_ns && strcmp(host->name, op->home) != 0) {
             return request(c, VERB_MOVE, op->home, host->name);
         }
@@ -285,7 +285,7 @@ static enum progress drill_next(const struct context *c)
 
 static enum progress ask_leader(const struct context *c)
 {
-    const struct order_host *leader = find_reporting(c, REPORT_LEADS), *absent = find_absent(c);
+    const struct host_record *leader = find_reporting(c, REPORT_LEADS), *absent = find_absent(c);
     if (leader == NULL) {
         return absent != NULL ? about(c, absent->name, PROGRESS_ABSENT) : PROGRESS_NO_LEADER;
     }
@@ -325,7 +325,7 @@ static enum progress await_response(const struct context *c)
 
 // --- Following the service -----------------------------------------------------------------------
 
-static enum progress await_settling(const struct context *c, const struct order_host *host)
+static enum progress await_settling(const struct context *c, const struct host_record *host)
 {
     struct operation *op = c->op;
     op->up_ns = op->up_ns != 0 ? op->up_ns : c->view->now_ns;
@@ -344,11 +344,11 @@ static enum progress await_settling(const struct context *c, const struct order_
 static enum progress await_service(const struct context *c)
 {
     struct operation *op = c->op;
-    const struct order_host *target = orders_find(c->orders, op->request.node);
-    const struct order_host *up = find_reporting(c, REPORT_UP);
-    const struct order_host *leader = find_reporting(c, REPORT_LEADS);
-    FOR_ORDER_HOSTS (host, c->orders) {
-        int64_t before = op->failures[host - c->orders->hosts];
+    const struct host_record *target = host_table_find(c->orders->hosts, op->request.node);
+    const struct host_record *up = find_reporting(c, REPORT_UP);
+    const struct host_record *leader = find_reporting(c, REPORT_LEADS);
+    FOR_RECORDS (host, c->orders->hosts) {
+        int64_t before = op->failures[host - c->orders->self];
         if (before >= 0 && host->report.failures > before) {
             return about(c, host->name, PROGRESS_SERVICE_FAILED);
         }
@@ -373,12 +373,12 @@ static enum progress await_service(const struct context *c)
 static enum progress await_shards(const struct context *c)
 {
     struct operation *op = c->op;
-    const struct order_host *last = orders_find(c->orders, op->request.to);
+    const struct host_record *last = host_table_find(c->orders->hosts, op->request.to);
     if (last != NULL ? !host_reports(last, REPORT_UP) : find_reporting(c, REPORT_UP) == NULL) {
         return about(c, last != NULL ? last->name : "all hosts", PROGRESS_STARTING);
     }
-    while (op->verb == VERB_RESTART && op->drilled < c->orders->count) {
-        const struct order_host *host = &c->orders->hosts[op->drilled++];
+    while (op->verb == VERB_RESTART && op->drilled < c->orders->hosts->count) {
+        const struct host_record *host = &c->orders->hosts->list[op->drilled++];
         if (is_present(c, host) && host_reports(host, REPORT_SHARDS_ONLY) &&
             host_reports(host, REPORT_ACTIVE)) {
             return request(c, VERB_RESTART, host->name, host->name);
@@ -402,11 +402,12 @@ static bool moves_service(const struct operation *op)
 static enum progress poll(const struct context *c)
 {
     struct operation *op = c->op;
-    const struct order_host *absent = find_absent(c);
-    bool lacks_node = op->node[0] != '\0' && !is_present(c, orders_find(c->orders, op->node));
+    const struct host_record *absent = find_absent(c);
+    bool lacks_node =
+        op->node[0] != '\0' && !is_present(c, host_table_find(c->orders->hosts, op->node));
     bool lacks_service = find_reporting(c, REPORT_SERVES) == NULL;
     // A host that has just started, or has no service, may not know all hosts yet.
-    bool is_sure = c->orders->hosts[0].serves && c->orders->inquiries == 0;
+    bool is_sure = c->orders->self->serves && c->orders->inquiries == 0;
     if (needs_key(op) && !c->view->has_key) {
         return PROGRESS_NO_KEY;
     }
@@ -437,7 +438,7 @@ static bool is_replaced(const struct context *c)
 {
     const struct mode *mode = &c->orders->mode;
     return c->op->version != 0 &&
-           (mode->version != c->op->version || strcmp(mode->issuer, c->orders->hosts[0].name) != 0);
+           (mode->version != c->op->version || strcmp(mode->issuer, c->orders->self->name) != 0);
 }
 
 static enum progress advance(const struct context *c)
@@ -482,10 +483,11 @@ void operation_step(struct operation *operation, struct orders *orders,
         operation->begun_ns = operation->active_ns = view->now_ns;
         memset(operation->failures, -1, sizeof operation->failures);
     }
-    for (int i = 0; i < orders->count; i++) {
-        bool is_first = operation->stage == STAGE_POLL || operation->failures[i] < 0;
-        if (is_first && is_present(&c, &orders->hosts[i])) {
-            operation->failures[i] = orders->hosts[i].report.failures;
+    FOR_RECORDS (host, orders->hosts) {
+        int64_t *failures = &operation->failures[host - orders->self];
+        bool is_first = operation->stage == STAGE_POLL || *failures < 0;
+        if (is_first && is_present(&c, host)) {
+            *failures = host->report.failures;
         }
     }
     if (operation->stage == STAGE_FOLLOW && find_reporting(&c, REPORT_BUSY) != NULL) {
@@ -497,7 +499,7 @@ void operation_step(struct operation *operation, struct orders *orders,
     }
     operation->inquire_ns = view->now_ns + inquiry_interval_ns(view);
     message->inquiry = INQUIRY_WATCH;
-    const struct order_host *recipient = orders_find(orders, operation->request.to);
+    const struct host_record *recipient = host_table_find(orders->hosts, operation->request.to);
     if (operation->stage == STAGE_REQUEST && recipient != NULL) {
         message->request = operation->request;
         message->request.clock_ms = recipient->clock_ms;

@@ -64,9 +64,9 @@ struct operation {
     enum { STAGE_POLL, STAGE_STORE, STAGE_REQUEST, STAGE_FOLLOW } stage;
     struct host_request request;
     int requests;
-    char home[ORDERS_NAME_BYTES];       // where the service ran at first
-    int drilled;                        // the number of hosts that a drill or restart has visited
-    int64_t failures[ORDERS_HOSTS_MAX]; // of each host at the beginning; -1: it has not reported
+    char home[ORDERS_NAME_BYTES];     // where the service ran at first
+    int drilled;                      // the number of hosts that a drill or restart has visited
+    int64_t failures[HOST_TABLE_MAX]; // of each host at the beginning; -1: it has not reported
     int64_t begun_ns, inquire_ns;
     int64_t active_ns;      // when anything last happened
     int64_t down_ns, up_ns; // when the service went down and came up; 0: it has not

@@ -38,47 +38,22 @@ void orders_copy_name(char to[ORDERS_NAME_BYTES], const char *from)
     to[ORDERS_NAME_BYTES - 1] = '\0';
 }
 
-void orders_init(struct orders *orders, const char *node, const struct mode *mode, int64_t now_ns)
+void orders_init(struct orders *orders, struct host_table *hosts, const struct mode *mode,
+                 int64_t now_ns)
 {
-    *orders = (struct orders){.mode = *mode, .joined_ns = now_ns, .send_ns = INT64_MAX, .count = 1};
-    orders_copy_name(orders->hosts[0].name, node);
+    *orders = (struct orders){.mode = *mode,
+                              .joined_ns = now_ns,
+                              .send_ns = INT64_MAX,
+                              .hosts = hosts,
+                              .self = hosts->list};
 }
 
-const struct order_host *orders_find(const struct orders *orders, const char *node)
+struct host_record *orders_add(struct orders *orders, const char *node, bool serves)
 {
-    FOR_ORDER_HOSTS (host, orders) {
-        if (strcmp(host->name, node) == 0) {
-            return host;
-        }
-    }
-    return NULL;
-}
-
-static struct order_host *find_unused(struct orders *orders)
-{
-    if (orders->count < ORDERS_HOSTS_MAX) {
-        return &orders->hosts[orders->count++];
-    }
-    for (int i = 1; i < orders->count; i++) {
-        if (!orders->hosts[i].serves && !orders->hosts[i].is_voter) {
-            return &orders->hosts[i];
-        }
-    }
-    return NULL;
-}
-
-struct order_host *orders_add(struct orders *orders, const char *node, bool serves)
-{
-    const struct order_host *known = orders_find(orders, node);
-    struct order_host *host =
-        known != NULL ? &orders->hosts[known - orders->hosts] : find_unused(orders);
+    struct host_record *host = host_table_add(orders->hosts, node, NULL);
     if (host == NULL) {
-        orders->has_overflowed |= serves;
+        orders->hosts->has_overflowed |= serves;
         return NULL;
-    }
-    if (known == NULL) {
-        *host = (struct order_host){0};
-        orders_copy_name(host->name, node);
     }
     orders->is_dirty |= serves && !host->serves;
     host->serves |= serves;
@@ -87,23 +62,22 @@ struct order_host *orders_add(struct orders *orders, const char *node, bool serv
 
 void orders_forget(struct orders *orders)
 {
-    for (int i = 0; i < orders->count; i++) {
-        struct order_host *host = &orders->hosts[i];
+    FOR_RECORDS (host, orders->hosts) {
         orders->is_dirty |= host->serves;
         host->serves &= host->is_voter;
     }
-    orders->has_overflowed = false;
+    orders->hosts->has_overflowed = false;
     orders_inquire(orders);
 }
 
-bool orders_is_fresh(const struct order_host *host, const struct orders_view *view)
+bool orders_is_fresh(const struct host_record *host, const struct orders_view *view)
 {
     return host->heard_ns != 0 && view->now_ns - host->heard_ns < round_trip_ns(view);
 }
 
-const struct order_host *orders_find_unconfirmed(const struct orders *orders)
+const struct host_record *orders_find_unconfirmed(const struct orders *orders)
 {
-    FOR_ORDER_HOSTS (host, orders) {
+    FOR_RECORDS (host, orders->hosts) {
         if (host->serves && !(host->has_mode && host_reports(host, REPORT_STORED))) {
             return host;
         }
@@ -133,8 +107,8 @@ static void adopt(struct orders *orders, const struct orders_view *view, const s
     orders->adopted_ns = view->now_ns;
     orders->watched_until_ns = view->now_ns + round_trip_ns(view);
     orders->send_ns = 0;
-    for (int i = 0; i < orders->count; i++) {
-        orders->hosts[i].has_mode = false;
+    FOR_RECORDS (host, orders->hosts) {
+        host->has_mode = false;
     }
 }
 
@@ -143,15 +117,15 @@ void orders_issue(struct orders *orders, const struct orders_view *view, struct 
 {
     mode.version = MAX(orders->mode.version + 1, view->time_s);
     mode.time_s = view->time_s;
-    orders_copy_name(mode.issuer, orders->hosts[0].name);
+    orders_copy_name(mode.issuer, orders->self->name);
     adopt(orders, view, &mode);
 }
 
 // A stop that ends a pause must not let the leader start anything first.
 bool orders_is_paused(const struct orders *orders)
 {
-    if (orders->mode.kind == MODE_STOPPED && host_reports(orders->hosts, REPORT_LEADS)) {
-        return host_reports(orders->hosts, REPORT_PAUSED);
+    if (orders->mode.kind == MODE_STOPPED && host_reports(orders->self, REPORT_LEADS)) {
+        return host_reports(orders->self, REPORT_PAUSED);
     }
     return orders->mode.kind == MODE_PAUSED;
 }
@@ -171,14 +145,14 @@ void orders_override(struct orders *orders, int64_t now_ns)
 // Decides for a host that may have missed a run of the service.
 static enum bar compare_runs(struct orders *orders, const struct orders_view *view)
 {
-    const struct order_host *unseen = NULL, *latest = orders->hosts;
-    FOR_ORDER_HOSTS (host, orders) {
+    const struct host_record *unseen = NULL, *latest = orders->self;
+    FOR_RECORDS (host, orders->hosts) {
         if (!host->is_voter) {
             continue;
         }
         if (!orders_is_fresh(host, view)) {
             unseen = host;
-        } else if (view->has_leader && host != orders->hosts && host_reports(host, REPORT_UP)) {
+        } else if (view->has_leader && host != orders->self && host_reports(host, REPORT_UP)) {
             return BAR_NONE;
         } else if (host->report.run_epoch > latest->report.run_epoch) {
             latest = host;
@@ -188,13 +162,13 @@ static enum bar compare_runs(struct orders *orders, const struct orders_view *vi
     if (unseen != NULL) {
         return BAR_VOTER_UNSEEN;
     }
-    return latest == orders->hosts ? BAR_NONE : BAR_OUTDATED;
+    return latest == orders->self ? BAR_NONE : BAR_OUTDATED;
 }
 
 static enum bar wait_for_all(struct orders *orders, const struct orders_view *view, bool has_led)
 {
     // A former leader that sees no successor soon has lost the majority.
-    if (has_led || host_reports(orders->hosts, REPORT_LEADS)) {
+    if (has_led || host_reports(orders->self, REPORT_LEADS)) {
         orders->current_until_ns = view->now_ns + round_trip_ns(view);
         return BAR_NONE;
     }
@@ -209,7 +183,7 @@ static enum bar wait_for_all(struct orders *orders, const struct orders_view *vi
 // The host that runs the service stops last, so that no standby takes over.
 static bool awaits_standbys(const struct orders *orders, const struct orders_view *view)
 {
-    if (orders->bar != BAR_NONE || !host_reports(orders->hosts, REPORT_ACTIVE)) {
+    if (orders->bar != BAR_NONE || !host_reports(orders->self, REPORT_ACTIVE)) {
         return false;
     }
     return view->now_ns < orders->adopted_ns + round_trip_ns(view) &&
@@ -219,10 +193,10 @@ static bool awaits_standbys(const struct orders *orders, const struct orders_vie
 // Outside strict groups, the wait of rule L1 gives a newcomer the time to ask.
 static bool is_uninformed(const struct orders *orders, const struct orders_view *view)
 {
-    if (orders->is_informed || !view->has_key || host_reports(orders->hosts, REPORT_LEADS)) {
+    if (orders->is_informed || !view->has_key || host_reports(orders->self, REPORT_LEADS)) {
         return false;
     }
-    return orders->hosts[0].serves && view->now_ns < orders->joined_ns + view->election_ns;
+    return orders->self->serves && view->now_ns < orders->joined_ns + view->election_ns;
 }
 
 static enum bar decide(struct orders *orders, const struct orders_view *view, bool has_led)
@@ -232,7 +206,7 @@ static enum bar decide(struct orders *orders, const struct orders_view *view, bo
     if (mode->kind == MODE_STOPPED && !awaits_standbys(orders, view)) {
         return BAR_STOPPED;
     }
-    if (mode->kind == MODE_PAUSED && strcmp(mode->node, orders->hosts[0].name) != 0) {
+    if (mode->kind == MODE_PAUSED && strcmp(mode->node, orders->self->name) != 0) {
         return BAR_PAUSED;
     }
     return is_uninformed(orders, view) ? BAR_UNINFORMED : waiting;
@@ -259,10 +233,10 @@ void orders_inform(struct orders *orders, const struct orders_view *view)
 }
 
 static bool accept_request(struct orders *orders, const struct orders_view *view,
-                           struct order_host *sender, const struct host_request *request)
+                           struct host_record *sender, const struct host_request *request)
 {
     int64_t age_ms = view->now_ns / NS_PER_MS - request->clock_ms;
-    if (request->id == 0 || strcmp(request->to, orders->hosts[0].name) != 0) {
+    if (request->id == 0 || strcmp(request->to, orders->self->name) != 0) {
         return false;
     }
     if (request->id == sender->request_id) {
@@ -292,9 +266,9 @@ static void receive_mode(struct orders *orders, const struct orders_view *view,
 bool orders_receive(struct orders *orders, const struct orders_view *view, const char *sender,
                     const struct orders_message *message)
 {
-    struct order_host *host =
+    struct host_record *host =
         orders_add(orders, sender, (message->report.flags & REPORT_SERVES) != 0);
-    bool is_other = host != orders->hosts;
+    bool is_other = host != orders->self;
     if (is_other && view->has_key) { // a forged stop would outlast reboots
         receive_mode(orders, view, &message->mode);
     }
@@ -320,7 +294,7 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
 static int count_fresh(const struct orders *orders, const struct orders_view *view)
 {
     int count = 0;
-    FOR_ORDER_HOSTS (host, orders) {
+    FOR_RECORDS (host, orders->hosts) {
         count += orders_is_fresh(host, view);
     }
     return count;
@@ -331,12 +305,12 @@ static bool must_inquire(const struct orders *orders, const struct orders_view *
     if (view->waits_for_all && view->now_ns >= orders->current_until_ns) {
         return orders->mode.kind != MODE_STOPPED;
     }
-    return orders->inquiries > 0 && orders->hosts[0].serves;
+    return orders->inquiries > 0 && orders->self->serves;
 }
 
 void orders_review(struct orders *orders, const struct orders_view *view)
 {
-    struct order_host *self = orders->hosts;
+    struct host_record *self = orders->self;
     struct host_report report = view->report;
     bool has_led = host_reports(self, REPORT_LEADS) && orders_is_fresh(self, view);
     orders_add(orders, self->name, (report.flags & REPORT_SERVES) != 0);
@@ -364,7 +338,7 @@ void orders_review(struct orders *orders, const struct orders_view *view)
 bool orders_compose(struct orders *orders, const struct orders_view *view,
                     struct orders_message *message)
 {
-    const struct order_host *self = orders->hosts;
+    const struct host_record *self = orders->self;
     bool has_operation = message->inquiry != INQUIRY_NONE;
     if (!has_operation && view->now_ns < orders->send_ns) {
         return false;

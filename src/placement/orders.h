@@ -5,9 +5,9 @@
 #ifndef PLACEMENT_ORDERS_H
 #define PLACEMENT_ORDERS_H
 
-#include "host_record.h"
+#include "host_table.h"
 
-enum { ORDERS_HOSTS_MAX = 64, ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201 };
+enum { ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201 };
 
 // At equal versions, a later one of these wins.
 enum mode_kind { MODE_RUNNING, MODE_PAUSED, MODE_STOPPED };
@@ -67,17 +67,6 @@ struct orders_message {
     char failure[ORDERS_TEXT_BYTES]; // why the service has just failed there; sent only once
 };
 
-struct order_host {
-    char name[ORDERS_NAME_BYTES];
-    bool serves;    // it could start the service, so it must store each order
-    bool is_voter;  // set by the caller
-    bool may_serve; // set by the caller for a member that could have hooks
-    bool has_mode;  // its last message had this host's mode
-    int64_t heard_ns, clock_ms;
-    int64_t request_id; // of its last request that was carried out here
-    struct host_report report;
-};
-
 // Why this host must not lead.
 enum bar {
     BAR_NONE,
@@ -101,9 +90,8 @@ struct orders {
     struct mode mode;
     enum bar bar;
     char awaited[ORDERS_NAME_BYTES];
-    int count;
-    struct order_host hosts[ORDERS_HOSTS_MAX]; // the first is this host
-    bool has_overflowed;                       // a host that serves has found no entry
+    struct host_table *hosts;
+    struct host_record *self;
     bool is_dirty;    // the mode or the serving hosts have changed; the caller clears it to write
     bool is_informed; // another host has reported its mode
     int inquiries;    // so many further messages ask for the others' reports
@@ -115,26 +103,16 @@ struct orders {
     struct host_response response;
 };
 
-#define FOR_ORDER_HOSTS(host, orders)                       \
-    for (const struct order_host *(host) = (orders)->hosts; \
-         (host) < (orders)->hosts + (orders)->count; (host)++)
-
-static inline bool host_reports(const struct order_host *host, int flags)
-{
-    return (host->report.flags & flags) != 0;
-}
-
 // Copies a name, and fills the rest with zeros.
 void orders_copy_name(char to[ORDERS_NAME_BYTES], const char *from);
 
-// `mode` is the stored one, or all zero.
-void orders_init(struct orders *orders, const char *node, const struct mode *mode, int64_t now_ns);
-
-const struct order_host *orders_find(const struct orders *orders, const char *node);
+// `mode` is the stored one, or all zero. `hosts` is the placer's table, and outlives `orders`.
+void orders_init(struct orders *orders, struct host_table *hosts, const struct mode *mode,
+                 int64_t now_ns);
 
 // Returns the entry of a host, which is added if necessary. With `serves`, records that the host
 // has a service. Returns NULL if the table is full.
-struct order_host *orders_add(struct orders *orders, const char *node, bool serves);
+struct host_record *orders_add(struct orders *orders, const char *node, bool serves);
 
 // Forgets which hosts serve, and asks those that are present.
 void orders_forget(struct orders *orders);
@@ -175,9 +153,9 @@ bool orders_exclude(const struct orders *orders, const char *node);
 bool orders_is_paused(const struct orders *orders);
 
 // Whether the host's report is recent enough to describe the present.
-bool orders_is_fresh(const struct order_host *host, const struct orders_view *view);
+bool orders_is_fresh(const struct host_record *host, const struct orders_view *view);
 
 // Returns a serving host that is not known to have stored the mode, or NULL.
-const struct order_host *orders_find_unconfirmed(const struct orders *orders);
+const struct host_record *orders_find_unconfirmed(const struct orders *orders);
 
 #endif

@@ -23,35 +23,33 @@ enum { DOUBLINGS_MAX = 4 };
 
 struct host_record *placement_find(const struct placement *placement, const char *node)
 {
-    FOR_MEMBERS (member, placement) {
-        if (strcmp(member->name, node) == 0) {
-            return member;
-        }
-    }
-    return NULL;
+    struct host_record *member = host_table_find(&placement->hosts, node);
+    return member != NULL && member->is_placed ? member : NULL;
 }
 
+// A voter keeps its record, because `wait-for-all` must ask it.
 static struct host_record *find_worst(const struct placement *placement, int64_t now_ns)
 {
-    struct host_record *worst = placement->members;
-    FOR_MEMBERS (member, placement) {
-        if (host_runners(member, now_ns) == 0) {
-            return member;
+    struct host_record *worst = NULL;
+    FOR_RECORDS (host, &placement->hosts) {
+        if (host == placement->self || host->is_voter) {
+            continue;
         }
-        worst = host_compare(worst, member, now_ns).is_first_better ? member : worst;
+        if (host_runners(host, now_ns) == 0) {
+            return host;
+        }
+        if (worst == NULL || host_compare(worst, host, now_ns).is_first_better) {
+            worst = host;
+        }
     }
     return worst;
 }
 
 struct host_record *placement_add(struct placement *placement, const char *node, int64_t now_ns)
 {
-    struct host_record *member = placement_find(placement, node);
-    if (member == NULL) {
-        member = placement->count < placement->capacity ? &placement->members[placement->count++]
-                                                        : find_worst(placement, now_ns);
-        *member = (struct host_record){0};
-        memcpy(member->name, node, MIN(strlen(node), sizeof member->name - 1));
-    }
+    struct host_record *member =
+        host_table_add(&placement->hosts, node, find_worst(placement, now_ns));
+    member->is_placed = true;
     return member;
 }
 
@@ -59,9 +57,17 @@ void placement_forget(struct placement *placement, const char *node)
 {
     struct host_record *member = placement_find(placement, node);
     if (member != NULL) {
-        const struct host_record *last = &placement->members[--placement->count];
-        memmove(member, member + 1, (size_t)(last - member) * sizeof *member);
+        memset(member, 0, offsetof(struct host_record, name));
     }
+}
+
+bool placement_is_full(const struct placement *placement)
+{
+    int count = 0;
+    FOR_RECORDS (host, &placement->hosts) {
+        count += host != placement->self && (host->is_placed || host->is_voter);
+    }
+    return count == RECORDS_MAX;
 }
 
 int placement_most_runners(const struct placement *placement, int64_t now_ns)
@@ -79,9 +85,9 @@ int placement_most_runners(const struct placement *placement, int64_t now_ns)
 // that has finished here is not missing.
 static bool lacks_runners(const struct placement *placement, int runners)
 {
-    return runners > placement->self.runners &&
-           (runners > placement->self.runners + placement->finished ||
-            placement->self.runners < placement->expected);
+    return runners > placement->self->runners &&
+           (runners > placement->self->runners + placement->finished ||
+            placement->self->runners < placement->expected);
 }
 
 // Whether this node runs the service. A missing runner counts against this node only while another
@@ -94,9 +100,9 @@ static bool is_serving(const struct placement *placement, int64_t now_ns)
 
 void placement_forgive(struct placement *placement)
 {
-    placement->self.troubles &= ~(TROUBLE_FAILED | TROUBLE_FAILED_START);
+    placement->self->troubles &= ~(TROUBLE_FAILED | TROUBLE_FAILED_START);
     placement->failures = 0;
-    placement->self.backoff_end_ns = 0;
+    placement->self->backoff_end_ns = 0;
     placement->has_counted = placement->was_interrupted = false;
 }
 
@@ -123,7 +129,7 @@ static void update_times(struct placement *placement, int64_t now_ns)
         }
         placement->serving_ns = 0;
     }
-    if (placement->serving_ns == 0 || placement->self.condition.is_starting) {
+    if (placement->serving_ns == 0 || placement->self->condition.is_starting) {
         placement->up_ns = 0;
     } else if (placement->up_ns == 0) {
         placement->up_ns = now_ns;
@@ -147,11 +153,11 @@ void placement_set_leader(struct placement *placement, bool is_leader, int64_t n
 
 void placement_set_runners(struct placement *placement, int runners, int64_t now_ns)
 {
-    if (runners > placement->self.runners) {
+    if (runners > placement->self->runners) {
         placement->is_broken = placement->has_run = false;
-        placement->finished = MAX(placement->finished - (runners - placement->self.runners), 0);
+        placement->finished = MAX(placement->finished - (runners - placement->self->runners), 0);
     }
-    placement->self.runners = runners;
+    placement->self->runners = runners;
     placement->expected = MAX(placement->expected, runners);
     update_times(placement, now_ns);
 }
@@ -178,8 +184,8 @@ void placement_command_ended(struct placement *placement, bool has_failed, bool 
     // One early kill or lost cable does not show that the host cannot start the service.
     bool may_start = placement->has_run || (is_external && !placement->was_interrupted);
     placement->was_interrupted = !placement->has_run;
-    placement->self.troubles |= TROUBLE_FAILED | (may_start ? 0 : TROUBLE_FAILED_START);
-    placement->self.backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
+    placement->self->troubles |= TROUBLE_FAILED | (may_start ? 0 : TROUBLE_FAILED_START);
+    placement->self->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
 }
 
 // --- Decisions -----------------------------------------------------------------------------------
@@ -188,7 +194,7 @@ void placement_command_ended(struct placement *placement, bool has_failed, bool 
 static bool awaits_own_runner(const struct placement *placement, const struct host_record *member,
                               int64_t now_ns)
 {
-    const struct host_record *self = &placement->self;
+    const struct host_record *self = placement->self;
     if (placement->is_broken || self->runners < placement->expected ||
         now_ns < self->backoff_end_ns) {
         return false;
@@ -203,8 +209,8 @@ static enum motive motive_for(const struct placement *placement, const struct ho
                               int64_t now_ns)
 {
     int runners = host_runners(member, now_ns);
-    enum hindrance hindrance = host_hindrance(member, placement->self.runners, now_ns);
-    bool is_in_backoff = now_ns < placement->self.backoff_end_ns;
+    enum hindrance hindrance = host_hindrance(member, placement->self->runners, now_ns);
+    bool is_in_backoff = now_ns < placement->self->backoff_end_ns;
     if (placement->is_departing) {
         return runners > 0 ? MOTIVE_DEPARTURE : MOTIVE_NONE;
     }
@@ -251,14 +257,14 @@ enum hindrance placement_refusal(const struct placement *placement, const char *
                                  int64_t now_ns)
 {
     const struct host_record *member = placement_find(placement, node);
-    if (!placement->is_leader || placement->self.runners == 0 || placement->is_broken) {
+    if (!placement->is_leader || placement->self->runners == 0 || placement->is_broken) {
         return HINDRANCE_NONE; // no working service is at stake
     }
-    if (member == NULL) { // a full table may have dropped the record of an able member
-        return placement->count < RECORDS_MAX || node[0] == '\0' ? HINDRANCE_RUNNERS
-                                                                 : HINDRANCE_NONE;
+    if (member == NULL) {
+        return !placement_is_full(placement) || node[0] == '\0' ? HINDRANCE_RUNNERS
+                                                                : HINDRANCE_NONE;
     }
-    enum hindrance hindrance = host_hindrance(member, placement->self.runners, now_ns);
+    enum hindrance hindrance = host_hindrance(member, placement->self->runners, now_ns);
     return hindrance >= HINDRANCE_BACKOFF ? hindrance : HINDRANCE_NONE;
 }
 
@@ -268,7 +274,7 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
     _Static_assert(RECORDS_MAX <= 64, "each member needs a bit of `tried`");
     const struct host_record *best = NULL;
     FOR_MEMBERS (member, placement) {
-        if ((*tried >> (member - placement->members) & 1) == 0 &&
+        if ((*tried >> (member - placement->self - 1) & 1) == 0 &&
             placement_refusal(placement, member->name, now_ns) == HINDRANCE_NONE &&
             (best == NULL || host_compare(member, best, now_ns).is_first_better)) {
             best = member;
@@ -277,7 +283,7 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
     if (best == NULL) {
         return NULL;
     }
-    *tried |= UINT64_C(1) << (best - placement->members);
+    *tried |= UINT64_C(1) << (best - placement->self - 1);
     return best->name;
 }
 
@@ -285,19 +291,19 @@ bool placement_is_unsettled(const struct placement *placement, int64_t now_ns)
 {
     return placement->is_leader && placement_most_runners(placement, now_ns) > 0 &&
            (placement->serving_ns == 0 ||
-            now_ns < MAX(placement->self.backoff_end_ns, placement->passing_ns));
+            now_ns < MAX(placement->self->backoff_end_ns, placement->passing_ns));
 }
 
 bool placement_should_give_way(const struct placement *placement)
 {
-    const struct condition *condition = &placement->self.condition;
+    const struct condition *condition = &placement->self->condition;
     if (!placement->is_leader || condition->needs_lease) {
         return false;
     }
     if (placement->is_broken || condition->lacks > 0 || condition->obstacle[0] != '\0') {
         return true;
     }
-    if (placement->has_counted && (placement->self.troubles & TROUBLE_FAILED_START) != 0) {
+    if (placement->has_counted && (placement->self->troubles & TROUBLE_FAILED_START) != 0) {
         return true; // the service may run for a moment between its failures
     }
     return lacks_runners(placement, MAX(placement->others, MIN(placement->expected, 1)));
@@ -305,5 +311,5 @@ bool placement_should_give_way(const struct placement *placement)
 
 enum hindrance placement_withheld_preemption(const struct placement *placement, int64_t now_ns)
 {
-    return host_hindrance(&placement->self, placement_most_runners(placement, now_ns), now_ns);
+    return host_hindrance(placement->self, placement_most_runners(placement, now_ns), now_ns);
 }

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The records of a group's hosts, and the choice of the member to which the steady leader should
+// The choice of the member to which the steady leader should
 // hand its role (PROTOCOL.md L10). A "runner" is a process such as `actorctl run`, which runs a
 // command while its node leads. Reads no clock.
 #ifndef PLACEMENT_PLACEMENT_H
 #define PLACEMENT_PLACEMENT_H
 
-#include "host_record.h"
+#include "host_table.h"
 #include "util/time_units.h"
-
-enum { RECORDS_MAX = 64 };
 
 // A leader waits this long before it hands over to a member that has just gained a runner that the
 // leader has never had. Runners are often started on all hosts at once, so the leader's own may be
@@ -25,12 +23,9 @@ enum motive {
     MOTIVE_OPTIONAL_CHECKS,
 };
 
-// Zero-initialize before use.
 struct placement {
-    // The caller owns `members`, and may enlarge it between calls, up to RECORDS_MAX.
-    struct host_record *members;
-    int count, capacity;
-    struct host_record self;
+    struct host_table hosts;
+    struct host_record *self;
     int expected; // the most runners that this node has had, minus commands that have finished
     int others;   // the most runners of a member at the last announcement, even if it has left
     int finished; // commands that have exited with status 0 in this leadership term
@@ -49,9 +44,9 @@ struct placement {
     int64_t degraded_ns;  // since when some commands cannot run here, ignoring short recoveries
 };
 
-#define FOR_MEMBERS(member, placement)                         \
-    for (struct host_record * (member) = (placement)->members; \
-         (member) != NULL && (member) < (placement)->members + (placement)->count; (member)++)
+#define FOR_MEMBERS(member, placement)        \
+    FOR_RECORDS (member, &(placement)->hosts) \
+        if ((member)->is_placed)
 
 // Returns the record of another member, or NULL.
 struct host_record *placement_find(const struct placement *placement, const char *node);
@@ -60,6 +55,9 @@ struct host_record *placement_find(const struct placement *placement, const char
 // successor.
 struct host_record *placement_add(struct placement *placement, const char *node, int64_t now_ns);
 void placement_forget(struct placement *placement, const char *node);
+
+// Whether the table may have dropped the announcement of an able member.
+bool placement_is_full(const struct placement *placement);
 
 // Returns the most runners that another member has.
 int placement_most_runners(const struct placement *placement, int64_t now_ns);

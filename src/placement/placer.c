@@ -23,17 +23,20 @@ enum {
     PENDING_GAPS = 6,       // the library pursues a hand-over for less than this (rule L5)
 };
 
-void placer_init(struct placer *placer)
+void placer_init(struct placer *placer, const char *node, struct host_record *records, int capacity)
 {
     *placer = (struct placer){.review_ns = PLACEMENT_NEVER,
                               .announce_ns = PLACEMENT_NEVER,
                               .preempt_ns = PLACEMENT_NEVER};
+    placer->placement.hosts = (struct host_table){.list = records, .capacity = capacity};
+    placer->placement.self = host_table_add(&placer->placement.hosts, node, NULL);
+    placer->placement.self->has_announced = true;
 }
 
 static void count_runners(struct placer *placer, const struct runner_table *table,
                           const struct group_view *group)
 {
-    int count = runner_table_count(table, group->name, placer->placement.self.runners);
+    int count = runner_table_count(table, group->name, placer->placement.self->runners);
     placement_set_runners(&placer->placement, count, group->now_ns);
 }
 
@@ -41,7 +44,7 @@ static void count_runners(struct placer *placer, const struct runner_table *tabl
 static void examine_self(struct placer *placer, const struct runner_table *table,
                          const struct group_view *group)
 {
-    struct host_record *self = &placer->placement.self;
+    struct host_record *self = placer->placement.self;
     bool has_recovered = self->condition.unready[0] != '\0' && group->condition.unready[0] == '\0';
     if (group->generation != placer->generation || (has_recovered && !group->is_steady)) {
         placement_forgive(&placer->placement);
@@ -72,10 +75,9 @@ struct host_record placer_describe(const struct placer *placer, const struct run
                                    const struct group_view *group, const char *node)
 {
     const struct host_record *member = placement_find(&placer->placement, node);
-    struct host_record host = {.is_unknown = placer->placement.count == RECORDS_MAX};
+    struct host_record host = {.is_unknown = placement_is_full(&placer->placement)};
     if (strcmp(node, group->node) == 0) {
-        host = placer->placement.self;
-        host.has_announced = true;
+        host = *placer->placement.self;
         host.runners = group->is_enabled ? host.runners : 0;
         host.condition = group->condition;
         list_names(table, group, host.names);
@@ -131,9 +133,9 @@ static void announce(struct placer *placer, const struct runner_table *table,
                      const struct group_view *group, uint32_t members, struct placer_effects *fx)
 {
     int64_t now_ns = group->now_ns;
-    int count = group->is_enabled ? placer->placement.self.runners : 0;
+    int count = group->is_enabled ? placer->placement.self->runners : 0;
     if (count != placer->announced || group->cause != placer->cause ||
-        placer->placement.self.troubles != placer->troubles) {
+        placer->placement.self->troubles != placer->troubles) {
         announce_now(placer);
     }
     if (now_ns < placer->announce_ns) {
@@ -151,19 +153,19 @@ static void announce(struct placer *placer, const struct runner_table *table,
     fx->announcement = (struct announcement){
         .count = count,
         .prefer = group->prefer,
-        .backoff_ms = (int)(MAX(placer->placement.self.backoff_end_ns - now_ns, 0) / NS_PER_MS),
+        .backoff_ms = (int)(MAX(placer->placement.self->backoff_end_ns - now_ns, 0) / NS_PER_MS),
         .for_ms = (int)MIN(4 * (idle_ns / NS_PER_MS), ANNOUNCEMENT_NUMBER_MAX),
         .is_new = (now_ns < placer->linked_ns + newcomer_ns(group)),
         .is_settled = now_ns - placer->raised_ns >= RUNNER_START_NS,
         .asks = placer->asks != 0,
         .condition = group->condition,
-        .troubles = placer->placement.self.troubles};
+        .troubles = placer->placement.self->troubles};
     list_names(table, group, fx->announcement.names);
     memcpy(fx->announcement.asked, placer->asked, sizeof placer->asked);
     placer->asks -= placer->asks > 0;
     placer->announced = count;
     placer->cause = group->cause;
-    placer->troubles = placer->placement.self.troubles;
+    placer->troubles = placer->placement.self->troubles;
     placer->sent_ns = now_ns;
     placer->announce_ns = placer->repeats ? now_ns + group->gap_ns / 2
                           : count > 0     ? now_ns + period_ns
@@ -259,7 +261,7 @@ static bool is_eligible(const struct group_view *group)
 static bool must_respond(const struct placer *placer, const struct group_view *group, int failures)
 {
     return is_eligible(group) && !group->is_steady && group->optional_failures < failures &&
-           host_hindrance(&placer->placement.self, 0, group->now_ns) == HINDRANCE_NONE;
+           host_hindrance(placer->placement.self, 0, group->now_ns) == HINDRANCE_NONE;
 }
 
 // Suspends or resumes preemption. Returns when to call again.
@@ -296,10 +298,10 @@ static const char *hand_over_cause(const struct placer *placer, int64_t now_ns)
     if (placer->motive == MOTIVE_OPTIONAL_CHECKS) {
         return "an optional check fails on this node";
     }
-    if (now_ns < placer->placement.self.backoff_end_ns) {
+    if (now_ns < placer->placement.self->backoff_end_ns) {
         return "a command has failed on this node";
     }
-    return placer->placement.self.runners > 0
+    return placer->placement.self->runners > 0
                ? "another node has a runner that this node lacks"
                : "no runner (actorctl serve, run, vip or unit) is connected on this node";
 }
@@ -378,7 +380,7 @@ static void depart(struct placer *placer, const struct group_view *group, struct
     }
     if (group->now_ns < placer->depart_ns) {
         // Without a runner, hooks control the service, so any candidate can take it over.
-        placer->may_ask_any = placer->placement.self.runners == 0;
+        placer->may_ask_any = placer->placement.self->runners == 0;
         seek_successor(placer, group, fx);
     }
 }
@@ -386,7 +388,7 @@ static void depart(struct placer *placer, const struct group_view *group, struct
 bool placer_awaits_successor(const struct placer *placer, const struct group_view *group)
 {
     bool expects_runner =
-        placer->placement.self.runners > 0 && group->now_ns < placer->changed_ns + ANNOUNCE_NS;
+        placer->placement.self->runners > 0 && group->now_ns < placer->changed_ns + ANNOUNCE_NS;
     return has_service(group) && group->now_ns < placer->depart_ns &&
            (group->now_ns < placer->move_ns || expects_runner);
 }
@@ -423,7 +425,7 @@ static void review(struct placer *placer, struct runner_table *table,
         fx->cancels = true;
         placer->move_ns = placer->pending_ns = 0;
     }
-    if (!group->is_enabled && placer->placement.self.runners > 0) {
+    if (!group->is_enabled && placer->placement.self->runners > 0) {
         // No event need follow when this node is enabled, but the leader must learn of its runners.
         next_ns = MIN(next_ns, group->now_ns + group->gap_ns / 2);
     }
@@ -513,6 +515,11 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
                  const struct placer_input *input, struct placer_effects *effects)
 {
     *effects = (struct placer_effects){0};
+    // Ignore a member that has this node's name, which would overwrite this node's record.
+    bool fills_record = input->type == PLACER_ANNOUNCEMENT || input->type == PLACER_RESPONSE;
+    if (fills_record && strcmp(input->node, placer->placement.self->name) == 0) {
+        return;
+    }
     switch (input->type) {
     case PLACER_REVIEW:
         review(placer, table, group, input->members, effects);

@@ -107,8 +107,10 @@ struct placer_effects {
     bool cancels;             // withdraw the last hand-over, unless it has taken place
 };
 
-// Before an announcement or a response, `placement` needs the memory for at least one member.
-void placer_init(struct placer *placer);
+// The caller owns `records`. `capacity` is at most HOST_TABLE_MAX, and leaves room for all voters
+// and for one other member, if there is any.
+void placer_init(struct placer *placer, const char *node, struct host_record *records,
+                 int capacity);
 
 // Handles one input and overwrites `effects`. Only PLACER_REVIEW, PLACER_DEPART and PLACER_REFUSED
 // request anything but a message, so the other inputs may be given from within a callback of the

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Tests the rules of the orders that random simulations rarely reach, and their encoding.
 #include "daemon/operate/orders_json.h"
+#include "placement/placer.h"
 #include "util/time_units.h"
 
 #include <check.h>
 #include <string.h>
 
+static struct placer placer;
+static struct host_record records[HOST_TABLE_MAX];
 static struct orders orders;
 static struct orders_view view;
 
@@ -32,7 +35,8 @@ static void set_up(void)
                                 .cycle_ns = 10 * NS_PER_S,
                                 .has_key = true,
                                 .report.flags = REPORT_SERVES | REPORT_STORED};
-    orders_init(&orders, "a", &(struct mode){0}, view.now_ns);
+    placer_init(&placer, "a", records, HOST_TABLE_MAX);
+    orders_init(&orders, &placer.placement.hosts, &(struct mode){0}, view.now_ns);
     orders_add(&orders, "b", true)->is_voter = true;
 }
 

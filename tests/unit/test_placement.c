@@ -58,15 +58,13 @@ static void lead_with(int runners)
 static void end_command(bool has_failed)
 {
     placement_command_ended(placement, has_failed, false, now_ns);
-    placement_set_runners(placement, placement->self.runners - 1, now_ns);
+    placement_set_runners(placement, placement->self->runners - 1, now_ns);
 }
 
 static void reset(void)
 {
-    static struct host_record members[RECORDS_MAX];
-    placer_init(&placer);
-    placement->members = members;
-    placement->capacity = RECORDS_MAX;
+    static struct host_record records[HOST_TABLE_MAX];
+    placer_init(&placer, "m", records, HOST_TABLE_MAX);
     table = (struct runner_table){0};
     group = (struct group_view){.name = "g",
                                 .node = "m",
@@ -113,7 +111,7 @@ START_TEST(crash_after_a_long_run_starts_the_backoff)
     end_command(true);
     placement_set_leader(placement, false, now_ns);
     placement_set_runners(placement, 1, now_ns);
-    ck_assert_int_eq(placement->self.backoff_end_ns, now_ns + 10 * S);
+    ck_assert_int_eq(placement->self->backoff_end_ns, now_ns + 10 * S);
     ck_assert(!may_preempt());
 }
 END_TEST
@@ -291,7 +289,7 @@ START_TEST(the_backoff_doubles_until_the_command_succeeds)
     for (size_t i = 0; i < sizeof seconds / sizeof *seconds; i++) {
         lead_with(1);
         end_command(true);
-        ck_assert_int_eq(placement->self.backoff_end_ns - now_ns, seconds[i] * S);
+        ck_assert_int_eq(placement->self->backoff_end_ns - now_ns, seconds[i] * S);
         placement_set_leader(placement, false, now_ns);
     }
     lead_with(1);
@@ -423,7 +421,7 @@ START_TEST(only_a_better_eligible_member_responds)
     static const int failures[] = {1, 2, -1, 0, 0};
     group.optional_failures = failures[_i];
     group.is_enabled = _i != 3;
-    placement->self.troubles = _i == 4 ? TROUBLE_FAILED : 0;
+    placement->self->troubles = _i == 4 ? TROUBLE_FAILED : 0;
     STEP(PLACER_QUERY, .failures = 2);
     ck_assert(effects.responds == (_i == 0));
 }
@@ -528,7 +526,7 @@ END_TEST
 START_TEST(failed_start_is_remembered_until_a_repair)
 {
     strcpy(group.condition.unready, "no");
-    placement->self.condition.is_starting = true;
+    placement->self->condition.is_starting = true;
     lead_with(1);
     now_ns += 60 * S;
     end_command(true);
@@ -550,11 +548,11 @@ START_TEST(only_a_repeated_interruption_is_a_failed_start)
 {
     lead_with(1);
     placement_command_ended(placement, true, true, now_ns);
-    ck_assert_int_eq(placement->self.troubles, TROUBLE_FAILED);
+    ck_assert_int_eq(placement->self->troubles, TROUBLE_FAILED);
     placement_set_leader(placement, false, now_ns);
     lead_with(1);
     placement_command_ended(placement, true, true, now_ns);
-    ck_assert_int_eq(placement->self.troubles, TROUBLE_FAILED | TROUBLE_FAILED_START);
+    ck_assert_int_eq(placement->self->troubles, TROUBLE_FAILED | TROUBLE_FAILED_START);
 }
 END_TEST
 
@@ -598,7 +596,7 @@ START_TEST(crash_loop_gives_way_unless_a_resource_needs_the_lease)
     end_command(true);
     placement_set_runners(placement, 1, now_ns);
     ck_assert(placement_should_give_way(placement));
-    placement->self.condition.needs_lease = true;
+    placement->self->condition.needs_lease = true;
     ck_assert(!placement_should_give_way(placement));
 }
 END_TEST

@@ -41,12 +41,15 @@ struct group_runners {
         int tests; // of its condition, when it was asked to test itself
         int64_t until_ns;
     } move;
+    struct host_record records[]; // not cleared, so that unused ones take no physical memory
 };
 
 struct runners {
     struct agent *agent;
     struct runner_table table;
     struct group_runners *groups[GROUPS_MAX]; // NULL while not in the group
+    // Their memory stays, because other modules read the table of hosts while the group is left.
+    struct group_runners *memory[GROUPS_MAX];
     uv_timer_t timer;
 };
 
@@ -103,14 +106,14 @@ json_t *runners_names(const char *names)
 static const char *cause_of(const struct agent_group *group, bool is_declared)
 {
     const struct group_runners *state = state_of(group);
-    if ((is_declared || state->placer.placement.self.runners > 0) &&
+    if ((is_declared || state->placer.placement.self->runners > 0) &&
         agent_group_never_leads(group)) {
         return OBSTACLE_NEVER_LEADS;
     }
     if (state->obstacle[0] != '\0') {
         return state->obstacle;
     }
-    return state->placer.placement.self.runners == 0 || agent_group_is_enabled(group) ? NULL
+    return state->placer.placement.self->runners == 0 || agent_group_is_enabled(group) ? NULL
            : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? "it is disabled"
            : (group->disable_reasons & DISABLED_BY_HEALTH) != 0   ? OBSTACLE_UNHEALTHY
                                                                   : "its agent is stopping";
@@ -136,17 +139,17 @@ static struct condition condition_of(const struct agent_group *group)
     const struct raw_values *raw_values = group->agent->settings->raw_values;
     const struct service_context context = {
         .now_ns = clock_boottime_ns(),
-        .runners = placement->self.runners,
+        .runners = placement->self->runners,
         .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL &&
                        !group->settings->declares_shards,
         .has_server = has_server(group),
         .is_leader = group->is_steady,
         .is_stopping =
-            group->is_stopping && (placement->self.runners > 0 || state->service.is_active)};
+            group->is_stopping && (placement->self->runners > 0 || state->service.is_active)};
     struct condition condition = service_state_condition(&state->service, &context);
     condition.is_failing |=
-        placement->failures > 1 && context.now_ns < placement->self.backoff_end_ns;
-    if (placement->self.runners > 0 && check != NULL && !check->is_optional) {
+        placement->failures > 1 && context.now_ns < placement->self->backoff_end_ns;
+    if (placement->self->runners > 0 && check != NULL && !check->is_optional) {
         condition.check = group->failing_check;
     }
     if (condition.tests != 0 && condition.tests == state->stale_tests && !group->is_steady) {
@@ -357,7 +360,7 @@ int runners_count(const struct agent_group *group)
 {
     const struct placer *placer = placer_of(group);
     return runner_table_count(&group->agent->runners->table, group->settings->name,
-                              placer != NULL ? placer->placement.self.runners : 0);
+                              placer != NULL ? placer->placement.self->runners : 0);
 }
 
 enum hindrance runners_refusal(const struct agent_group *group, const char *node)
@@ -454,6 +457,11 @@ json_t *runners_of_members(const struct agent_group *group)
         }
     }
     return members;
+}
+
+struct host_table *runners_hosts(const struct agent_group *group)
+{
+    return state_of(group) != NULL ? &placer_of(group)->placement.hosts : NULL;
 }
 
 struct host_record runners_record(const struct agent_group *group, const char *node)
@@ -627,28 +635,6 @@ static int parse_failures(const void *payload, size_t len, const char *prefix)
     return failures >= 0 && failures <= ANNOUNCEMENT_NUMBER_MAX ? (int)failures : -1;
 }
 
-// Makes room for one more record. Without memory, the placer replaces one.
-static bool reserve_record(struct placement *placement)
-{
-    if (placement->count < placement->capacity || placement->capacity == RECORDS_MAX) {
-        return true;
-    }
-    struct host_record *members =
-        reallocarray(placement->members, (size_t)placement->capacity + 1, sizeof *members);
-    if (members != NULL) {
-        placement->members = members;
-        placement->capacity++;
-    }
-    return placement->capacity > 0;
-}
-
-static void receive(struct agent_group *group, struct placer_input input)
-{
-    if (placer_of(group) != NULL && reserve_record(&placer_of(group)->placement)) {
-        notify(group, input);
-    }
-}
-
 static void on_message(void *self, struct agent_group *group, const char *sender,
                        const void *payload, size_t len)
 {
@@ -665,8 +651,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     } else if (queried >= 0) {
         notify(group, (struct placer_input){PLACER_QUERY, .failures = queried});
     } else if (responded >= 0) {
-        receive(group,
-                (struct placer_input){PLACER_RESPONSE, .node = sender, .failures = responded});
+        notify(group,
+               (struct placer_input){PLACER_RESPONSE, .node = sender, .failures = responded});
     }
     if (json == NULL) {
         return;
@@ -691,8 +677,8 @@ static void on_message(void *self, struct agent_group *group, const char *sender
         }
     }
     json_decref(json);
-    receive(group,
-            (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
+    notify(group,
+           (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
     step_succession(group, (struct succession_input){SUCCESSION_TIMEOUT,
                                                      .timeout_s = status.condition.watchdog_s});
     continue_move(group);
@@ -730,13 +716,16 @@ static bool is_stopping(const void *self, const struct agent_group *group)
 static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
     struct runners *runners = self;
-    struct group_runners *state = calloc(1, sizeof *state);
-    runners->groups[group->number] = state;
+    free(runners->memory[group->number]);
+    struct group_runners *state = malloc(sizeof *state + HOST_TABLE_MAX * sizeof *state->records);
+    runners->groups[group->number] = runners->memory[group->number] = state;
     if (state == NULL) {
         *has_memory = false;
         return;
     }
-    placer_init(&state->placer);
+    memset(state, 0, sizeof *state);
+    placer_init(&state->placer, actor_link_name(group->agent->link), state->records,
+                HOST_TABLE_MAX);
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group);
     }
@@ -762,10 +751,8 @@ static void on_part(void *self, struct agent_group *group)
 {
     struct runners *runners = self;
     if (state_of(group) != NULL) {
-        free(placer_of(group)->placement.members);
         service_state_free(&state_of(group)->service);
     }
-    free(state_of(group));
     runners->groups[group->number] = NULL;
 }
 
@@ -788,6 +775,15 @@ static void stop(void *self)
     uv_close((uv_handle_t *)&runners->timer, NULL);
 }
 
+static void free_runners(void *self)
+{
+    struct runners *runners = self;
+    for (int i = 0; i < GROUPS_MAX; i++) {
+        free(runners->memory[i]);
+    }
+    free(runners);
+}
+
 const struct module runners_module = {.open = open_runners,
                                       .join = on_join,
                                       .event = on_event,
@@ -797,4 +793,4 @@ const struct module runners_module = {.open = open_runners,
                                       .reload = on_reload,
                                       .part = on_part,
                                       .stop = stop,
-                                      .free = free};
+                                      .free = free_runners};

@@ -6,7 +6,7 @@
 #define DAEMON_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
-#include "placement/host_record.h"
+#include "placement/host_table.h"
 #include "placement/runner_table.h"
 
 #include <jansson.h>
@@ -51,6 +51,9 @@ json_t *runners_of_members(const struct agent_group *group);
 
 // Returns a new array with the names of a host's runners.
 json_t *runners_names(const char *names);
+
+// Returns the table of hosts, or NULL while this agent is not in the group.
+struct host_table *runners_hosts(const struct agent_group *group);
 
 // The remaining functions need a joined group.
 

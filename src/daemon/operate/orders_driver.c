@@ -110,9 +110,9 @@ static void control(struct driver *driver, control_fn *handler, json_t *body)
 
 static void move(struct driver *driver)
 {
-    const struct order_host *issuer = orders_find(&driver->orders, driver->requester);
+    const struct host_record *issuer = host_table_find(driver->orders.hosts, driver->requester);
     bool is_drill = issuer != NULL && host_reports(issuer, REPORT_DRILLING);
-    bool is_here = strcmp(driver->request.node, driver->orders.hosts[0].name) == 0;
+    bool is_here = strcmp(driver->request.node, driver->orders.self->name) == 0;
     control(driver, control_steady, json_string(driver->request.node));
     if (driver->orders.response.error[0] == '\0' && !is_here) {
         char detail[SENTENCE_BYTES] = "";
@@ -198,7 +198,7 @@ static void send_message(struct driver *driver, const struct orders_message *mes
                    "group %s: an order does not fit into a packet; use shorter node names",
                    driver->group->settings->name);
     }
-    receive(driver, driver->orders.hosts[0].name, message);
+    receive(driver, driver->orders.self->name, message);
 }
 
 // The last entry is replaced in a full list, so that the outcome is never lost.
@@ -247,7 +247,7 @@ static void review(uv_timer_t *timer)
     }
     store(driver, view.now_ns);
     view.report = report_of(driver);
-    if (view.report.failures != orders->hosts[0].report.failures) {
+    if (view.report.failures != orders->self->report.failures) {
         memcpy(message.failure, driver->operation.failure, sizeof message.failure);
     }
     orders_review(orders, &view);
@@ -335,7 +335,7 @@ static const char *read_order(const json_t *body, struct operation *op)
 
 static void add_candidate(void *orders, const struct actor_other *other)
 {
-    struct order_host *host = orders_add(orders, other->name, false);
+    struct host_record *host = orders_add(orders, other->name, false);
     if (host != NULL) {
         host->may_serve = true;
     }
@@ -346,11 +346,10 @@ static void add_candidate(void *orders, const struct actor_other *other)
 static void find_candidates(struct driver *driver)
 {
     struct orders *orders = &driver->orders;
-    for (int i = 0; i < orders->count; i++) {
-        orders->hosts[i].may_serve = false;
+    FOR_RECORDS (host, orders->hosts) {
+        host->may_serve = false;
     }
-    if (orders->hosts[0].serves &&
-        !runners_record(driver->group, orders->hosts[0].name).wants_service) {
+    if (orders->self->serves && !runners_record(driver->group, orders->self->name).wants_service) {
         actor_others(driver->group->actor, add_candidate, orders);
     }
 }
@@ -414,7 +413,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         const struct orders_view view = view_of(driver);
         orders_inform(&driver->orders, &view);
     }
-    if (driver->orders.hosts[0].serves || shard_holder_has_program(group)) {
+    if (driver->orders.self->serves || shard_holder_has_program(group)) {
         review_soon(driver);
     }
 }
@@ -445,7 +444,7 @@ static void read_settings(struct driver *driver)
     const struct group_settings *settings = group->settings;
     const char *name = NULL;
     for (unsigned i = 0; (name = actor_config_voter(settings->config, i)) != NULL; i++) {
-        struct order_host *host = orders_add(&driver->orders, name, false);
+        struct host_record *host = orders_add(&driver->orders, name, false);
         if (host != NULL) {
             host->is_voter = true;
         }
@@ -462,7 +461,7 @@ static void read_settings(struct driver *driver)
 // The stored mode applies before the node joins.
 static void on_join(void *self, struct agent_group *group, bool *has_memory)
 {
-    struct driver *driver = calloc(1, sizeof *driver);
+    struct driver *driver = runners_hosts(group) != NULL ? calloc(1, sizeof *driver) : NULL;
     (void)self;
     if (driver == NULL) {
         *has_memory = false;
@@ -472,8 +471,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     group->orders = orders;
     driver->group = group;
     driver->steps = json_array();
-    orders_init(orders, actor_link_name(group->agent->link), &(struct mode){0},
-                clock_boottime_ns());
+    orders_init(orders, runners_hosts(group), &(struct mode){0}, clock_boottime_ns());
     json_t *record =
         stored_record_open(&driver->record, group, "orders", ORDERS_RECORD_FORMAT, has_memory);
     if (record != NULL && !orders_json_restore(record, orders, &driver->own)) {
@@ -503,7 +501,7 @@ static void on_reloaded(void *agent, const struct reload_report *report)
             continue;
         }
         orders_forget(&driver->orders);
-        FOR_ORDER_HOSTS (host, &driver->orders) {
+        FOR_RECORDS (host, driver->orders.hosts) {
             on_message(agent, group, host->name, "", 0);
         }
         read_settings(driver);

@@ -154,7 +154,7 @@ bool orders_json_decode(const void *payload, size_t len, struct orders_message *
 json_t *orders_json_record(const struct orders *orders, const struct host_report *own)
 {
     json_t *hosts = json_array();
-    FOR_ORDER_HOSTS (host, orders) {
+    FOR_RECORDS (host, orders->hosts) {
         if (host->serves) {
             json_array_append_new(hosts, json_string(host->name));
         }

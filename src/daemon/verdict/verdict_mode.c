@@ -34,7 +34,7 @@ static void assess_agreement(const struct orders *orders, const struct facts *fa
 {
     int count = orders->mode.kind != MODE_RUNNING ? facts->host_count : 1;
     for (int i = 0; i < count; i++) {
-        const struct order_host *host = orders_find(orders, facts->hosts[i].name);
+        const struct host_record *host = host_table_find(orders->hosts, facts->hosts[i].name);
         if (host == NULL || !host->serves || facts->hosts[i].presence != HOST_PRESENT) {
             continue;
         }
@@ -51,7 +51,7 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
     if (orders->mode.kind != MODE_RUNNING) {
         suppress_explained(orders, facts->leader, causes);
     }
-    const struct order_host *self = orders->hosts;
+    const struct host_record *self = orders->self;
     if (orders->bar == BAR_STOPPED && host_reports(self, REPORT_ACTIVE) &&
         !host_reports(self, REPORT_BUSY)) {
         causes_add(causes, CAUSE_SERVICE_STUCK, "`actorctl serve` on %s has not confirmed the stop",
@@ -74,10 +74,10 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
 }
 
 // A drill says nothing about a service that has changed since, on either host.
-static bool is_proved(const struct orders *orders, const struct order_host *host)
+static bool is_proved(const struct orders *orders, const struct host_record *host)
 {
     return host->serves && host->report.drill.time_s != 0 &&
-           host->report.drill.digest == orders->hosts[0].report.drill.digest;
+           host->report.drill.digest == orders->self->report.drill.digest;
 }
 
 static void add_age(char sentence[SENTENCE_BYTES], int64_t age_s)
@@ -108,14 +108,14 @@ void verdict_mode_summarize(const struct orders *orders, const char *summary, bo
             sentence_add(sentence, " ", "(%s)", mode->reason);
         }
     }
-    const struct order_host *paused = orders_find(orders, mode->node);
+    const struct host_record *paused = host_table_find(orders->hosts, mode->node);
     if (is_ok && mode->kind == MODE_PAUSED && paused != NULL && !host_reports(paused, REPORT_UP)) {
         sentence_add(sentence, "; ", "the service is not up");
     }
     if (mode->kind == MODE_RUNNING || !is_ok) {
         sentence_add(sentence, "; ", "%s", summary);
     }
-    FOR_ORDER_HOSTS (host, orders) {
+    FOR_RECORDS (host, orders->hosts) {
         if (is_ok && mode->kind == MODE_RUNNING && is_proved(orders, host)) {
             sentence_add(sentence, "; ", "last proved on %s", host->name);
             add_age(sentence, time_s - host->report.drill.time_s);
@@ -134,7 +134,7 @@ void verdict_mode_describe(const struct orders *orders, int64_t time_s, json_t *
     const struct mode *mode = &orders->mode;
     json_t *age = mode->version != 0 ? json_integer(MAX(time_s - mode->time_s, 0)) : NULL;
     json_t *proved = json_array();
-    FOR_ORDER_HOSTS (host, orders) {
+    FOR_RECORDS (host, orders->hosts) {
         const struct drill_result *drill = &host->report.drill;
         if (is_proved(orders, host)) {
             json_array_append_new(proved, json_pack("{s:s, s:I, s:f}", "node", host->name, "age_s",

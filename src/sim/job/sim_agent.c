@@ -17,14 +17,14 @@ static struct condition condition_of(const struct host *host)
     const struct placement *placement = &agent->placer.placement;
     const struct service_context context = {
         .now_ns = host->fleet->now_ns,
-        .runners = placement->self.runners,
+        .runners = placement->self->runners,
         .is_declared = host->fleet->config.is_declared,
         .has_server = host->fleet->config.is_declared && agent->connections[PART_JOB] != 0,
         .is_leader = agent->is_steady,
-        .is_stopping = agent->is_stopping && placement->self.runners > 0};
+        .is_stopping = agent->is_stopping && placement->self->runners > 0};
     struct condition condition = service_state_condition(&agent->service, &context);
     condition.is_failing |=
-        placement->failures > 1 && context.now_ns < placement->self.backoff_end_ns;
+        placement->failures > 1 && context.now_ns < placement->self->backoff_end_ns;
     if (host_has(host, FAULT_MISSING)) {
         strcpy(condition.obstacle, "ocf disk cannot run");
     } else if (context.runners > 0 && (agent->is_disabled || agent->is_unhealthy)) {
@@ -409,10 +409,9 @@ void sim_agent_start(struct host *host)
                                      .is_disabled = host_has(host, FAULT_DISABLE),
                                      .leader = NO_HOST,
                                      .members = 1};
-    placer_init(&host->agent.placer);
+    placer_init(&host->agent.placer, job_host_name(host->number), host->agent.records,
+                JOB_HOSTS_MAX);
     sim_orders_start(host);
-    host->agent.placer.placement.members = host->agent.records;
-    host->agent.placer.placement.capacity = JOB_HOSTS_MAX;
     host_emit(host, (struct job_event){.type = JOB_AGENT_STARTED});
     host_request(host, host->agent.is_disabled ? ELECTION_START_DISABLED : ELECTION_START);
 }

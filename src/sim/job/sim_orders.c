@@ -157,7 +157,8 @@ int sim_orders_run(struct host *host)
 void sim_orders_start(struct host *host)
 {
     struct sim_orders *own = &host->agent.orders;
-    orders_init(&own->state, job_host_name(host->number), &host->stored_mode, host->fleet->now_ns);
+    orders_init(&own->state, &host->agent.placer.placement.hosts, &host->stored_mode,
+                host->fleet->now_ns);
     for (int i = 0; i < host->fleet->config.hosts; i++) {
         orders_add(&own->state, job_host_name(i), true)->is_voter =
             host->fleet->config.waits_for_all;
