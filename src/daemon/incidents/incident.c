@@ -118,14 +118,28 @@ static bool has_better_successor(const struct incident *a, const struct incident
     return b->next == 0 || (a->next != 0 && a->next < b->next);
 }
 
+// A small packet shortens a text, so the longer one is better.
+static int compare_texts(const char *a, const char *b)
+{
+    return strlen(a) != strlen(b) ? (int)strlen(a) - (int)strlen(b) : strcmp(a, b);
+}
+
+static bool has_better_cause(const struct incident *a, const struct incident *b)
+{
+    if (a->cause != b->cause) {
+        return a->cause > b->cause;
+    }
+    int by_detail = compare_texts(a->detail, b->detail);
+    return (by_detail != 0 ? by_detail : compare_texts(a->resource, b->resource)) > 0;
+}
+
 static void absorb(struct incident *into, const struct incident *old)
 {
     json_int_t first = MIN(into->first, old->first);
     if (old->last > into->last) {
         *into = *old;
     } else if (old->last == into->last) {
-        bool is_fuller = old->cause == into->cause && strlen(old->detail) >= strlen(into->detail);
-        if (old->cause > into->cause || is_fuller) {
+        if (has_better_cause(old, into)) {
             into->cause = old->cause;
             memcpy(into->resource, old->resource, sizeof into->resource);
             memcpy(into->detail, old->detail, sizeof into->detail);
@@ -146,7 +160,16 @@ static void absorb(struct incident *into, const struct incident *old)
 // All hosts must drop the same entry from a full table, so the order of arrival decides no tie.
 static bool is_older(const struct incident *a, const struct incident *b)
 {
-    return a->time_ms != b->time_ms ? a->time_ms < b->time_ms : a->last < b->last;
+    if (a->time_ms != b->time_ms) {
+        return a->time_ms < b->time_ms;
+    }
+    if (a->last != b->last) {
+        return a->last < b->last;
+    }
+    if (a->ends_role != b->ends_role) {
+        return b->ends_role;
+    }
+    return a->cause != b->cause ? a->cause < b->cause : strcmp(a->from, b->from) < 0;
 }
 
 struct incident *incident_merge(struct incident_table *table, const struct incident *account)
