@@ -7,14 +7,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-// The obstacle that a host with `never` announces. Other members know that setting only by this
-// text.
-#define OBSTACLE_NEVER_LEADS "it is configured not to lead"
-// The obstacle of a host whose runners wait only for a health check.
-#define OBSTACLE_UNHEALTHY "a health check fails there"
-
-// Ends the `pending` of a leader that waits under rule L12.
-#define PENDING_WATCHDOG "for any previous leader's watchdog"
+// Why a host cannot run the service. Only the sentence travels, and the decoder restores the kind.
+enum obstacle {
+    OBSTACLE_OTHER, // also if there is none
+    OBSTACLE_NEVER_LEADS,
+    OBSTACLE_DISABLED,
+    OBSTACLE_UNHEALTHY, // its runners wait only for a health check
+    OBSTACLE_DEPARTING,
+    OBSTACLES
+};
 
 enum { CONDITION_TEXT_MAX = 200, CONDITION_DIGESTS_MAX = 48 };
 
@@ -28,6 +29,8 @@ struct condition {
     bool is_failing;  // the service keeps failing there
     bool is_starting; // the host leads, and not all resources of its service run
     bool is_disabled; // by the operator
+    bool awaits_watchdog; // `pending` is the wait of rule L12
+    enum obstacle obstacle_kind;
     bool has_restart_policy;                 // an engine can start one of its containers on its own
     char obstacle[CONDITION_TEXT_MAX + 1];   // why it cannot run the service
     char stuck[CONDITION_TEXT_MAX + 1];      // a resource that cannot be stopped

@@ -57,6 +57,7 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->is_confined = runner->is_confined;
     item->order = runner->order;
     item->grace_ns = runner->grace_ns;
+    item->is_server = runner->is_server;
     item->is_once = runner->is_once;
     item->is_prompt = runner->is_prompt;
     item->takes_orders = runner->takes_orders;
@@ -224,6 +225,21 @@ int runner_table_count(const struct runner_table *table, const char *group, int 
         connected += is_able && item->connection != NULL;
     }
     return MAX(connected, MIN(count, before));
+}
+
+struct runner_summary runner_table_summarize(const struct runner_table *table, const char *group)
+{
+    struct runner_summary all = {0};
+    for (int i = -1; (i = runner_table_next(table, group, i)) >= 0;) {
+        const struct runner_entry *item = &table->list[i];
+        if (item->connection != NULL && !item->is_once) {
+            all.count++;
+            all.servers += item->is_server;
+            all.running += item->has_started && !item->is_adding && !item->is_restarting;
+            all.outdated += !item->takes_orders;
+        }
+    }
+    return all;
 }
 
 int64_t runner_table_stop_ns(const struct runner_entry *runner, int64_t until_ns)

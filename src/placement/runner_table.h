@@ -59,6 +59,7 @@ struct runner_entry {
     bool is_prompt;    // it reports its start within one gap instead of two
     bool is_confined;  // nothing of its command acts while its processes are frozen
     bool takes_orders; // it knows the events `pause` and `restart`
+    bool is_server;    // it is `actorctl serve`, which reports its resources
     enum runner_order order;
     void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
     int64_t expires_ns;
@@ -125,6 +126,14 @@ bool runner_table_is_able(const struct runner_entry *runner);
 // Returns how many of the group's runners are able to run their command. A disconnected one counts
 // until its entry expires, but only up to `before`, the previous result: a new process replaces it.
 int runner_table_count(const struct runner_table *table, const char *group, int before);
+
+// Counts the connected runners that belong to the group's service.
+struct runner_summary {
+    int count, servers;
+    int running;  // they have started their commands, and are not restarting them
+    int outdated; // they take no orders
+};
+struct runner_summary runner_table_summarize(const struct runner_table *table, const char *group);
 
 // Returns the deadline to send to a runner while the lease is retained until `until_ns`, or 0 if
 // the runner needs none. The agent does not wait beyond the runner's grace period.

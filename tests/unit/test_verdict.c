@@ -269,7 +269,8 @@ static const struct {
     {"b (it is configured not to lead)", "`never = false`", {RUNNER, .is_observer = true}},
     {"b (it is configured not to lead)",
      "`never = false`",
-     {RUNNER, .condition.obstacle = OBSTACLE_NEVER_LEADS}},
+     {RUNNER, .condition.obstacle = "it is configured not to lead",
+      .condition.obstacle_kind = OBSTACLE_NEVER_LEADS}},
     {"b (it is silent)", "prefix and transport", {.presence = HOST_SILENT}},
 };
 

@@ -71,6 +71,7 @@ static const char *add(struct agent_group *group, const struct request *request,
                                   .connection = stream};
     snprintf(runner.id, sizeof runner.id, "%s", id);
     snprintf(runner.name, sizeof runner.name, "%s", name_of(request));
+    runner.is_server = strcmp(runner.name, "serve") == 0;
     if (order != NULL) {
         runner.order = strcmp(order, "address") == 0 ? RUNNER_ADDRESS : RUNNER_SERVICE;
     }

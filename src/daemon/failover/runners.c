@@ -101,31 +101,24 @@ json_t *runners_names(const char *names)
     return array;
 }
 
-// Returns why this node cannot run its service, or NULL. A check is not named, because its command
-// may contain a secret.
-static const char *cause_of(const struct agent_group *group, bool is_declared)
+struct service_context runners_context(const struct agent_group *group)
 {
-    const struct group_runners *state = state_of(group);
-    if ((is_declared || state->placer.placement.self->runners > 0) &&
-        agent_group_never_leads(group)) {
-        return OBSTACLE_NEVER_LEADS;
-    }
-    if (state->obstacle[0] != '\0') {
-        return state->obstacle;
-    }
-    return state->placer.placement.self->runners == 0 || agent_group_is_enabled(group) ? NULL
-           : (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 ? "it is disabled"
-           : (group->disable_reasons & DISABLED_BY_HEALTH) != 0   ? OBSTACLE_UNHEALTHY
-                                                                  : "its agent is stopping";
-}
-
-static bool has_server(const struct agent_group *group)
-{
-    bool has_any = false;
-    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        has_any |= strcmp(item->name, "serve") == 0;
-    }
-    return has_any;
+    const struct health_check *check = agent_group_failing_check(group);
+    const struct raw_values *raw_values = group->agent->settings->raw_values;
+    return (struct service_context){
+        .now_ns = clock_boottime_ns(),
+        .placement = &state_of(group)->placer.placement,
+        .runners = runner_table_summarize(&group->agent->runners->table, group->settings->name),
+        .obstacle = state_of(group)->obstacle,
+        .check = check != NULL && !check->is_optional ? group->failing_check : 0,
+        .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL &&
+                       !group->settings->declares_shards,
+        .never_leads = agent_group_never_leads(group),
+        .is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0,
+        .is_unhealthy = (group->disable_reasons & DISABLED_BY_HEALTH) != 0,
+        .is_enabled = agent_group_is_enabled(group),
+        .is_leader = group->is_steady,
+        .is_stopping = group->is_stopping};
 }
 
 static struct condition condition_of(const struct agent_group *group)
@@ -134,33 +127,16 @@ static struct condition condition_of(const struct agent_group *group)
     if (state == NULL) {
         return (struct condition){0};
     }
-    const struct placement *placement = &state->placer.placement;
-    const struct health_check *check = agent_group_failing_check(group);
-    const struct raw_values *raw_values = group->agent->settings->raw_values;
-    const struct service_context context = {
-        .now_ns = clock_boottime_ns(),
-        .runners = placement->self->runners,
-        .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL &&
-                       !group->settings->declares_shards,
-        .has_server = has_server(group),
-        .is_leader = group->is_steady,
-        .is_stopping =
-            group->is_stopping && (placement->self->runners > 0 || state->service.is_active)};
+    const struct service_context context = runners_context(group);
     struct condition condition = service_state_condition(&state->service, &context);
-    condition.is_failing |=
-        placement->failures > 1 && context.now_ns < placement->self->backoff_end_ns;
-    if (placement->self->runners > 0 && check != NULL && !check->is_optional) {
-        condition.check = group->failing_check;
-    }
     if (condition.tests != 0 && condition.tests == state->stale_tests && !group->is_steady) {
         snprintf(condition.unready, sizeof condition.unready, "it is being tested");
     }
     // A node that is configured as disabled, and has no service, only listens.
-    condition.is_disabled =
-        (group->disable_reasons & DISABLED_BY_OPERATOR) != 0 &&
-        (!group->settings->is_disabled || context.is_declared || context.runners > 0);
-    const char *cause = cause_of(group, context.is_declared);
-    snprintf(condition.obstacle, sizeof condition.obstacle, "%s", cause != NULL ? cause : "");
+    if (group->settings->is_disabled && !context.is_declared &&
+        context.placement->self->runners == 0) {
+        condition.is_disabled = false;
+    }
     return condition;
 }
 
@@ -297,8 +273,7 @@ static void step(struct agent_group *group, struct placer_input input)
 static bool is_inert(const struct agent_group *group, const struct runner_entry *runner)
 {
     const struct service_state *service = runners_service(group);
-    if (strcmp(runner->name, "serve") == 0 &&
-        (service->resources == NULL || service->may_outlive)) {
+    if (runner->is_server && (service->resources == NULL || service->may_outlive)) {
         return false;
     }
     return runner->is_confined && frozen_is_tree(stream_reader(runner->connection));
@@ -378,7 +353,7 @@ enum hindrance runners_withheld_preemption(const struct agent_group *group)
 void runners_retest(struct agent_group *group, bool is_stale)
 {
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        if (state_of(group) != NULL && strcmp(item->name, "serve") == 0) {
+        if (state_of(group) != NULL && item->is_server) {
             runners_send(item, json_pack("{s:s, s:s}", "event", "test", "group", item->group));
             if (is_stale) {
                 state_of(group)->stale_tests = state_of(group)->service.reported.tests;

@@ -6,8 +6,7 @@
 #define DAEMON_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
-#include "placement/host_table.h"
-#include "placement/runner_table.h"
+#include "service_state.h"
 
 #include <jansson.h>
 
@@ -67,6 +66,7 @@ void runners_ask(struct agent_group *group, const char *node);
 bool runners_set_resources(struct agent_group *group, const json_t *report);
 
 const struct service_state *runners_service(const struct agent_group *group);
+struct service_context runners_context(const struct agent_group *group);
 
 // Returns why a hand-over to `node`, or with "" to any candidate, could stop a service that works
 // here. HINDRANCE_NONE: it is safe.

@@ -18,6 +18,15 @@
 
 enum { RESOURCES_MAX = 64, KIND_MAX_BYTES = 16, NAME_MAX_BYTES = 128, DIGEST_DIGITS = 8 };
 
+// These sentences are part of the protocol.
+#define PENDING_WATCHDOG "for any previous leader's watchdog"
+static const char *const obstacles[OBSTACLES] = {
+    [OBSTACLE_NEVER_LEADS] = "it is configured not to lead",
+    [OBSTACLE_DISABLED] = "it is disabled",
+    [OBSTACLE_UNHEALTHY] = "a health check fails there",
+    [OBSTACLE_DEPARTING] = "its agent is stopping",
+};
+
 void service_state_free(struct service_state *state)
 {
     json_decref(state->resources);
@@ -178,34 +187,60 @@ const char *service_state_digest_name(const struct service_state *state, int ind
     return text_of(json_array_get(state->digests, (size_t)index), "name");
 }
 
+static enum obstacle obstacle_of(const struct service_context *context)
+{
+    bool has_runners = context->placement->self->runners > 0;
+    if (context->never_leads && (context->is_declared || has_runners)) {
+        return OBSTACLE_NEVER_LEADS;
+    }
+    if (context->obstacle[0] != '\0' || !has_runners || context->is_enabled) {
+        return OBSTACLE_OTHER;
+    }
+    if (context->is_disabled) {
+        return OBSTACLE_DISABLED;
+    }
+    return context->is_unhealthy ? OBSTACLE_UNHEALTHY : OBSTACLE_DEPARTING;
+}
+
 struct condition service_state_condition(const struct service_state *state,
                                          const struct service_context *context)
 {
+    const struct host_record *self = context->placement->self;
+    bool is_stopping = context->is_stopping && (self->runners > 0 || state->is_active);
     bool is_reported = service_state_is_reported(state, context->now_ns);
     bool is_down = is_reported && !state->is_up;
-    bool has_role = context->is_leader || context->is_stopping;
+    bool has_role = context->is_leader || is_stopping;
     bool is_expected = context->is_declared || state->had_runner;
     struct condition condition = is_reported ? state->reported : (struct condition){0};
-    condition.lacks = state->failed > 0 ? state->failed : context->runners == 0 && is_expected;
+    condition.lacks = state->failed > 0 ? state->failed : self->runners == 0 && is_expected;
     condition.needs_lease = state->is_active && state->may_outlive;
     condition.is_starting = is_down && context->is_leader;
     condition.is_failing =
         is_down && state->failed_ns != 0 && context->now_ns - state->failed_ns < FAILURE_LIFE_NS;
+    condition.is_failing |=
+        context->placement->failures > 1 && context->now_ns < self->backoff_end_ns;
+    condition.check = self->runners > 0 ? context->check : 0;
+    condition.is_disabled = context->is_disabled;
+    condition.obstacle_kind = obstacle_of(context);
+    const char *sentence = obstacles[condition.obstacle_kind];
+    snprintf(condition.obstacle, sizeof condition.obstacle, "%s",
+             sentence != NULL ? sentence : context->obstacle);
     if (!has_role) {
         condition.pending[0] = '\0';
     }
     condition.watchdog_s = state->watchdog_s;
     if (condition.is_starting && succession_must_wait(&state->succession, context->now_ns)) {
+        condition.awaits_watchdog = true;
         snprintf(condition.pending, CONDITION_TEXT_MAX, "the start waits %g s " PENDING_WATCHDOG,
                  (double)watchdog_wait_ns(state->succession.timeout_s) / 1e9);
     }
-    if (!is_reported && state->resources != NULL && context->has_server) {
+    if (!is_reported && state->resources != NULL && context->runners.servers > 0) {
         snprintf(has_role ? condition.pending : condition.unready, CONDITION_TEXT_MAX,
                  "`actorctl serve` does not respond");
-    } else if (!is_reported && context->is_stopping && state->is_active) {
+    } else if (!is_reported && is_stopping && state->is_active) {
         snprintf(condition.pending, CONDITION_TEXT_MAX,
                  "`actorctl serve` must run again to confirm the stop");
-    } else if (context->is_stopping && condition.pending[0] == '\0') {
+    } else if (is_stopping && condition.pending[0] == '\0') {
         snprintf(condition.pending, CONDITION_TEXT_MAX, "a command or hook is stopping");
     }
     return condition;
@@ -268,6 +303,12 @@ struct condition condition_read(const json_t *object)
     read_text(object, "stuck", condition.stuck);
     read_text(object, "pending", condition.pending);
     read_text(object, "unready", condition.unready);
+    condition.awaits_watchdog = strstr(condition.pending, PENDING_WATCHDOG) != NULL;
+    for (enum obstacle kind = OBSTACLE_NEVER_LEADS; kind < OBSTACLES; kind++) {
+        if (strcmp(condition.obstacle, obstacles[kind]) == 0) {
+            condition.obstacle_kind = kind;
+        }
+    }
     for (int i = 0; i < condition.digest_count; i++) {
         char digits[DIGEST_DIGITS + 1] = "";
         memcpy(digits, text_of(object, "digests") + i * DIGEST_DIGITS, DIGEST_DIGITS);

@@ -4,7 +4,7 @@
 #ifndef DAEMON_FAILOVER_SERVICE_STATE_H
 #define DAEMON_FAILOVER_SERVICE_STATE_H
 
-#include "placement/condition.h"
+#include "placement/placer.h"
 #include "placement/succession.h"
 
 #include <jansson.h>
@@ -52,16 +52,20 @@ bool service_state_holds_role(const struct service_state *state, bool is_exiting
 // Returns the name of the resource or file that has the condition's digest of this index.
 const char *service_state_digest_name(const struct service_state *state, int index);
 
+// What the agent knows about this host.
 struct service_context {
     int64_t now_ns;
-    int runners;
-    bool is_declared; // the configuration has a `service` section
-    bool has_server;  // one of the runners is `actorctl serve`
+    const struct placement *placement;
+    struct runner_summary runners;
+    const char *obstacle; // as reported by a runner; "": none
+    int check;            // as in struct condition
+    bool is_declared;     // the configuration has a `service` section
+    bool never_leads, is_disabled, is_unhealthy;
+    bool is_enabled; // it is neither disabled, unhealthy nor departing
     bool is_leader;
     bool is_stopping; // the lease is retained while the service stops
 };
 
-// Returns this host's condition, except for `check`, `is_disabled` and `obstacle`.
 struct condition service_state_condition(const struct service_state *state,
                                          const struct service_context *context);
 

@@ -8,27 +8,6 @@
 #include "os/clock.h"
 #include "util/hash.h"
 
-#include <string.h>
-
-struct runner_summary {
-    int count, servers, started, restarting, outdated;
-};
-
-static struct runner_summary summarize_runners(const struct agent_group *group)
-{
-    struct runner_summary all = {0};
-    for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        if (!item->is_once) {
-            all.count++;
-            all.servers += strcmp(item->name, "serve") == 0;
-            all.started += item->has_started && !item->is_adding;
-            all.restarting += item->is_restarting;
-            all.outdated += !item->takes_orders;
-        }
-    }
-    return all;
-}
-
 static int64_t flag_if(bool holds, enum report_flag flag)
 {
     return holds ? flag : 0;
@@ -51,7 +30,7 @@ static int64_t progress_flags(const struct agent_group *group, const struct host
     bool has_role = is_leader || group->is_stopping;
     bool is_reported = service_state_is_reported(service, clock_boottime_ns());
     bool is_whole = is_leader && runners->count > 0 && self->condition.lacks == 0;
-    bool is_up = is_whole && runners->started == runners->count && runners->restarting == 0;
+    bool is_up = is_whole && runners->running == runners->count;
     if (runners->servers > 0) {
         is_up &= is_reported && service->is_up;
     } else if (!self->wants_service) {
@@ -73,7 +52,7 @@ static int64_t progress_flags(const struct agent_group *group, const struct host
 int64_t local_service_flags(const struct agent_group *group, int64_t *digest)
 {
     const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
-    const struct runner_summary runners = summarize_runners(group);
+    const struct runner_summary runners = runners_context(group).runners;
     bool serves = (self.wants_service || group->retains_lease) && !agent_group_never_leads(group);
     bool is_able = host_hindrance(&self, 0, clock_boottime_ns()) < HINDRANCE_BACKOFF;
     bool is_pausable = runners.count == 1 && runners.servers == 1 && runners.outdated == 0;
@@ -101,7 +80,7 @@ void local_service_set_paused(const struct agent_group *group, bool is_paused)
 
 const char *local_service_restart(const struct agent_group *group)
 {
-    const struct runner_summary runners = summarize_runners(group);
+    const struct runner_summary runners = runners_context(group).runners;
     if (runners.count == 0 && shard_holder_has_program(group)) {
         return shard_holder_restart(group);
     }
@@ -116,7 +95,7 @@ const char *local_service_restart(const struct agent_group *group)
     }
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
         // The others need the address of `actorctl vip` to stop and to start.
-        bool is_address = item->order == RUNNER_ADDRESS && strcmp(item->name, "serve") != 0;
+        bool is_address = item->order == RUNNER_ADDRESS && !item->is_server;
         if (!item->is_once && !is_address) {
             item->is_restarting = true;
             runners_send(item, json_pack("{s:s, s:s}", "event", "restart", "group", item->group));

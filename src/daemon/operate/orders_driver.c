@@ -433,7 +433,7 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     }
     // A host of release 0.4.0 is known only by the announcement of its runners.
     const struct host_record host = runners_record(group, sender);
-    if (host.wants_service && strcmp(host.condition.obstacle, OBSTACLE_NEVER_LEADS) != 0) {
+    if (host.wants_service && host.condition.obstacle_kind != OBSTACLE_NEVER_LEADS) {
         orders_add(&driver->orders, sender, true);
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "verdict.h"
 
-#include "placement/condition.h"
 #include "util/hash.h"
 #include "util/time_units.h"
 #include "util/utf8.h"
@@ -229,6 +228,7 @@ struct verdict_changes verdict_update(struct verdict *verdict, const struct caus
             memcpy(verdict->causes.sentences[i], causes->sentences[i], SENTENCE_BYTES);
             if (i == CAUSE_SERVICE_DOWN) {
                 verdict->causes.is_in_transition = causes->is_in_transition;
+                verdict->causes.awaits_watchdog = causes->awaits_watchdog;
             } else if (i == CAUSE_NO_STANDBY) {
                 verdict->causes.standby_remedy = causes->standby_remedy;
             }
@@ -258,8 +258,7 @@ const char *verdict_sentence(const struct verdict *verdict, enum cause cause)
 
 const char *verdict_remedy(const struct verdict *verdict, enum cause cause)
 {
-    if (cause == CAUSE_SERVICE_DOWN &&
-        strstr(verdict->causes.sentences[cause], PENDING_WATCHDOG) != NULL) {
+    if (cause == CAUSE_SERVICE_DOWN && verdict->causes.awaits_watchdog) {
         return "wait; the service then starts by itself";
     }
     const char *remedy = cause == CAUSE_NO_STANDBY ? verdict->causes.standby_remedy : NULL;

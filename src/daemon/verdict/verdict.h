@@ -67,6 +67,7 @@ enum { SENTENCE_BYTES = 400 };
 struct causes {
     char sentences[CAUSE_COUNT][SENTENCE_BYTES]; // "": the cause does not hold
     bool is_in_transition; // the service is down because its leader starts, stops or doubts it
+    bool awaits_watchdog;  // that transition is the wait of rule L12
     bool is_voting_broken; // CAUSE_VOTING_REDUCED is no passing effect of a restart or hand-over
     const char *standby_remedy; // static; NULL: the general remedy of CAUSE_NO_STANDBY fits
 };

@@ -337,7 +337,7 @@ static void excuse_exclusive_checks(struct collected_facts *collected)
             continue;
         }
         host->condition.check = 0;
-        if (strcmp(host->condition.obstacle, OBSTACLE_UNHEALTHY) == 0) {
+        if (host->condition.obstacle_kind == OBSTACLE_UNHEALTHY) {
             host->condition.obstacle[0] = '\0';
             host->is_unready = false;
             host->is_unknown = true; // it has runners, but announces none while it is unhealthy

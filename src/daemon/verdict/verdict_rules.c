@@ -68,7 +68,7 @@ void verdict_explain(const struct host_record *host, enum hindrance hindrance,
                                   ? "one of the runners is missing"
                                   : "no runner (actorctl serve, run, unit or vip) is connected",
         [HINDRANCE_OBSTACLE] = host->condition.obstacle,
-        [HINDRANCE_OBSERVER] = OBSTACLE_NEVER_LEADS,
+        [HINDRANCE_OBSERVER] = "it is configured not to lead",
         [HINDRANCE_ABSENT] = absences[host->presence],
     };
     const char *missing = leader != NULL ? host_missing_runner(host, leader) : NULL;
@@ -125,6 +125,7 @@ static void assess_service(const struct facts *facts, const struct service_facts
         causes_add(causes, CAUSE_SERVICE_DOWN,
                    "the service keeps failing, and no host is known to do better");
     }
+    causes->awaits_watchdog = condition->awaits_watchdog;
     causes->is_in_transition = transition_of(leader) != NULL;
     if (causes->is_in_transition) {
         causes_add(causes, CAUSE_SERVICE_DOWN, "the service is not up on %s, where %s",
@@ -232,8 +233,7 @@ static const char *remedy_for(const struct host_record *host, enum hindrance hin
     if (hindrance >= HINDRANCE_UNHEARD && host->condition.is_disabled) {
         return "run `actorctl enable` on that host after the maintenance";
     }
-    if (hindrance == HINDRANCE_OBSTACLE &&
-        strcmp(host->condition.obstacle, OBSTACLE_NEVER_LEADS) == 0) {
+    if (hindrance == HINDRANCE_OBSTACLE && host->condition.obstacle_kind == OBSTACLE_NEVER_LEADS) {
         return remedies[HINDRANCE_OBSERVER];
     }
     return remedies[hindrance];

@@ -61,7 +61,7 @@ static void update_abilities(struct fleet *fleet)
         bool is_able = has_quorum && is_connected(host) && !host_has(host, FAULT_DISABLE) &&
                        !host_has(host, FAULT_UNHEALTHY);
         bool has_all_runners = true;
-        is_able &= !host_has(host, FAULT_BROKEN);
+        is_able &= !host_has(host, FAULT_BROKEN) && !host_has(host, FAULT_NEVER);
         FOR_PARTS (part, host) {
             bool is_willing = part_is_awake(part) && !part->runner.control.is_leaving;
             is_able &= is_willing;
@@ -233,6 +233,7 @@ static bool has_target(const struct part *part, enum fault fault)
         return part_is_declared(part);
     case FAULT_OPTIONAL:
     case FAULT_BROKEN:
+    case FAULT_NEVER:
     case FAULT_POWER:
     case FAULT_PAUSE:
     case FAULT_DISABLE:

@@ -34,6 +34,7 @@ enum fault {
     FAULT_FREEZE,    // the runner, its supervisor and its command are frozen
     FAULT_OPTIONAL,  // an optional check fails
     FAULT_BROKEN,    // the job crashes soon after each start
+    FAULT_NEVER,     // the host is configured not to lead
     // These need a declared service.
     FAULT_UNREADY,   // `ready` fails
     FAULT_DIFFERENT, // a resource is not the same as on the other hosts

@@ -35,6 +35,7 @@ const char *fault_name(enum fault fault)
         [FAULT_UNREADY] = "unready",
         [FAULT_DIFFERENT] = "different",
         [FAULT_MISSING] = "missing",
+        [FAULT_NEVER] = "never",
         [FAULT_HANG] = "hang",
     };
     return names[fault];

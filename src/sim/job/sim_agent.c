@@ -11,31 +11,28 @@
 #define KEEPALIVE_NS (15 * NS_PER_S) // as in daemon/api/event_stream.c
 #define DEPART_POLL_NS (5 * NS_PER_MS)
 
-static struct condition condition_of(const struct host *host)
+static struct service_context context_of(const struct host *host)
 {
     const struct sim_agent *agent = &host->agent;
-    const struct placement *placement = &agent->placer.placement;
-    const struct service_context context = {
-        .now_ns = host->fleet->now_ns,
-        .runners = placement->self->runners,
-        .is_declared = host->fleet->config.is_declared,
-        .has_server = host->fleet->config.is_declared && agent->connections[PART_JOB] != 0,
-        .is_leader = agent->is_steady,
-        .is_stopping = agent->is_stopping && placement->self->runners > 0};
-    struct condition condition = service_state_condition(&agent->service, &context);
-    condition.is_failing |=
-        placement->failures > 1 && context.now_ns < placement->self->backoff_end_ns;
-    if (host_has(host, FAULT_MISSING)) {
-        strcpy(condition.obstacle, "ocf disk cannot run");
-    } else if (context.runners > 0 && (agent->is_disabled || agent->is_unhealthy)) {
-        strcpy(condition.obstacle, "it is disabled or unhealthy");
-    }
-    return condition;
+    return (struct service_context){.now_ns = host->fleet->now_ns,
+                                    .placement = &agent->placer.placement,
+                                    .runners = runner_table_summarize(&agent->table, JOB_GROUP),
+                                    .obstacle =
+                                        host_has(host, FAULT_MISSING) ? "ocf disk cannot run" : "",
+                                    .check = agent->is_unhealthy,
+                                    .is_declared = host->fleet->config.is_declared,
+                                    .never_leads = host_has(host, FAULT_NEVER),
+                                    .is_disabled = agent->is_disabled && !agent->has_departed,
+                                    .is_unhealthy = agent->is_unhealthy,
+                                    .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
+                                    .is_leader = agent->is_steady,
+                                    .is_stopping = agent->is_stopping};
 }
 
 struct group_view sim_agent_view(const struct host *host)
 {
-    const struct condition condition = condition_of(host);
+    const struct service_context context = context_of(host);
+    const struct condition condition = service_state_condition(&host->agent.service, &context);
     const struct sim_agent *agent = &host->agent;
     const struct fleet *fleet = host->fleet;
     return (struct group_view){.name = JOB_GROUP,
@@ -47,7 +44,7 @@ struct group_view sim_agent_view(const struct host *host)
                                .start_wait_ns = fleet->config.start_wait_ns,
                                .is_steady = agent->is_steady,
                                .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
-                               .may_lead = !agent->is_link_down,
+                               .may_lead = !agent->is_link_down && !context.never_leads,
                                .retains_lease = agent->retains_lease,
                                .prefer = fleet->config.prefer[host->number],
                                .optional_failures = agent->fails_optional_check,
@@ -141,6 +138,7 @@ static void add_runner(struct host *host, const struct mail *mail)
     struct part *part = &host->parts[mail->part];
     runner.grace_ns = sim_runner_grace_ns(part);
     runner.is_prompt = !part_is_declared(part);
+    runner.is_server = part_is_declared(part);
     runner.connection = part;
     agent->connections[mail->part] = mail->connection;
     runner_table_add(&agent->table, &view, &runner);
@@ -331,7 +329,7 @@ static void follow_conditions(struct host *host)
         host_request(host, agent->is_disabled ? ELECTION_DISABLE : ELECTION_ENABLE);
         sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
     }
-    bool is_barred = agent->orders.state.bar != BAR_NONE;
+    bool is_barred = agent->orders.state.bar != BAR_NONE || host_has(host, FAULT_NEVER);
     if (agent->is_unhealthy != host_has(host, FAULT_UNHEALTHY) || agent->is_barred != is_barred) {
         agent->is_unhealthy = host_has(host, FAULT_UNHEALTHY);
         agent->is_barred = is_barred;
