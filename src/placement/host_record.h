@@ -40,6 +40,11 @@ enum report_flag {
     REPORT_SHARDS_ONLY = 1 << 12, // its service does not follow the steady role
 };
 
+static inline int64_t flag_if(bool holds, enum report_flag flag)
+{
+    return holds ? flag : 0;
+}
+
 // A drill has run the service on a host.
 struct drill_result {
     int64_t time_s; // on the wall clock; 0: none

@@ -77,6 +77,11 @@ static inline bool operation_is_running(const struct operation *operation)
     return operation->id != 0 && operation->progress < PROGRESS_RUNS;
 }
 
+static inline bool operation_is_drilling(const struct operation *operation)
+{
+    return operation_is_running(operation) && operation->verb == VERB_DRILL;
+}
+
 // Takes the response from a message that orders_receive() has handled.
 void operation_receive(struct operation *operation, const struct orders_message *message);
 

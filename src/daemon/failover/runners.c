@@ -118,7 +118,11 @@ struct service_context runners_context(const struct agent_group *group)
         .is_unhealthy = (group->disable_reasons & DISABLED_BY_HEALTH) != 0,
         .is_enabled = agent_group_is_enabled(group),
         .is_leader = group->is_steady,
-        .is_stopping = group->is_stopping};
+        .is_stopping = group->is_stopping,
+        .retains_lease = group->retains_lease,
+        .holds_shards = group->held_shards > 0,
+        .is_stopped = agent_group_mode(group) == MODE_STOPPED,
+        .awaits_test = runners_tested_successor(group) != NULL};
 }
 
 static struct condition condition_of(const struct agent_group *group)

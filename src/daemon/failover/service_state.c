@@ -246,6 +246,70 @@ struct condition service_state_condition(const struct service_state *state,
     return condition;
 }
 
+static bool may_be_active(const struct service_state *state, const struct service_context *context)
+{
+    if (context->is_leader || context->is_stopping || context->holds_shards) {
+        return true;
+    }
+    return service_state_is_reported(state, context->now_ns) && !state->is_down;
+}
+
+enum service_phase service_state_phase(const struct service_state *state,
+                                       const struct service_context *context,
+                                       const struct host_record *self)
+{
+    const struct runner_summary *runners = &context->runners;
+    bool is_reported = service_state_is_reported(state, context->now_ns);
+    // A runner that has lost its connection still counts for a moment.
+    bool have_started = runners->running >= MAX(runners->count, self->runners);
+    const struct phase_facts facts = {.is_leader = context->is_leader,
+                                      .is_disconnected = self->wants_service && runners->count == 0,
+                                      .is_unconfirmed =
+                                          !have_started || (runners->servers > 0 && !is_reported),
+                                      .is_active = may_be_active(state, context),
+                                      .is_unattended = state->is_active && !is_reported,
+                                      .is_paused = is_reported && state->is_paused};
+    return phase_of(self, &facts).phase;
+}
+
+// Whether an order should keep waiting for this host.
+static bool is_busy(enum service_phase phase, const struct service_context *context)
+{
+    switch (phase) {
+    case SERVICE_STARTING:
+    case SERVICE_PAUSED:
+        return true;
+    case SERVICE_STOPPING:
+        return context->is_stopping || context->is_stopped;
+    case SERVICE_STOPPED:
+    case SERVICE_UP:
+        return context->awaits_test;
+    case SERVICE_STUCK:
+    case SERVICE_UNKNOWN:
+        break;
+    }
+    return false;
+}
+
+int64_t service_state_flags(const struct service_state *state,
+                            const struct service_context *context, const struct host_record *self)
+{
+    const struct runner_summary *runners = &context->runners;
+    enum service_phase phase = service_state_phase(state, context, self);
+    bool has_service = self->wants_service || context->retains_lease;
+    bool serves = has_service && !context->never_leads;
+    bool is_able = host_hindrance(self, 0, context->now_ns) < HINDRANCE_BACKOFF;
+    bool is_pausable = runners->count == 1 && runners->servers == 1 && runners->outdated == 0;
+    bool is_paused = service_state_is_reported(state, context->now_ns) && state->is_paused;
+    return flag_if(serves, REPORT_SERVES) |
+           flag_if(serves && is_able && self->condition.lacks == 0, REPORT_ABLE) |
+           flag_if(context->is_leader || context->is_stopping, REPORT_LEADS) |
+           flag_if(may_be_active(state, context), REPORT_ACTIVE) |
+           flag_if(has_service && phase == SERVICE_UP, REPORT_UP) |
+           flag_if(is_busy(phase, context), REPORT_BUSY) | flag_if(is_pausable, REPORT_PAUSABLE) |
+           flag_if(is_paused, REPORT_PAUSED);
+}
+
 // --- Conditions in announcements -----------------------------------------------------------------
 
 bool condition_is_text(const json_t *text, size_t max_bytes)

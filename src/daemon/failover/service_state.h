@@ -4,6 +4,7 @@
 #ifndef DAEMON_FAILOVER_SERVICE_STATE_H
 #define DAEMON_FAILOVER_SERVICE_STATE_H
 
+#include "placement/phase.h"
 #include "placement/placer.h"
 #include "placement/succession.h"
 
@@ -63,11 +64,24 @@ struct service_context {
     bool never_leads, is_disabled, is_unhealthy;
     bool is_enabled; // it is neither disabled, unhealthy nor departing
     bool is_leader;
-    bool is_stopping; // the lease is retained while the service stops
+    bool is_stopping;   // the lease is retained while the service stops
+    bool retains_lease; // a runner or hook depends on the role
+    bool holds_shards;
+    bool is_stopped;  // by an order
+    bool awaits_test; // of the successor of a planned move
 };
 
 struct condition service_state_condition(const struct service_state *state,
                                          const struct service_context *context);
+
+// `self` is the result of placer_describe() for this host.
+enum service_phase service_state_phase(const struct service_state *state,
+                                       const struct service_context *context,
+                                       const struct host_record *self);
+
+// Returns the flags of this host's report (enum report_flag) that describe its service.
+int64_t service_state_flags(const struct service_state *state,
+                            const struct service_context *context, const struct host_record *self);
 
 // --- Conditions in announcements ---
 

@@ -43,7 +43,8 @@ static void note_down(struct tenure *tenure, int64_t down_ns)
 static bool is_service_up(const struct tenures *tenures)
 {
     const struct host_record self = runners_record(tenures->group, own_name(tenures));
-    return tenures->group->is_steady && self.condition.lacks == 0 && !self.condition.is_starting;
+    const struct service_context context = runners_context(tenures->group);
+    return service_state_phase(runners_service(tenures->group), &context, &self) == SERVICE_UP;
 }
 
 // --- The old leader ------------------------------------------------------------------------------
@@ -142,22 +143,12 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     tenures->exit_ns = tenures->order_until_ns = 0;
 }
 
-// A runner that has lost its connection still counts for a moment.
-static bool have_runners_started(const struct agent_group *group)
-{
-    int started = 0;
-    for (const struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
-        started += item->connection != NULL && item->has_started && !item->is_once;
-    }
-    return started >= MAX(runners_count(group), 1);
-}
-
 // Records a failure after which the role stays here.
 static void follow_exit(struct tenures *tenures, int64_t now_ns)
 {
     struct incident *exit = &tenures->exit;
     bool is_late = now_ns - tenures->reported_ns >= SETTLE_NS;
-    bool is_up = is_service_up(tenures) && have_runners_started(tenures->group);
+    bool is_up = is_service_up(tenures) && runners_count(tenures->group) > 0;
     if (exit->cause == INCIDENT_RUNNER_STOPPED) {
         // With several runners, nothing shows that one is missing.
         tenures->exit_ns = is_up && is_late ? 0 : tenures->exit_ns;

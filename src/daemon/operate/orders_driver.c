@@ -83,9 +83,7 @@ static struct host_report report_of(struct driver *driver)
     report.optional_failures = MAX(driver->group->optional_failures, 0);
     report.flags = local_service_flags(driver->group, &driver->digest) |
                    disk_flags[stored_record_state(&driver->record)];
-    if (operation_is_running(&driver->operation) && driver->operation.verb == VERB_DRILL) {
-        report.flags |= REPORT_DRILLING;
-    }
+    report.flags |= flag_if(operation_is_drilling(&driver->operation), REPORT_DRILLING);
     if (report.drill.digest != driver->digest) {
         report.drill = (struct drill_result){.digest = driver->digest};
     }

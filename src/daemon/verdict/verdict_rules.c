@@ -39,9 +39,12 @@ struct service_facts verdict_service(const struct facts *facts)
             service.leader = host;
         }
     }
-    const struct host_record *leader = service.leader;
-    service.is_running = service.runners > 0 && leader != NULL && !leader->condition.is_failing &&
-                         (leader->is_unknown || leader->runners >= service.runners);
+    // Only announced facts count, so that all hosts reach the same verdict.
+    if (service.runners > 0 && service.leader != NULL) {
+        const struct phase_facts known = {.is_leader = true, .runners = service.runners};
+        service.status = phase_of(service.leader, &known);
+        service.is_running = service.status.has_runners && !service.leader->condition.is_failing;
+    }
     return service;
 }
 
@@ -93,18 +96,6 @@ bool verdict_is_able(const struct service_facts *service, const struct host_reco
     return hindrance < (service->runners > 0 ? HINDRANCE_FAILED_START : HINDRANCE_UNHEARD);
 }
 
-// Returns what the leader's service is waiting for, or NULL. Release 0.4.0 names no resource.
-static const char *transition_of(const struct host_record *leader)
-{
-    if (leader->condition.pending[0] != '\0') {
-        return leader->condition.pending;
-    }
-    if ((leader->troubles & TROUBLE_UNRESPONSIVE) != 0) {
-        return "a runner does not respond";
-    }
-    return leader->condition.is_starting ? "a resource does not run" : NULL;
-}
-
 static void assess_service(const struct facts *facts, const struct service_facts *service,
                            struct causes *causes)
 {
@@ -126,11 +117,16 @@ static void assess_service(const struct facts *facts, const struct service_facts
                    "the service keeps failing, and no host is known to do better");
     }
     causes->awaits_watchdog = condition->awaits_watchdog;
-    causes->is_in_transition = transition_of(leader) != NULL;
+    const char *const transitions[SERVICE_UNCONFIRMED + 1] = {
+        [SERVICE_PENDING] = condition->pending,
+        [SERVICE_UNRESPONSIVE] = "a runner does not respond",
+        [SERVICE_RESOURCE_DOWN] = "a resource does not run",
+    };
+    causes->is_in_transition = transitions[service->status.reason] != NULL;
     if (causes->is_in_transition) {
         causes_add(causes, CAUSE_SERVICE_DOWN, "the service is not up on %s, where %s",
-                   leader->name, transition_of(leader));
-    } else if (!service->is_running && !condition->is_failing) {
+                   leader->name, transitions[service->status.reason]);
+    } else if (service->status.reason == SERVICE_LACKS_RUNNER) {
         verdict_is_able(service, leader, reason);
         causes_add(causes, CAUSE_SERVICE_DOWN, "%sthe service runs nowhere; on the leader %s, %s",
                    leader->runners > 0 ? "a part of " : "", leader->name, reason);
@@ -517,7 +513,7 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
                          : "no steady leader is known at the moment");
         return;
     }
-    bool is_up = service.is_running && transition_of(service.leader) == NULL;
+    bool is_up = service.status.phase == SERVICE_UP && service.status.reason == SERVICE_NO_REASON;
     int able = list_obstacles(facts, &service, list);
     sentence_add(sentence, "", "%s %s",
                  service.runners == 0 ? "the steady leader is"

@@ -3,7 +3,7 @@
 #ifndef DAEMON_VERDICT_VERDICT_RULES_H
 #define DAEMON_VERDICT_VERDICT_RULES_H
 
-#include "placement/host_record.h"
+#include "placement/phase.h"
 #include "verdict.h"
 
 struct link_facts {
@@ -51,7 +51,8 @@ void verdict_assess(const struct facts *facts, struct causes *causes);
 struct service_facts {
     int runners;                      // how many a host needs; 0: the group has no service
     const struct host_record *leader; // NULL: none
-    bool is_running;
+    struct service_status status;     // on the leader
+    bool is_running;                  // the leader has all runners, and does not keep failing
     int64_t now_ns;
 };
 struct service_facts verdict_service(const struct facts *facts);

@@ -64,7 +64,7 @@ enum { ORDER_PACKETS_MAX = 32 };
 struct sim_orders {
     struct orders state;
     struct operation operation;
-    int64_t run_epoch;
+    int64_t flags, run_epoch;
     int64_t written_ns; // when the write in progress ends; 0: none
     int successor, queued;
     struct order_packet {
@@ -209,7 +209,8 @@ struct group_view sim_agent_view(const struct host *host);
 
 // Defined in sim_orders.c.
 void sim_orders_start(struct host *host);
-int sim_orders_run(struct host *host); // returns the successor of a requested move, or NO_HOST
+// `flags` describe the service. Returns the successor of a requested move, or NO_HOST.
+int sim_orders_run(struct host *host, int64_t flags);
 
 // Defined in sim_server.c.
 void sim_server_run(struct host *host);

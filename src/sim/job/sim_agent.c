@@ -26,7 +26,9 @@ static struct service_context context_of(const struct host *host)
                                     .is_unhealthy = agent->is_unhealthy,
                                     .is_enabled = !agent->is_disabled && !agent->is_unhealthy,
                                     .is_leader = agent->is_steady,
-                                    .is_stopping = agent->is_stopping};
+                                    .is_stopping = agent->is_stopping,
+                                    .retains_lease = agent->retains_lease,
+                                    .is_stopped = agent->orders.state.mode.kind == MODE_STOPPED};
 }
 
 struct group_view sim_agent_view(const struct host *host)
@@ -54,6 +56,17 @@ struct group_view sim_agent_view(const struct host *host)
                                .generation = agent->service.generation,
                                .cause = condition_hash(&condition),
                                .leader = job_host_name(agent->leader)};
+}
+
+static int64_t flags_of(const struct host *host)
+{
+    const struct sim_agent *agent = &host->agent;
+    const struct group_view view = sim_agent_view(host);
+    const struct host_record self =
+        placer_describe(&agent->placer, &agent->table, &view, view.node);
+    struct service_context context = context_of(host);
+    context.is_leader &= context.now_ns < agent->until_ns;
+    return service_state_flags(&agent->service, &context, &self);
 }
 
 static int host_named(const struct fleet *fleet, const char *name)
@@ -381,7 +394,7 @@ void sim_agent_run(struct host *host)
     struct sim_agent *agent = &host->agent;
     read_mail(host);
     if (host->fleet->config.prng != NULL) {
-        int successor = sim_orders_run(host);
+        int successor = sim_orders_run(host, flags_of(host));
         if (successor != NO_HOST) {
             sim_agent_hand_over(host, successor);
         }

@@ -14,34 +14,33 @@ static bool is_reachable(const struct host *host)
     return host->agent.is_running && !host_has(host, FAULT_CUT) && !host_has(host, FAULT_LINK_DOWN);
 }
 
-static int64_t flags_of(const struct host *host)
+// Simulated runners do not pause, so the agent confirms a pause for them.
+static struct host_report report_of(const struct host *host)
 {
-    const struct sim_agent *agent = &host->agent;
-    const struct sim_orders *own = &agent->orders;
-    int64_t flags = REPORT_SERVES | REPORT_ABLE | REPORT_PAUSABLE;
-    bool is_leader = agent->is_steady && host->fleet->now_ns < agent->until_ns;
-    flags |= is_leader || agent->is_stopping ? REPORT_LEADS | REPORT_ACTIVE : 0;
-    flags |= is_leader && host->parts[PART_JOB].task.is_running ? REPORT_UP : 0;
-    flags |= agent->is_stopping ? REPORT_BUSY : 0;
-    flags |= orders_is_paused(&own->state) ? REPORT_PAUSED : 0;
-    flags |= own->written_ns == 0 ? REPORT_STORED : 0;
-    return flags;
+    const struct sim_orders *own = &host->agent.orders;
+    return (struct host_report){
+        .flags = own->flags | REPORT_PAUSABLE |
+                 flag_if(orders_is_paused(&own->state), REPORT_PAUSED) |
+                 flag_if(own->written_ns == 0, REPORT_STORED) |
+                 flag_if(operation_is_drilling(&own->operation), REPORT_DRILLING),
+        .run_epoch = own->run_epoch,
+        .prefer = host->fleet->config.prefer[host->number],
+        .optional_failures = host->agent.fails_optional_check};
 }
 
 // The hosts' wall clocks differ.
 static struct orders_view view_of(const struct host *host)
 {
     const struct fleet *fleet = host->fleet;
-    return (struct orders_view){
-        .now_ns = fleet->now_ns,
-        .gap_ns = fleet->config.gap_ns,
-        .cycle_ns = fleet->config.cycle_ns,
-        .time_s = fleet->now_ns / NS_PER_S + (host->number == 2 ? 1000 : 0),
-        .election_ns = fleet->config.election_ns,
-        .has_key = true,
-        .waits_for_all = fleet->config.waits_for_all,
-        .has_leader = host->agent.leader != NO_HOST,
-        .report = {.flags = flags_of(host), .run_epoch = host->agent.orders.run_epoch}};
+    return (struct orders_view){.now_ns = fleet->now_ns,
+                                .gap_ns = fleet->config.gap_ns,
+                                .cycle_ns = fleet->config.cycle_ns,
+                                .time_s = fleet->now_ns / NS_PER_S + (host->number == 2 ? 1000 : 0),
+                                .election_ns = fleet->config.election_ns,
+                                .has_key = true,
+                                .waits_for_all = fleet->config.waits_for_all,
+                                .has_leader = host->agent.leader != NO_HOST,
+                                .report = report_of(host)};
 }
 
 static void broadcast(struct host *host, const struct orders_message *message)
@@ -99,7 +98,8 @@ static void read_packets(struct host *host)
 static void store(struct host *host)
 {
     struct sim_orders *own = &host->agent.orders;
-    if ((flags_of(host) & REPORT_UP) != 0 && own->run_epoch < (int64_t)host->agent.epoch) {
+    bool has_started = host->agent.is_steady && host->parts[PART_JOB].task.is_running;
+    if (has_started && own->run_epoch < (int64_t)host->agent.epoch) {
         own->run_epoch = (int64_t)host->agent.epoch;
         own->state.is_dirty = true;
     }
@@ -132,13 +132,14 @@ static void operate(struct host *host, const struct orders_view *view,
     host_wake_at(host, view->now_ns + OPERATION_POLL_MS * NS_PER_MS);
 }
 
-int sim_orders_run(struct host *host)
+int sim_orders_run(struct host *host, int64_t flags)
 {
     struct sim_orders *own = &host->agent.orders;
     struct orders_message message = {0};
     if (host->agent.is_link_down) {
         orders_inquire(&own->state);
     }
+    own->flags = flags;
     own->successor = NO_HOST;
     read_packets(host);
     store(host);
