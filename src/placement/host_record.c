@@ -108,6 +108,21 @@ struct comparison host_compare(const struct host_record *first, const struct hos
     return (struct comparison){CRITERION_NONE, false};
 }
 
+bool host_is_better_target(const struct host_record *host, const struct host_record *best,
+                           int runners, int64_t now_ns)
+{
+    if (best == NULL) {
+        return true;
+    }
+    // Standbys that the verdict counts come first, and rank as in a failover.
+    enum hindrance own = host_hindrance(host, runners, now_ns);
+    enum hindrance other = host_hindrance(best, runners, now_ns);
+    if (own != other && MAX(own, other) >= HINDRANCE_FAILED_START) {
+        return own < other;
+    }
+    return host_compare(host, best, now_ns).is_first_better;
+}
+
 const char *criterion_text(enum criterion criterion)
 {
     static const char *const texts[] = {

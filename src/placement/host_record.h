@@ -161,6 +161,11 @@ struct comparison {
 struct comparison host_compare(const struct host_record *first, const struct host_record *second,
                                int64_t now_ns);
 
+// For `handover`, `move` and `drill`, which stop a working service of `runners` runners: whether
+// the host is a better successor than `best`, which may be NULL.
+bool host_is_better_target(const struct host_record *host, const struct host_record *best,
+                           int runners, int64_t now_ns);
+
 // Says of the worse host why the criterion has decided against it.
 const char *criterion_text(enum criterion criterion);
 

@@ -218,33 +218,48 @@ static enum progress request(const struct context *c, enum verb verb, const char
     return about(c, next.to, verb == VERB_RECORD_DRILL ? PROGRESS_DRILLED : PROGRESS_REQUESTING);
 }
 
-static bool is_standby(const struct context *c, const struct host_record *host)
+// Completes a record from the host's report, which is fresh, and which hosts without runners send
+// too.
+static struct host_record as_reported(const struct context *c, const struct host_record *host)
 {
-    return host->serves && is_present(c, host) && strcmp(host->name, c->op->home) != 0;
+    struct host_record record = *host;
+    record.presence = is_present(c, host) ? HOST_PRESENT : HOST_SILENT;
+    record.is_unknown = !host->has_announced;
+    record.is_unready = !host_reports(host, REPORT_ABLE);
+    record.prefer = (int)MIN(host->report.prefer, INT32_MAX);
+    record.fewer_failures = -(int)MIN(host->report.optional_failures, INT32_MAX);
+    return record;
 }
 
-static bool ranks_above(const struct host_record *host, const struct host_record *other)
+static enum hindrance hindrance_of(const struct context *c, const struct host_record *host)
 {
-    if (host->report.optional_failures != other->report.optional_failures) {
-        return host->report.optional_failures < other->report.optional_failures;
-    }
-    return host->report.prefer > other->report.prefer;
+    const struct host_record record = as_reported(c, host);
+    return host_hindrance(&record, c->op->runners, c->view->now_ns);
+}
+
+static bool *visit_of(const struct context *c, const struct host_record *host)
+{
+    return &c->op->is_visited[host - c->orders->hosts->list];
 }
 
 // Without an able standby, returns another one, so that the leader says what it lacks.
 static const struct host_record *choose_standby(const struct context *c)
 {
-    const struct host_record *best = NULL;
+    const struct host_record *chosen = NULL;
+    struct host_record best;
     FOR_RECORDS (host, c->orders->hosts) {
-        if (!is_standby(c, host)) {
+        bool is_standby = host->serves && strcmp(host->name, c->op->home) != 0;
+        if (!is_standby || host->heard_ns < c->op->begun_ns || *visit_of(c, host)) {
             continue;
         }
-        if (best == NULL || !host_reports(best, REPORT_ABLE) ||
-            (host_reports(host, REPORT_ABLE) && ranks_above(host, best))) {
-            best = host;
+        const struct host_record record = as_reported(c, host);
+        if (host_is_better_target(&record, chosen != NULL ? &best : NULL, c->op->runners,
+                                  c->view->now_ns)) {
+            chosen = host;
+            best = record;
         }
     }
-    return best;
+    return chosen;
 }
 
 static enum progress move(const struct context *c)
@@ -256,14 +271,15 @@ static enum progress move(const struct context *c)
         return PROGRESS_NO_STANDBY;
     }
     FOR_RECORDS (host, c->orders->hosts) {
-        if (!is_present(c, host) || !host_reports(host, REPORT_ABLE) ||
-            !ranks_above(host, target)) {
+        // Only a host without any hindrance would take the service away from the target.
+        if (hindrance_of(c, host) != HINDRANCE_NONE) {
             continue;
         }
         if (host->report.optional_failures < target->report.optional_failures) {
             return about(c, target->name, PROGRESS_OUTRANKED);
         }
-        if (host_reports(host, REPORT_PREEMPTS) && host->report.optional_failures == 0) {
+        bool preempts = host_reports(host, REPORT_PREEMPTS) && host->report.optional_failures == 0;
+        if (preempts && host->report.prefer > target->report.prefer) {
             return about(c, host->name, PROGRESS_PREEMPTED);
         }
     }
@@ -273,14 +289,17 @@ static enum progress move(const struct context *c)
 static enum progress drill_next(const struct context *c)
 {
     struct operation *op = c->op;
-    while (op->drilled < c->orders->hosts->count) {
-        const struct host_record *host = &c->orders->hosts->list[op->drilled++];
-        if (host->serves && host->heard_ns >= op->begun_ns && strcmp(host->name, op->home) != 0) {
-            return request(c, VERB_MOVE, op->home, host->name);
-        }
+    const struct host_record *host = choose_standby(c);
+    if (host == NULL) {
+        op->outage_ms = 0;
+        return about(c, op->home, op->requests > 0 ? PROGRESS_RUNS : PROGRESS_NO_STANDBY);
     }
-    op->outage_ms = 0;
-    return about(c, op->home, op->requests > 0 ? PROGRESS_RUNS : PROGRESS_NO_STANDBY);
+    // Try a host whose start has failed only if there is no better one, since it risks an outage.
+    if (op->requests > 0 && hindrance_of(c, host) == HINDRANCE_FAILED_START) {
+        return about(c, host->name, PROGRESS_UNABLE);
+    }
+    *visit_of(c, host) = true;
+    return request(c, VERB_MOVE, op->home, host->name);
 }
 
 static enum progress ask_leader(const struct context *c)
@@ -290,6 +309,7 @@ static enum progress ask_leader(const struct context *c)
         return absent != NULL ? about(c, absent->name, PROGRESS_ABSENT) : PROGRESS_NO_LEADER;
     }
     orders_copy_name(c->op->home, leader->name);
+    c->op->runners = host_runners(leader, c->view->now_ns);
     if (c->op->verb == VERB_RESTART) {
         return request(c, VERB_RESTART, leader->name, leader->name);
     }
@@ -320,7 +340,7 @@ static enum progress await_response(const struct context *c)
         return is_home ? drill_next(c) : request(c, VERB_MOVE, op->request.to, op->home);
     }
     op->stage = STAGE_FOLLOW;
-    return op->verb >= VERB_DISABLE ? PROGRESS_DONE : op->progress;
+    return verb_switches_host(op->verb) ? PROGRESS_DONE : op->progress;
 }
 
 // --- Following the service -----------------------------------------------------------------------
@@ -348,7 +368,7 @@ static enum progress await_service(const struct context *c)
     const struct host_record *up = find_reporting(c, REPORT_UP);
     const struct host_record *leader = find_reporting(c, REPORT_LEADS);
     FOR_RECORDS (host, c->orders->hosts) {
-        int64_t before = op->failures[host - c->orders->self];
+        int64_t before = op->failures[host - c->orders->hosts->list];
         if (before >= 0 && host->report.failures > before) {
             return about(c, host->name, PROGRESS_SERVICE_FAILED);
         }
@@ -377,8 +397,11 @@ static enum progress await_shards(const struct context *c)
     if (last != NULL ? !host_reports(last, REPORT_UP) : find_reporting(c, REPORT_UP) == NULL) {
         return about(c, last != NULL ? last->name : "all hosts", PROGRESS_STARTING);
     }
-    while (op->verb == VERB_RESTART && op->drilled < c->orders->hosts->count) {
-        const struct host_record *host = &c->orders->hosts->list[op->drilled++];
+    FOR_RECORDS (host, c->orders->hosts) {
+        if (op->verb != VERB_RESTART || *visit_of(c, host)) {
+            continue;
+        }
+        *visit_of(c, host) = true;
         if (is_present(c, host) && host_reports(host, REPORT_SHARDS_ONLY) &&
             host_reports(host, REPORT_ACTIVE)) {
             return request(c, VERB_RESTART, host->name, host->name);
@@ -391,12 +414,12 @@ static enum progress await_shards(const struct context *c)
 
 static bool needs_key(const struct operation *op)
 {
-    return op->verb == VERB_STOP || op->verb == VERB_PAUSE || op->verb >= VERB_DISABLE;
+    return op->verb == VERB_STOP || op->verb == VERB_PAUSE || verb_switches_host(op->verb);
 }
 
 static bool moves_service(const struct operation *op)
 {
-    return op->verb >= VERB_DRILL && op->verb <= VERB_RESTART;
+    return op->verb == VERB_DRILL || op->verb == VERB_MOVE || op->verb == VERB_RESTART;
 }
 
 static enum progress poll(const struct context *c)
@@ -418,10 +441,10 @@ static enum progress poll(const struct context *c)
     if (lacks_node) {
         return about(c, op->node, PROGRESS_ABSENT);
     }
-    if (op->verb >= VERB_DISABLE) {
+    if (verb_switches_host(op->verb)) {
         return request(c, op->verb, op->node, "");
     }
-    if (absent != NULL && op->verb <= VERB_DRILL && !op->is_forced) {
+    if (absent != NULL && verb_needs_all_hosts(op->verb) && !op->is_forced) {
         return about(c, absent->name, PROGRESS_ABSENT);
     }
     if (lacks_service && absent == NULL && c->orders->mode.kind == MODE_RUNNING) {
@@ -484,7 +507,7 @@ void operation_step(struct operation *operation, struct orders *orders,
         memset(operation->failures, -1, sizeof operation->failures);
     }
     FOR_RECORDS (host, orders->hosts) {
-        int64_t *failures = &operation->failures[host - orders->self];
+        int64_t *failures = &operation->failures[host - orders->hosts->list];
         bool is_first = operation->stage == STAGE_POLL || *failures < 0;
         if (is_first && is_present(&c, host)) {
             *failures = host->report.failures;

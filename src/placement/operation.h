@@ -65,7 +65,8 @@ struct operation {
     struct host_request request;
     int requests;
     char home[ORDERS_NAME_BYTES];     // where the service ran at first
-    int drilled;                      // the number of hosts that a drill or restart has visited
+    int runners;                      // how many it had there
+    bool is_visited[HOST_TABLE_MAX];  // by a drill or a restart
     int64_t failures[HOST_TABLE_MAX]; // of each host at the beginning; -1: it has not reported
     int64_t begun_ns, inquire_ns;
     int64_t active_ns;      // when anything last happened

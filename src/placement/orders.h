@@ -36,6 +36,21 @@ enum verb {
     VERB_RECORD_DRILL,
 };
 
+static inline bool verb_sets_mode(enum verb verb)
+{
+    return verb == VERB_STOP || verb == VERB_START || verb == VERB_PAUSE || verb == VERB_RESUME;
+}
+
+static inline bool verb_needs_all_hosts(enum verb verb)
+{
+    return verb_sets_mode(verb) || verb == VERB_DRILL;
+}
+
+static inline bool verb_switches_host(enum verb verb)
+{
+    return verb == VERB_DISABLE || verb == VERB_ENABLE;
+}
+
 struct host_request {
     int64_t id; // 0: none
     enum verb verb;

@@ -276,7 +276,7 @@ const char *placement_next_substitute(const struct placement *placement, uint64_
     FOR_MEMBERS (member, placement) {
         if ((*tried >> (member - placement->self - 1) & 1) == 0 &&
             placement_refusal(placement, member->name, now_ns) == HINDRANCE_NONE &&
-            (best == NULL || host_compare(member, best, now_ns).is_first_better)) {
+            host_is_better_target(member, best, placement->self->runners, now_ns)) {
             best = member;
         }
     }

@@ -21,7 +21,7 @@ enum { WORLDS = 500 };
 
 static const struct kind {
     const char *name;
-    bool has_acks, has_presence, is_strict, is_declared, is_predicted, has_orders;
+    bool has_acks, has_presence, is_strict, is_declared, is_predicted, has_orders, is_move;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
@@ -45,6 +45,13 @@ static const struct kind {
      .is_declared = true,
      .has_orders = true},
     {.name = "orders-strict", .is_strict = true, .has_orders = true},
+    {.name = "move-udp", .has_orders = true, .is_move = true},
+    {.name = "move-service-broker",
+     .has_acks = true,
+     .has_presence = true,
+     .is_declared = true,
+     .has_orders = true,
+     .is_move = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds, SEED_STRIDE = 10 }; // a new kind keeps the seeds
@@ -91,13 +98,17 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
     if (kind->is_strict && kind->is_predicted) {
         plan.hosts = MAX(plan.hosts, 3); // the verdict of two voters is never ok
     }
+    if (kind->is_move) {
+        plan.hosts = MAX(plan.hosts, 3); // a pair leaves no choice
+        plan.has_preemption = false;
+    }
     plan.strict = kind->is_strict ? draw_strict(&plan, &prng) : NULL;
     if (trace != NULL) {
         fprintf(trace, "%d hosts, gap %g s%s\n", plan.hosts, (double)plan.params.gap_ns / 1e9,
                 plan.has_preemption ? ", a preempts" : "");
     }
     if (kind->has_orders) {
-        return episode_operate(&plan, prng_bits(&prng));
+        return (kind->is_move ? episode_move : episode_operate)(&plan, prng_bits(&prng));
     }
     return (kind->is_predicted ? episode_predict : episode_run)(&plan, prng_bits(&prng));
 }

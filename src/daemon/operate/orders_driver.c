@@ -130,9 +130,9 @@ static void carry_out(struct driver *driver, const struct orders_view *view)
     }
     log_printf(ACTOR_LOG_NOTICE, "group %s: `actorctl %s` was given on %s",
                driver->group->settings->name, verbs[request->verb], driver->requester);
-    if (request->verb >= VERB_DISABLE && !view->has_key) {
+    if (verb_switches_host(request->verb) && !view->has_key) {
         error = "the group has no key";
-    } else if (request->verb >= VERB_DISABLE) {
+    } else if (verb_switches_host(request->verb)) {
         control(driver, control_enabled, json_boolean(request->verb == VERB_ENABLE));
     } else if (driver->orders.mode.kind != MODE_RUNNING) {
         error = "the service is stopped or paused";
@@ -316,7 +316,7 @@ static const char *read_order(const json_t *body, struct operation *op)
         return "unknown order (allowed: stop, start, pause, resume, restart, move, drill, disable, "
                "enable)";
     }
-    if (op->verb != VERB_MOVE && (node != NULL) != (op->verb >= VERB_DISABLE)) {
+    if (op->verb != VERB_MOVE && (node != NULL) != verb_switches_host(op->verb)) {
         return "disable and enable need a node, move may have one, and other orders take none";
     }
     if (node != NULL && !condition_is_text(node, ORDERS_NAME_BYTES - 1)) {
@@ -362,7 +362,7 @@ static bool begin(struct driver *driver, const json_t *body, struct response *re
         return false;
     }
     // A stop must be possible while a start hangs.
-    if (operation_is_running(&driver->operation) && next.verb >= VERB_DRILL) {
+    if (operation_is_running(&driver->operation) && !verb_sets_mode(next.verb)) {
         response_error(response, 409,
                        "`actorctl %s` is still in progress on this host; wait for it",
                        verbs[driver->operation.verb]);

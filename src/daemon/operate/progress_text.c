@@ -64,7 +64,7 @@ static void add_detail(const struct agent_group *group, const struct operation *
         sentence_add(text, ": ", "%s", host.condition.pending);
     } else if (progress == PROGRESS_DRILLED || (progress == PROGRESS_RUNS && op->outage_ms > 0)) {
         sentence_add(text, ", ", "after an outage of %.1f s", (double)op->outage_ms / 1000);
-    } else if (progress == PROGRESS_ABSENT && op->verb <= VERB_DRILL) {
+    } else if (progress == PROGRESS_ABSENT && verb_needs_all_hosts(op->verb)) {
         sentence_add(text, ". ",
                      "--force proceeds without it; if it is gone for good, run "
                      "`actorctl reload`");

@@ -9,6 +9,7 @@
 #define FOR_EVER_NS (100000 * NS_PER_S)
 #define CALM_NS (500 * NS_PER_S)  // shows a job that is stopped every minute
 #define NOTICE_NS (90 * NS_PER_S) // the verdict has noticed any defect by then
+#define MOVE_NS (40 * NS_PER_S)   // for a move and a return, or to notice a standby's defect
 #define RESOURCES_NS \
     (400 * NS_PER_MS) // to find a declared service dead, and to stop and start its other resources
 #define KEEPALIVE_NS (5 * NS_PER_S) // the default of actord
@@ -20,6 +21,7 @@ struct episode {
     int first;           // the job's host before the faults
     int64_t repaired_ns; // when the last fault ends
     bool has_crashed[JOB_HOSTS_MAX], has_lost_runner[JOB_HOSTS_MAX];
+    bool has_started[JOB_HOSTS_MAX];
     bool is_lost[JOB_HOSTS_MAX][JOB_HOSTS_MAX]; // the messages from one host to another
 };
 
@@ -370,10 +372,11 @@ struct job_verdict episode_operate(const struct episode_plan *plan, uint64_t see
 
 // --- A prediction --------------------------------------------------------------------------------
 
-static void note_crash(void *context, const struct job_event *event)
+static void note_run(void *context, const struct job_event *event)
 {
     struct episode *e = context;
     e->has_crashed[event->host] |= event->type == JOB_FAILURE_KNOWN;
+    e->has_started[event->host] |= event->type == JOB_STARTED;
 }
 
 // The host cannot receive, cannot send, or cannot reach one other host.
@@ -497,7 +500,7 @@ struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t see
     const struct job_rules rules = episode_rules(plan, config.grace_ns);
     struct job_verdict verdict = {0};
     config.has_verdicts = true;
-    config.watch = note_crash;
+    config.watch = note_run;
     config.watch_context = &e;
     boot(&e, &config, &rules);
     int defects = draw_below(&e, 3);
@@ -515,6 +518,74 @@ struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t see
         snprintf(verdict.first[JOB_FALSE_ALARM], sizeof *verdict.first,
                  "false-alarm: a verdict is not ok");
     }
+    fleet_free(e.fleet);
+    return verdict;
+}
+
+// --- A planned move ------------------------------------------------------------------------------
+
+static void hinder(struct episode *e, int host)
+{
+    static const enum fault defects[] = {FAULT_BROKEN,      FAULT_BROKEN,  FAULT_STOP_RUNNER,
+                                         FAULT_STOP_RUNNER, FAULT_SUSPEND, FAULT_DISABLE,
+                                         FAULT_UNHEALTHY,   FAULT_NEVER,   FAULT_POWER,
+                                         FAULT_UNREADY,     FAULT_MISSING};
+    enum fault defect = defects[draw_below(e, sizeof defects / sizeof *defects)];
+    if (defect == FAULT_BROKEN) {
+        break_service(e, defect, host);
+    } else {
+        fleet_inject_part(e->fleet, defect, host, draw_part(e, defect), FOR_EVER_NS);
+    }
+}
+
+static struct job_verdict judge_move(struct episode *e, int home)
+{
+    struct job_verdict verdict = {0};
+    bool is_counted[JOB_HOSTS_MAX] = {0}, has_moved = false, has_strayed = false;
+    int hosts = e->plan->hosts, issuer = draw_below(e, hosts);
+    for (int host = 0; host < hosts; host++) {
+        is_counted[host] = fleet_counts_standby(e->fleet, home, host);
+        if (is_counted[host] && fleet_has_fault(e->fleet, FAULT_BROKEN, host)) {
+            return (struct job_verdict){0}; // no agent can know of that defect
+        }
+        verdict.was_ok |= is_counted[host];
+        e->has_started[host] = false;
+    }
+    enum verb verb = draw_below(e, 2) == 0 ? VERB_MOVE : VERB_DRILL;
+    fleet_order(e->fleet, fleet_has_agent(e->fleet, issuer) ? issuer : home, verb, true);
+    pass(e, MOVE_NS);
+    for (int host = 0; host < hosts; host++) {
+        has_moved |= e->has_started[host] && is_counted[host];
+        has_strayed |= e->has_started[host] && !is_counted[host] && host != home;
+    }
+    verdict.counts[JOB_MISPLACED] = verdict.was_ok && (has_strayed || !has_moved);
+    snprintf(verdict.first[JOB_MISPLACED], sizeof *verdict.first, "misplaced: the job %s",
+             has_strayed ? "starts on a host that the verdict does not count" : "does not move");
+    return verdict;
+}
+
+struct job_verdict episode_move(const struct episode_plan *plan, uint64_t seed)
+{
+    struct episode e = {.plan = plan, .prng = {seed}};
+    struct fleet_config config = draw_fleet(&e);
+    const struct job_rules rules = episode_rules(plan, config.grace_ns);
+    config.prng = &e.prng;
+    config.has_verdicts = true;
+    config.watch = note_run;
+    config.watch_context = &e;
+    for (int host = 1; host < plan->hosts; host++) {
+        config.prefer[host] = draw_below(&e, plan->hosts);
+    }
+    boot(&e, &config, &rules);
+    for (int host = 0; host < plan->hosts; host++) {
+        if (host != fleet_job_host(e.fleet) && draw_below(&e, 2) == 0) {
+            hinder(&e, host);
+            pass(&e, MOVE_NS);
+        }
+    }
+    int home = find_service(&e, NO_HOST);
+    const struct job_verdict verdict =
+        home != NO_HOST ? judge_move(&e, home) : (struct job_verdict){0};
     fleet_free(e.fleet);
     return verdict;
 }

@@ -127,7 +127,8 @@ void fleet_run(struct fleet *fleet, int64_t until_ns);
 
 int64_t fleet_now_ns(const struct fleet *fleet);
 bool fleet_has_fault(const struct fleet *fleet, enum fault fault, int host);
-bool fleet_says_ok(const struct fleet *fleet, int host);      // needs `has_verdicts`
+bool fleet_says_ok(const struct fleet *fleet, int host);                 // needs `has_verdicts`
+bool fleet_counts_standby(struct fleet *fleet, int leader, int standby); // by its verdict
 bool fleet_runs_service(const struct fleet *fleet, int host); // the job and any companion
 const struct mode *fleet_stored_mode(const struct fleet *fleet, int host);
 bool fleet_has_agent(const struct fleet *fleet, int host);

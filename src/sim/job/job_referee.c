@@ -48,9 +48,9 @@ struct job_referee {
 
 const char *job_violation_name(enum job_violation violation)
 {
-    static const char *const names[JOB_VIOLATIONS] = {"overlap",   "late",     "unprovoked",
-                                                      "restless",  "false-ok", "false-alarm",
-                                                      "disobeyed", "diverged", "stale"};
+    static const char *const names[JOB_VIOLATIONS] = {
+        "overlap",     "late",      "unprovoked", "restless", "false-ok",
+        "false-alarm", "disobeyed", "diverged",   "stale",    "misplaced"};
     return names[violation];
 }
 

@@ -17,6 +17,8 @@ enum job_violation {
     JOB_DISOBEYED,
     JOB_DIVERGED,
     JOB_STALE,
+    // Found by episode_move().
+    JOB_MISPLACED,
     JOB_VIOLATIONS
 };
 

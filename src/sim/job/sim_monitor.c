@@ -7,6 +7,7 @@
 #include "daemon/verdict/verdict_rules.h"
 #include "util/time_units.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #define DELAY_MIN_NS (5 * NS_PER_S)
@@ -53,6 +54,21 @@ static void collect(struct host *host, struct facts *facts)
             record->wants_service |= record->presence != HOST_PRESENT;
         }
     }
+}
+
+bool fleet_counts_standby(struct fleet *fleet, int leader, int standby)
+{
+    struct host_record hosts[JOB_HOSTS_MAX];
+    struct facts facts = {.now_ns = fleet->now_ns, .hosts = hosts};
+    char reason[SENTENCE_BYTES];
+    collect(&fleet->hosts[leader], &facts);
+    const struct service_facts service = verdict_service(&facts);
+    for (int i = 1; i < facts.host_count; i++) {
+        if (strcmp(hosts[i].name, job_host_name(standby)) == 0) {
+            return verdict_is_able(&service, &hosts[i], reason);
+        }
+    }
+    return false;
 }
 
 static void ask(struct host *host, const char *node)
