@@ -6,7 +6,7 @@
 
 #include "host_record.h"
 
-enum { RECORDS_MAX = 64, HOST_TABLE_MAX = RECORDS_MAX + 1 }; // without and with this host
+enum { OTHER_HOSTS_MAX = 64, HOST_TABLE_MAX = OTHER_HOSTS_MAX + 1 };
 
 struct host_table {
     struct host_record *list; // the first is this host; unused records are never accessed

@@ -67,7 +67,7 @@ bool placement_is_full(const struct placement *placement)
     FOR_RECORDS (host, &placement->hosts) {
         count += host != placement->self && (host->is_placed || host->is_voter);
     }
-    return count == RECORDS_MAX;
+    return count == OTHER_HOSTS_MAX;
 }
 
 int placement_most_runners(const struct placement *placement, int64_t now_ns)
@@ -271,7 +271,7 @@ enum hindrance placement_refusal(const struct placement *placement, const char *
 const char *placement_next_substitute(const struct placement *placement, uint64_t *tried,
                                       int64_t now_ns)
 {
-    _Static_assert(RECORDS_MAX <= 64, "each member needs a bit of `tried`");
+    _Static_assert(OTHER_HOSTS_MAX <= 64, "each member needs a bit of `tried`");
     const struct host_record *best = NULL;
     FOR_MEMBERS (member, placement) {
         if ((*tried >> (member - placement->self - 1) & 1) == 0 &&

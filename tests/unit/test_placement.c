@@ -315,7 +315,7 @@ END_TEST
 START_TEST(a_full_table_keeps_the_best)
 {
     lead_with(0);
-    for (int i = 0; i < 3 * RECORDS_MAX; i++) {
+    for (int i = 0; i < 3 * OTHER_HOSTS_MAX; i++) {
         char node[16];
         snprintf(node, sizeof node, "n%d", i);
         hear(node, 1, i == 50 ? 9 : i % 5, 0);
@@ -341,7 +341,7 @@ END_TEST
 START_TEST(a_full_table_refuses_no_node)
 {
     lead_with(1);
-    for (int i = 0; i < RECORDS_MAX; i++) {
+    for (int i = 0; i < OTHER_HOSTS_MAX; i++) {
         char node[16];
         snprintf(node, sizeof node, "n%d", i);
         hear(node, 1, 0, 0);
