@@ -21,7 +21,7 @@
 
 enum {
     PUBLISHES_MIN = 256,             // minimum capacity of the publish queue
-    PUBLISHES_PER_TOPIC = 4,         // capacity per topic
+    PUBLISHES_PER_TOPIC = 16,        // a group has two topics, and a dozen messages when it stops
     MESSAGES_MAX = 4096,             // received messages queued for the loop
     MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
     PLAIN_PUBLISHES_MAX = 1024,

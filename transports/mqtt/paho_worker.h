@@ -96,8 +96,8 @@ void mqtt_worker_set_will(struct mqtt_worker *worker, const char *text);
 // Return 0 or -ENOMEM. `no_local` suppresses this node's own messages, with MQTT 5 only.
 int mqtt_worker_subscribe(struct mqtt_worker *worker, const char *filter, bool no_local);
 int mqtt_worker_unsubscribe(struct mqtt_worker *worker, const char *filter);
-// mqtt_worker_size_queue() sets the capacity of the publish queue to 4 messages per topic and at
-// least 256, because every topic publishes when the link comes up. mqtt_worker_publish() queues a
+// mqtt_worker_size_queue() sets the capacity of the publish queue to 16 messages per topic and at
+// least 256, because every topic publishes when it starts or stops. mqtt_worker_publish() queues a
 // message and returns 0, -ENOMEM, or 1 if the queue was full and its oldest message was dropped.
 // A plain connection drops nothing, and returns -ENOMEM instead.
 void mqtt_worker_size_queue(struct mqtt_worker *worker, unsigned topics);
