@@ -4,6 +4,7 @@
 #include "fake_broker.h"
 #include "host.h"
 #include "mosquitto.h"
+#include "os/clock.h"
 #include "transports/transports.h"
 
 #include <stdlib.h>
@@ -84,6 +85,27 @@ START_TEST(a_broker_that_is_not_ready_is_tried_again_soon)
 }
 END_TEST
 
+// The loop does not run between the calls, so the echo arrives after the second join.
+START_TEST(own_packet_is_filtered_after_leaving_and_joining_again)
+{
+    struct mosquitto broker;
+    mosquitto_init(&broker);
+    mosquitto_run(&broker, "allow_anonymous true\n");
+    prepare();
+    open_at(broker.port);
+    RUN_UNTIL(a.is_up, SOON_MS);
+    ck_assert_int_eq(a.ops->send(a.transport, "g", "own", 3), 0);
+    host_leave(&a, "g");
+    host_join(&a, "g");
+    int64_t sent_ns = clock_boottime_ns();
+    ck_assert_int_eq(a.ops->send(a.transport, "g", "later", 5), 0);
+    RUN_UNTIL(a.proved_ns >= sent_ns, SOON_MS);
+    ck_assert_int_eq(a.messages, 0);
+    host_stop(&a);
+    mosquitto_remove(&broker);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("reconnect");
@@ -92,6 +114,7 @@ int main(void)
     tcase_add_test(tests, reconnects_promptly_after_each_of_many_crashes);
     tcase_add_test(tests, two_clients_with_one_identifier_back_off);
     tcase_add_test(tests, a_broker_that_is_not_ready_is_tried_again_soon);
+    tcase_add_test(tests, own_packet_is_filtered_after_leaving_and_joining_again);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

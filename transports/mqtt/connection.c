@@ -125,6 +125,7 @@ static void forget_echoes(struct actor_transport *transport)
         topic->is_probe_deferred = false;
         mqtt_echoes_clear(&topic->echoes);
     }
+    mqtt_echoes_clear(&transport->abandoned);
     transport->reprobed_ns = 0;
     uv_timer_stop(&transport->echo_timer);
 }

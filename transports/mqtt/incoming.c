@@ -81,6 +81,9 @@ static void on_packet(struct actor_transport *transport, struct topic *topic,
                       const struct mqtt_item *item)
 {
     int64_t sent_ns = mqtt_echoes_match(&topic->echoes, item->bytes, item->len);
+    if (sent_ns == 0 && mqtt_echoes_take(&transport->abandoned, item->bytes, item->len)) {
+        return;
+    }
     transport->early_packets += sent_ns == 0 && transport->early_packets < CROWD_PACKETS;
     if (sent_ns != 0) {
         mqtt_echo_check_on_echo(transport, topic, sent_ns);
@@ -121,6 +124,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
     }
     struct topic *topic = mqtt_find_topic(transport, item->text);
     if (topic == NULL) {
+        mqtt_echoes_take(&transport->abandoned, item->bytes, item->len);
         return; // this node has already left the group
     }
     if (!item->retain) {

@@ -116,6 +116,7 @@ struct actor_transport {
     struct channel_table topics;   // `groups`, indexed by name
     unsigned unverified_count;     // topics not yet known to deliver messages
     struct mqtt_echo_list missing; // packets of all topics that the broker has not yet echoed back
+    struct mqtt_echoes abandoned;  // the same for topics that were left
     struct mqtt_presence *presence;
     bool is_plain; // see transports/plain.h
     struct plain_config plain;
