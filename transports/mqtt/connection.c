@@ -43,6 +43,11 @@ void mqtt_connection_start(struct actor_transport *transport)
     }
     mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
     struct mqtt_connect_params params = transport->negotiation.connect_params;
+    // A link that may wait gives a busy broker time. The broker would still accept an abandoned
+    // attempt, and then send its will to all nodes, which makes it busier.
+    if (retry_pace_max_ms(&transport->pace, false) > 0 && !transport->negotiation.wants_no_will) {
+        params.timeout_s = MIN(params.timeout_s * SLOW_TIMEOUT_FACTOR, SLOW_TIMEOUT_MAX_S);
+    }
     // A diagnosis costs as much traffic as the attempt.
     params.keeps_diagnosis = transport->slow_attempts % DIAGNOSIS_INTERVAL != 0;
     if (transport->pace.is_metered) {

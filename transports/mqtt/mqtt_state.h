@@ -21,9 +21,11 @@ enum {
     RESTART_POLL_MS = 150,        // interval of those fast retries, which keep an outage short
     RETRY_LIMITS_MS = 60000,      // retry delay after an error that needs higher broker limits
     STABLE_CONNECTION_MS = 10000, // minimum lifetime of a connection that resets the backoff
-    FLAP_FIRST_MS = 1000,    // initial reconnect delay after two short-lived connections in a row
-    FLAP_MAX_MS = 23000,     // maximum of that delay; under 30 s with jitter and PROBE_MS added
-    PROBE_MS = 500,          // time for a TCP test of whether the broker is still running
+    FLAP_FIRST_MS = 1000,     // initial reconnect delay after two short-lived connections in a row
+    FLAP_MAX_MS = 23000,      // maximum of that delay; under 30 s with jitter and PROBE_MS added
+    PROBE_MS = 500,           // time for a TCP test of whether the broker is still running
+    SLOW_TIMEOUT_FACTOR = 10, // stretches the connect timeout of a metered link
+    SLOW_TIMEOUT_MAX_S = 60,
     LOGIN_POLL_MS = 1000,    // how often a long wait looks for new credentials
     DIAGNOSIS_INTERVAL = 4,  // one in so many delayed attempts has its failure diagnosed
     FLAP_WARN_COUNT = 4,     // short-lived connections in a row that trigger a warning
