@@ -14,9 +14,11 @@ enum { PLAIN_WILL_MAX = 128 };
 struct plain_config {
     const char *const *filters; // ends with NULL; outlives the connection
     const char *will_topic;     // NULL: no will
-    bool is_second;             // another connection of this process is up whenever this connects
+    // The link's connection to the same broker, which is up whenever this one connects; or NULL.
+    const struct actor_transport *first;
     // Precedes each attempt, and writes the text of its will, which is not retained. Returns false
     // to make no attempt until retry() of actor_transport_info. Must not call the connection.
+    // May be NULL, like proof() and overrun().
     bool (*prepare)(void *host, char will[PLAIN_WILL_MAX]);
     actor_client_fn *event; // gets ACTOR_CLIENT_MESSAGE, _ACKED and _REFUSED
     // A denied publish or subscription ends the connection, and counts like a refused login.

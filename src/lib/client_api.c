@@ -89,7 +89,7 @@ static int open_plain(struct actor_transport **connection,
 {
     const struct actor_client *client = config->host;
     const struct plain_config plain = {.filters = (const char *const *)client->filters,
-                                       .is_second = true,
+                                       .first = client->broker->transport,
                                        .prepare = may_connect,
                                        .event = emit};
     struct actor_transport_config own = *config;

@@ -3,6 +3,7 @@
 #include "asyncactor/client.h"
 #include "lib/link/link.h"
 
+#include <errno.h>
 #include <string.h>
 
 // --- Reloading -----------------------------------------------------------------------------------
@@ -185,6 +186,14 @@ static int may_publish(const struct actor_link *link)
                                       : ACTOR_OK;
 }
 
+static int publish_error(int result)
+{
+    if (result == 0) {
+        return ACTOR_OK;
+    }
+    return result == -EACCES ? ACTOR_EIO : ACTOR_ESTATE;
+}
+
 int actor_link_publish(struct actor_link *link, const char *topic, const void *payload, size_t len,
                        bool retain)
 {
@@ -193,9 +202,8 @@ int actor_link_publish(struct actor_link *link, const char *topic, const void *p
     }
     LINK_LOCK_SCOPE(link);
     int error = may_publish(link);
-    if (error == ACTOR_OK &&
-        link->ops->publish(link->transport, topic, payload, len, retain) != 0) {
-        error = ACTOR_ESTATE;
+    if (error == ACTOR_OK) {
+        error = publish_error(link->ops->publish(link->transport, topic, payload, len, retain));
     }
     link_wake(link);
     return error;
@@ -214,9 +222,9 @@ int actor_link_keep(struct actor_link *link, const char *topic, const void *payl
         return actor_link_publish(link, topic, payload, len, true);
     }
     int error = may_publish(link);
-    if (error == ACTOR_OK &&
-        link->ops->keep(link->transport, topic, payload, len, (unsigned)for_s) != 0) {
-        error = ACTOR_ESTATE;
+    if (error == ACTOR_OK) {
+        error =
+            publish_error(link->ops->keep(link->transport, topic, payload, len, (unsigned)for_s));
     }
     link_wake(link);
     return error;

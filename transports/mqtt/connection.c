@@ -32,7 +32,7 @@ void mqtt_connection_set_state(struct actor_transport *transport, enum state sta
 
 void mqtt_connection_start(struct actor_transport *transport)
 {
-    if (transport->is_plain) {
+    if (transport->plain.prepare != NULL) {
         char will[PLAIN_WILL_MAX] = "";
         if (!transport->plain.prepare(transport->config.host, will)) {
             transport->generation = 0;
@@ -40,6 +40,9 @@ void mqtt_connection_start(struct actor_transport *transport)
             return;
         }
         mqtt_worker_set_will(transport->worker, will);
+    }
+    if (transport->plain.first != NULL) {
+        mqtt_negotiation_follow(&transport->negotiation, &transport->plain.first->negotiation);
     }
     mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
     struct mqtt_connect_params params = transport->negotiation.connect_params;
@@ -69,6 +72,7 @@ void mqtt_connection_retry_now(struct actor_transport *transport, bool has_chang
     }
     // A new network may need a few attempts, until its routes and name servers work.
     if (has_changed) {
+        mqtt_guard_forgive(&transport->guard);
         transport->pace.failed_ms = 0;
         transport->slow_attempts = 0;
     }
@@ -84,6 +88,7 @@ void mqtt_connection_set_pace(struct actor_transport *transport, bool is_metered
     // Jitter adds up to a quarter to this backoff.
     transport->flap_backoff.max_ms =
         MAX(FLAP_MAX_MS, retry_pace_max_ms(&transport->pace, false) * 4 / 5);
+    mqtt_guard_advance(&transport->guard);
     if (is_urgent && transport->retry_ms != 0) {
         mqtt_connection_retry_now(transport, false);
     }
@@ -140,6 +145,7 @@ static void disconnect(struct actor_transport *transport)
     mqtt_worker_disconnect(transport->worker);
     transport->generation = 0; // events still queued for the old connection will be ignored
     transport->unacked = 0;
+    mqtt_guard_down(&transport->guard);
     mqtt_presence_down(transport->presence);
     forget_echoes(transport);
 }
@@ -186,7 +192,8 @@ static uint64_t crowd_delay_ms(const struct actor_transport *transport)
 
 void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
 {
-    bool is_ready = transport->state == SUBSCRIBING && transport->unverified_count == 0;
+    bool is_ready = transport->state == SUBSCRIBING && transport->unverified_count == 0 &&
+                    !mqtt_guard_is_testing_login(&transport->guard);
     uint64_t delay_ms = crowd_delay_ms(transport);
     if (is_ready && delay_ms > 0) {
         mqtt_connection_set_state(transport, SUBSCRIBING, delay_ms);
@@ -210,6 +217,7 @@ bool mqtt_is_connected(const struct actor_transport *transport)
 static void subscribe_all(struct actor_transport *transport)
 {
     mqtt_connection_set_state(transport, SUBSCRIBING, SUBSCRIBE_MS);
+    mqtt_guard_advance(&transport->guard);
     transport->early_packets = transport->arrivals = 0;
     transport->ms_per_arrival = jitter_within_ms(ARRIVAL_MS);
     // Test whether this broker answers a dummy UNSUBSCRIBE, the cheapest substitute for a ping.
@@ -255,6 +263,7 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
     // Ping the broker with a dummy SUBSCRIBE at first, because every usable broker answers that.
     transport->noop_type = NOOP_SUBSCRIBE;
     transport->noop_sent_ns = 0;
+    transport->answers_unsubscribe = false;
     transport->connected_ms = uv_now(transport->config.loop);
     snprintf(transport->broker_address, sizeof transport->broker_address, "%s", item->text);
     if (mqtt_negotiation_shorten_keepalive(&transport->negotiation, item->limits.keepalive_s)) {
@@ -408,6 +417,7 @@ void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_i
     mqtt_negotiation_learn_limit(&transport->negotiation, item->code, 0);
     mqtt_describe_loss(item->code, reason, sizeof reason);
     count_loss(transport, item->code);
+    mqtt_guard_lost(&transport->guard, item->code);
     backoff_reset(&transport->retry);
     transport->restart_end_ms = uv_now(transport->config.loop) + RESTART_MS;
     disconnect(transport);

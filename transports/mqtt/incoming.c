@@ -57,6 +57,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     if (item->code == 0 && topic != NULL) {
         mqtt_echoes_confirm(&topic->echoes, item->bytes, item->len);
     } else if (item->code == 0) {
+        mqtt_guard_published(&transport->guard, item->text);
         mqtt_presence_published(transport->presence, item->text);
     }
     if (item->code <= 0 || mqtt_is_noop_topic(item->text)) {
@@ -157,6 +158,7 @@ static void on_unsubscribed(struct actor_transport *transport, const struct mqtt
 {
     if (item->code >= 0 && mqtt_is_noop_topic(item->text)) {
         transport->noop_type = NOOP_UNSUBSCRIBE;
+        transport->answers_unsubscribe = true;
     }
 }
 
@@ -165,6 +167,7 @@ static void on_unsubscribed(struct actor_transport *transport, const struct mqtt
 static void on_unanswered(struct actor_transport *transport, const struct mqtt_item *item)
 {
     if (mqtt_is_noop_topic(item->text)) {
+        transport->answers_unsubscribe = false;
         mqtt_publish_next_noop_type(transport);
     } else if (ratelimit_allow(&transport->unanswered, clock_boottime_ns())) {
         host_log(&transport->config, ACTOR_LOG_WARNING,

@@ -8,6 +8,7 @@
 #include "os/backoff.h"
 #include "os/ratelimit.h"
 #include "paho_worker.h"
+#include "topic_guard.h"
 #include "transports/common/channel_table.h"
 #include "transports/common/host.h"
 #include "transports/mqtt/net/broker_socket.h"
@@ -90,7 +91,8 @@ struct actor_transport {
     struct mqtt_limits limits; // limits of the current broker
     enum noop_type noop_type;  // type of dummy request used as a ping on this connection
     int64_t noop_sent_ns;      // when the host last had a ping sent to the broker; 0: never
-    bool wants_ack;            // send a ping at the end of this loop iteration
+    bool answers_unsubscribe;
+    bool wants_ack; // send a ping at the end of this loop iteration
     struct backoff retry;
     struct retry_pace pace;
     bool is_refused;             // the last attempt failed because of a login or certificate
@@ -120,6 +122,7 @@ struct actor_transport {
     struct mqtt_echo_list missing; // packets of all topics that the broker has not yet echoed back
     struct mqtt_echoes abandoned;  // the same for topics that were left
     struct mqtt_presence *presence;
+    struct mqtt_guard guard;
     bool is_plain; // see transports/plain.h
     struct plain_config plain;
     unsigned unacked; // QoS 1 publishes of a plain connection that await their answer

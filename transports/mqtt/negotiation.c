@@ -38,6 +38,15 @@ void mqtt_negotiation_set_plain(struct mqtt_negotiation *negotiation, bool has_w
     negotiation->wants_no_will = negotiation->is_will_logged = !has_will;
 }
 
+void mqtt_negotiation_follow(struct mqtt_negotiation *negotiation,
+                             const struct mqtt_negotiation *first)
+{
+    negotiation->connect_params.version = first->connect_params.version;
+    negotiation->connect_params.keepalive_s = first->connect_params.keepalive_s;
+    negotiation->refuses_retained |= first->refuses_retained;
+    negotiation->v5_requested_ns = INT64_MAX; // the first connection looks for an upgrade
+}
+
 void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns)
 {
     if (negotiation->unanswered == 0) {

@@ -66,6 +66,10 @@ void mqtt_negotiation_init(struct mqtt_negotiation *negotiation, int keepalive_s
 // Call after mqtt_negotiation_init() for a plain connection, whose will, if any, is not retained.
 void mqtt_negotiation_set_plain(struct mqtt_negotiation *negotiation, bool has_will);
 
+// Adopts what another connection has found out about the same broker.
+void mqtt_negotiation_follow(struct mqtt_negotiation *negotiation,
+                             const struct mqtt_negotiation *first);
+
 // Call before each connect, with the CLOCK_BOOTTIME time. Periodically requests all features again,
 // because the broker may have been replaced.
 void mqtt_negotiation_begin(struct mqtt_negotiation *negotiation, int64_t now_ns);

@@ -126,7 +126,7 @@ static void on_answer(struct actor_transport *transport, const struct mqtt_item 
         report_refusal(transport, item);
     }
     mqtt_connection_report_up_if_verified(transport);
-    if (transport->state == UP && item->sent_ns != 0) {
+    if (transport->state == UP && item->sent_ns != 0 && transport->config.host_ops->proof != NULL) {
         host_report_ack(&transport->config, &transport->reported, item->queued_ns);
     }
     if (transport->state == UP) {

@@ -91,7 +91,9 @@ static void request_ack(struct actor_transport *transport)
         mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE); // see mqtt_plain_prove()
         return;
     }
-    if (transport->confirmed_ns < transport->noop_sent_ns) {
+    // An ACL may deny the other types, so a broker that answers an UNSUBSCRIBE gets no other just
+    // because it is slow.
+    if (transport->confirmed_ns < transport->noop_sent_ns && !transport->answers_unsubscribe) {
         mqtt_publish_next_noop_type(transport);
     }
     transport->noop_sent_ns = clock_boottime_ns();

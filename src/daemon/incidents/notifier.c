@@ -20,7 +20,6 @@
 #define POLL_NS (100 * NS_PER_MS)
 
 enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000, GIVE_UP_MS = 86400000 };
-enum { DISCONNECTS_MAX = 3 }; // some brokers disconnect a client whose publication they deny
 
 struct recipient {
     struct recipient *next;
@@ -32,7 +31,6 @@ struct recipient {
     uint64_t done, current; // tickets: the last that has ended, and the one in flight or 0
     bool is_last_attempt;
     uint64_t outages; // of the brokers, at the publication
-    int disconnects;  // publications in a row that have ended in an outage
     int64_t started_ns, retry_ns;
     struct backoff backoff;
     char error[200];
@@ -107,10 +105,11 @@ static void publish(struct recipient *to, const char *json)
     snprintf(topic, sizeof topic, "%s/%s/incident", actor_link_prefix(link_of(to)),
              to->group->settings->name);
     to->outages = events_link_brokers(link_of(to)).outages;
-    if (to->disconnects == DISCONNECTS_MAX) {
+    int error = actor_link_publish(link_of(to), topic, json, strlen(json), false);
+    if (error == ACTOR_EIO) {
         to->is_last_attempt = true;
         finish(to, "the broker seems to deny it; allow it in the ACL, and reload");
-    } else if (actor_link_publish(link_of(to), topic, json, strlen(json), false) != ACTOR_OK) {
+    } else if (error != ACTOR_OK) {
         finish(to, "the broker is unreachable");
     }
 }
@@ -120,16 +119,8 @@ static void confirm_publication(struct recipient *to)
 {
     int64_t proven_ns = actor_link_proven(link_of(to));
     if (events_link_brokers(link_of(to)).outages != to->outages) {
-        if (++to->disconnects == DISCONNECTS_MAX) {
-            log_printf(
-                ACTOR_LOG_WARNING,
-                "group %s: the broker disconnects after each incident, so no more are published -> "
-                "allow the topic `incident` in its ACL, and run `actorctl reload`",
-                to->group->settings->name);
-        }
         finish(to, "the broker is unreachable");
     } else if (proven_ns == 0 || proven_ns >= to->started_ns) {
-        to->disconnects = 0;
         finish(to, NULL);
     }
 }
@@ -298,7 +289,6 @@ static bool add_recipient(struct notifier *notifier, struct recipient **old,
     if (to != NULL) {
         *old = to->next;
         to->number = number;
-        to->disconnects = 0;
         to->next = notifier->recipients;
         notifier->recipients = to;
     }

@@ -1,0 +1,409 @@
+// SPDX-License-Identifier: MIT
+#include "topic_guard.h"
+#include "publish.h"
+#include "util/time_units.h"
+
+#include <MQTTReasonCodes.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    TOPICS_MAX = 2048, // further topics are not guarded
+    HELD_BYTES_MAX = 2 * 1024 * 1024,
+    STRIKES_MAX = 2,
+    TRIAL_MS = 5000,         // for the trial's connect, and for each answer
+    LINGER_MS = 300,         // time for the broker to close a connection after its last answer
+    SUSPECT_MS = 2000,       // a later loss of the connection is not the answer to a publish
+    DENIED_MS = 3600 * 1000, // until a denied topic gets another trial
+};
+
+struct guarded {
+    struct channel_entry link;
+    bool is_safe;     // the broker has answered a publish, and kept the connection
+    int strikes;      // connections in a row that have ended after a publish
+    unsigned held;    // messages in `held`
+    uint64_t sent_ns; // uv_hrtime() of the oldest unacknowledged publish on the link; 0: none
+    uint64_t struck_ms;
+    char name[];
+};
+
+struct held {
+    TAILQ_ENTRY(held) entry;
+    struct guarded *topic;
+    struct mqtt_publish_options options;
+    size_t len;
+    unsigned char bytes[];
+};
+
+// --- Topics and held messages --------------------------------------------------------------------
+
+static struct guarded *find_or_add(struct mqtt_guard *guard, const char *name)
+{
+    struct guarded *topic = (struct guarded *)channel_table_find(&guard->topics, name);
+    if (topic != NULL || guard->topics.count >= TOPICS_MAX) {
+        return topic;
+    }
+    topic = calloc(1, sizeof *topic + strlen(name) + 1);
+    if (topic == NULL) {
+        return NULL;
+    }
+    topic->link.name = memcpy(topic->name, name, strlen(name));
+    if (!channel_table_add(&guard->topics, &topic->link)) {
+        free(topic);
+        return NULL;
+    }
+    topic->link.next = guard->list;
+    guard->list = &topic->link;
+    return topic;
+}
+
+// Paho mixes up the frames of two WebSocket connections.
+static bool is_cautious(const struct mqtt_guard *guard)
+{
+    if (guard->closed != NULL || guard->transport->config.scheme[0] == 'w') {
+        return false;
+    }
+    if (guard->second == SECOND_FAILS || guard->second == SECOND_EVICTS) {
+        return false;
+    }
+    return guard->transport->pace.is_urgent || guard->has_suspicion;
+}
+
+static int publish_on_link(const struct mqtt_guard *guard, struct guarded *topic, const void *bytes,
+                           size_t len, struct mqtt_publish_options options)
+{
+    if (topic->sent_ns == 0) {
+        topic->sent_ns = uv_hrtime();
+    }
+    return mqtt_publish(guard->transport, topic->name, bytes, len, options);
+}
+
+static void drop(struct mqtt_guard *guard, struct held *message)
+{
+    TAILQ_REMOVE(&guard->held, message, entry);
+    guard->held_bytes -= sizeof *message + message->len;
+    message->topic->held--;
+    free(message);
+}
+
+// Publishes or drops the held messages that need no trial.
+static void release(struct mqtt_guard *guard)
+{
+    for (struct held *message = TAILQ_FIRST(&guard->held), *next; message != NULL; message = next) {
+        next = TAILQ_NEXT(message, entry);
+        if (message->topic->strikes >= STRIKES_MAX) {
+            drop(guard, message);
+        } else if (message->topic->is_safe || !is_cautious(guard)) {
+            publish_on_link(guard, message->topic, message->bytes, message->len, message->options);
+            drop(guard, message);
+        }
+    }
+}
+
+// Returns the part of a topic after PREFIX/GROUP/, or else the whole.
+static const char *short_name(const char *prefix, const char *topic)
+{
+    size_t len = strlen(prefix);
+    if (strncmp(topic, prefix, len) != 0 || topic[len] != '/' || topic[len + 1] == '@') {
+        return topic;
+    }
+    const char *slash = strchr(topic + len + 1, '/');
+    return slash != NULL ? slash + 1 : topic;
+}
+
+static void strike(const struct mqtt_guard *guard, struct guarded *topic)
+{
+    const struct actor_transport_config *config = &guard->transport->config;
+    topic->struck_ms = uv_now(config->loop);
+    if (++topic->strikes == STRIKES_MAX) {
+        host_log(config, ACTOR_LOG_WARNING,
+                 "the broker disconnects after each message to %s, so no more are published -> "
+                 "allow the topic `%s` in its ACL, and reload",
+                 topic->name, short_name(config->prefix, topic->name));
+    }
+}
+
+static void acquit(struct guarded *topic)
+{
+    topic->is_safe = true;
+    topic->strikes = 0;
+    topic->sent_ns = 0;
+}
+
+// --- The trial -----------------------------------------------------------------------------------
+
+static void end_trial(struct mqtt_guard *guard)
+{
+    if (guard->trial != NULL) {
+        guard->info->ops->close(guard->trial, guard->closed != NULL);
+        uv_async_send(&guard->transport->wakeup); // the link may wait for the test of its login
+    }
+    guard->trial = NULL;
+    guard->tried = NULL;
+    guard->is_trial_up = guard->is_refused = false;
+    uv_timer_stop(&guard->timer);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct mqtt_guard *guard = timer->data;
+    guard->second = guard->is_trial_up ? SECOND_WORKS : SECOND_FAILS;
+    // A refusal or silence does no harm, and the ACL may still allow the link's own identifier.
+    if (guard->tried != NULL) {
+        acquit(guard->tried->topic);
+    }
+    end_trial(guard);
+    mqtt_guard_advance(guard);
+}
+
+static void on_up(void *host)
+{
+    struct mqtt_guard *guard = host;
+    guard->is_trial_up = true;
+    mqtt_guard_advance(guard);
+}
+
+static void on_down(void *host, const char *reason)
+{
+    struct mqtt_guard *guard = host;
+    if (guard->tried != NULL) {
+        strike(guard, guard->tried->topic);
+    } else {
+        guard->second = SECOND_FAILS;
+        host_log(&guard->transport->config, ACTOR_LOG_INFO,
+                 "cannot try new topics on a second connection: %s", reason);
+    }
+    end_trial(guard);
+    mqtt_guard_advance(guard);
+}
+
+// Some brokers refuse a publish first, and then disconnect.
+static void on_event(void *host, const struct actor_client_event *event)
+{
+    struct mqtt_guard *guard = host;
+    if (event->type == ACTOR_CLIENT_REFUSED) {
+        guard->is_refused = true;
+        uv_timer_start(&guard->timer, on_timer, LINGER_MS, 0);
+    } else if (event->type == ACTOR_CLIENT_ACKED && guard->tried != NULL && !guard->is_refused) {
+        acquit(guard->tried->topic);
+        drop(guard, guard->tried);
+        guard->tried = NULL;
+        mqtt_guard_advance(guard);
+    }
+}
+
+static void on_closed(void *host)
+{
+    struct mqtt_guard *guard = host;
+    if (--guard->handles == 0) {
+        guard->closed(guard->transport);
+    }
+}
+
+static void on_log(void *host, int level, const char *line)
+{
+    const struct mqtt_guard *guard = host;
+    (void)level;
+    host_log(&guard->transport->config, ACTOR_LOG_DEBUG, "trial: %s", line);
+}
+
+static void open_trial(struct mqtt_guard *guard)
+{
+    static const struct actor_transport_host_ops host_ops = {
+        .up = on_up, .down = on_down, .closed = on_closed, .log = on_log};
+    static const char *const no_filters[] = {NULL};
+    const struct plain_config plain = {
+        .filters = no_filters, .first = guard->transport, .event = on_event};
+    struct actor_transport_config config = guard->transport->config;
+    char why[HOST_REASON_MAX], client_id[CLIENT_ID_MAX];
+    snprintf(client_id, sizeof client_id, "%.128s-trial", guard->transport->client_id);
+    config.host_ops = &host_ops;
+    config.host = guard;
+    config.client_id = client_id; // open() copies it
+    bool is_open = guard->info->plain->open(&guard->trial, &config, &plain, why, sizeof why) == 0;
+    guard->handles += is_open;
+    uv_update_time(config.loop);
+    uv_timer_start(&guard->timer, on_timer, is_open ? TRIAL_MS : 0, 0);
+}
+
+// A broker can derive the client identifier only from a user name or a certificate.
+static bool may_evict(const struct mqtt_guard *guard)
+{
+    const struct actor_transport_config *config = &guard->transport->config;
+    return guard->second == SECOND_UNKNOWN && (config->user != NULL || config->cert_file != NULL);
+}
+
+bool mqtt_guard_is_testing_login(const struct mqtt_guard *guard)
+{
+    return guard->trial != NULL && may_evict(guard);
+}
+
+// One message is tried at a time, so that a disconnection has one suspect.
+void mqtt_guard_advance(struct mqtt_guard *guard)
+{
+    enum state state = guard->transport->state;
+    if (guard->tried != NULL || (state != SUBSCRIBING && state != UP)) {
+        return;
+    }
+    release(guard);
+    struct held *next = TAILQ_FIRST(&guard->held);
+    if (guard->is_trial_up) {
+        guard->tried = next;
+        if (next != NULL) {
+            guard->trial->unacked++;
+            mqtt_publish(guard->trial, next->topic->name, next->bytes, next->len, next->options);
+        }
+        uv_timer_start(&guard->timer, on_timer, next != NULL ? TRIAL_MS : LINGER_MS, 0);
+    } else if (guard->trial == NULL && is_cautious(guard) && (next != NULL || may_evict(guard))) {
+        open_trial(guard);
+    }
+}
+
+// --- The link ------------------------------------------------------------------------------------
+
+int mqtt_guard_publish(struct mqtt_guard *guard, const char *topic, const void *bytes, size_t len,
+                       struct mqtt_publish_options options)
+{
+    struct guarded *known = find_or_add(guard, topic);
+    if (known == NULL) {
+        return mqtt_publish(guard->transport, topic, bytes, len, options);
+    }
+    if (!mqtt_publish_fits(guard->transport, topic, len, options.expiry_s)) {
+        return -EMSGSIZE;
+    }
+    if (known->strikes >= STRIKES_MAX) {
+        if (!is_cautious(guard) || uv_now(guard->timer.loop) < known->struck_ms + DENIED_MS) {
+            return -EACCES;
+        }
+        known->strikes = STRIKES_MAX - 1;
+    }
+    if (known->held == 0 && (known->is_safe || !is_cautious(guard))) {
+        return publish_on_link(guard, known, bytes, len, options);
+    }
+    size_t size = sizeof(struct held) + len;
+    struct held *message = guard->held_bytes + size <= HELD_BYTES_MAX ? malloc(size) : NULL;
+    if (message == NULL) {
+        return -ENOMEM;
+    }
+    *message = (struct held){.topic = known, .options = options, .len = len};
+    if (len > 0) {
+        memcpy(message->bytes, bytes, len);
+    }
+    TAILQ_INSERT_TAIL(&guard->held, message, entry);
+    guard->held_bytes += size;
+    known->held++;
+    mqtt_guard_advance(guard);
+    return 0;
+}
+
+void mqtt_guard_published(struct mqtt_guard *guard, const char *topic)
+{
+    struct guarded *known = (struct guarded *)channel_table_find(&guard->topics, topic);
+    if (known != NULL) {
+        acquit(known);
+    }
+}
+
+static bool may_be_denial(int code)
+{
+    if (code == MQTT_SILENT || code == MQTT_NOT_READ) {
+        return false;
+    }
+    return code <= MQTTREASONCODE_NOT_AUTHORIZED || code == MQTTREASONCODE_TOPIC_NAME_INVALID;
+}
+
+// Every unanswered topic needs a new trial, because the ACL may have changed. A broker handles
+// messages in order, so the oldest one takes the blame.
+void mqtt_guard_lost(struct mqtt_guard *guard, int code)
+{
+    if (mqtt_guard_is_testing_login(guard)) {
+        guard->second = SECOND_EVICTS;
+        host_log(&guard->transport->config, ACTOR_LOG_NOTICE,
+                 "the broker seems to allow one connection for each login, so new topics are not "
+                 "tried on a second");
+        return;
+    }
+    if (!may_be_denial(code)) {
+        return;
+    }
+    struct guarded *topic, *oldest = NULL;
+    CHANNEL_LIST_EACH(topic, guard->list)
+    {
+        if (topic->sent_ns == 0 || (uv_hrtime() - topic->sent_ns) / NS_PER_MS > SUSPECT_MS) {
+            continue;
+        }
+        topic->is_safe = false;
+        if (oldest == NULL || topic->sent_ns < oldest->sent_ns) {
+            oldest = topic;
+        }
+    }
+    if (oldest != NULL) {
+        guard->has_suspicion = true;
+        strike(guard, oldest);
+    }
+}
+
+// A held state would be outdated after the outage. An event is kept, since its sender may already
+// count it as delivered.
+void mqtt_guard_down(struct mqtt_guard *guard)
+{
+    struct guarded *topic;
+    // A broker that ends both connections has stopped, whatever the trial was sending.
+    if (guard->trial != NULL && !TAILQ_EMPTY(&guard->held)) {
+        TAILQ_FIRST(&guard->held)->topic->strikes = 0;
+    }
+    end_trial(guard);
+    if (guard->second == SECOND_FAILS) {
+        guard->second = SECOND_UNKNOWN;
+    }
+    CHANNEL_LIST_EACH(topic, guard->list)
+    {
+        topic->sent_ns = 0;
+    }
+    for (struct held *message = TAILQ_FIRST(&guard->held), *next; message != NULL; message = next) {
+        next = TAILQ_NEXT(message, entry);
+        if (message->options.retain) {
+            drop(guard, message);
+        }
+    }
+}
+
+void mqtt_guard_forgive(struct mqtt_guard *guard)
+{
+    struct guarded *topic;
+    CHANNEL_LIST_EACH(topic, guard->list)
+    {
+        if (topic->strikes >= STRIKES_MAX) {
+            topic->strikes = STRIKES_MAX - 1;
+        }
+    }
+}
+
+void mqtt_guard_init(struct mqtt_guard *guard, struct actor_transport *transport,
+                     const struct actor_transport_info *info)
+{
+    *guard = (struct mqtt_guard){.transport = transport, .info = info, .handles = 1};
+    TAILQ_INIT(&guard->held);
+    uv_timer_init(transport->config.loop, &guard->timer);
+    guard->timer.data = guard;
+}
+
+static void on_timer_closed(uv_handle_t *timer)
+{
+    on_closed(timer->data);
+}
+
+void mqtt_guard_close(struct mqtt_guard *guard, void (*closed)(void *transport))
+{
+    guard->closed = closed;
+    if (guard->tried != NULL) {
+        drop(guard, guard->tried);
+    }
+    end_trial(guard);
+    release(guard);
+    channel_list_free(&guard->list);
+    channel_table_free(&guard->topics);
+    uv_close((uv_handle_t *)&guard->timer, on_timer_closed);
+}
