@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The output of actord --check: errors, failover bounds and effective settings.
 #include "check.h"
+#include "asyncactor/client.h"
 
 #include "check_strict.h"
 #include "check_voting.h"
@@ -11,6 +12,7 @@
 #include "services.h"
 #include "util/time_units.h"
 
+#include "asyncactor/transport.h"
 #include "asyncactor/voting.h"
 
 #include <stdio.h>
@@ -105,6 +107,28 @@ static void print_group(const struct settings *settings, const struct group_sett
     if (settings->is_encrypted) {
         printf("  all packets are encrypted: Python nodes cannot take part, and a killed process "
                "is treated like a silent host\n");
+    }
+}
+
+static bool is_broker(const char *url)
+{
+    const struct actor_transport_info *info = actor_transport_describe(url);
+    return info != NULL && info->set_pace != NULL;
+}
+
+static void print_retries(const struct settings *settings)
+{
+    bool has_broker = is_broker(raw_values_text(settings->raw_values, "transport"));
+    for (int i = 0; i < settings->added_link_count; i++) {
+        has_broker |= is_broker(settings->added_links[i]);
+    }
+    int64_t failed_ns = 0, refused_ns = 0;
+    actor_link_config_retry_delays(settings->link, settings_has_work(settings), &failed_ns,
+                                   &refused_ns);
+    if (has_broker) {
+        printf("longest delay between connection attempts: %g s, or %g s after a refused login or "
+               "certificate\n",
+               bound(failed_ns), bound(refused_ns));
     }
 }
 
@@ -255,6 +279,7 @@ bool check_run(const struct settings *settings)
             print_group(settings, &settings->groups[i]);
         }
     }
+    print_retries(settings);
     print_settings(settings);
     return true;
 }

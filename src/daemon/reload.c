@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The steps of a reload: validation, the switch to the new settings, and rollback.
 #include "reload.h"
+#include "asyncactor/client.h"
 
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
@@ -52,7 +53,7 @@ static const char *find_restart_cause(const struct settings *old, const struct s
     if (changed != NULL) {
         return changed->name;
     }
-    if (old->is_minimal != next->is_minimal) {
+    if (old->is_minimal != next->is_minimal || old->is_metered != next->is_metered) {
         return "profile";
     }
     if (next->bloc.endpoint != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {
@@ -158,6 +159,16 @@ static void protect_services(struct agent *agent, const struct settings *current
     }
 }
 
+static void retry_links(const struct reload *reload)
+{
+    const struct agent *agent = reload->agent;
+    if (settings_has_work(reload->next)) {
+        actor_link_set_urgent(agent->link, true);
+    }
+    actor_link_retry(agent->link);
+    actor_link_retry(events_link_of(agent->events_link, agent));
+}
+
 static void validate(struct reload *reload)
 {
     struct reload_report *report = &reload->report;
@@ -169,6 +180,10 @@ static void validate(struct reload *reload)
     }
     if (errors->count == 0 && report->restart_cause == NULL) {
         read_keys(reload);
+    }
+    // A reload may follow a repair of the broker's logins or ACL.
+    if (errors->count == 0) {
+        retry_links(reload);
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Iteration over the agent's groups, and the state of this node in each group.
 #include "agent.h"
+#include "asyncactor/client.h"
 
 #include "asyncactor/voting.h"
 
@@ -104,6 +105,7 @@ void agent_group_retain_lease(struct agent_group *group)
         actor_retain_lease(group->actor, true);
     }
     group->retains_lease = true;
+    actor_link_set_urgent(group->agent->link, true);
 }
 
 bool agent_group_must_stop_first(const struct agent_group *group)

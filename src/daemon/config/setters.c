@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "setters.h"
+#include "asyncactor/client.h"
 
 #include "format/shard_layout.h"
 #include "redis_url.h"
@@ -121,6 +122,8 @@ const char *option_set_profile(const struct option_value *value)
 {
     value->settings->is_minimal = strcmp(value->text, "minimal") == 0;
     actor_link_config_set_minimal(value->settings->link, value->settings->is_minimal);
+    value->settings->is_metered = strcmp(value->text, "lan") != 0;
+    actor_link_config_set_metered(value->settings->link, value->settings->is_metered);
     return NULL;
 }
 

@@ -8,6 +8,7 @@
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
+#include "asyncactor/voting.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -155,6 +156,26 @@ bool settings_read(struct settings *settings, int argc, char **argv,
         diagnostics_add_all(diagnostics, &settings->raw_values->warnings); // may be the cause
     }
     return diagnostics->count == 0;
+}
+
+bool settings_has_work(const struct settings *settings)
+{
+    const uint64_t role_events = 1U << ACTOR_EVENT_STEADY | 1U << ACTOR_EVENT_UNSTEADY;
+    for (int i = 0; i < settings->group_count; i++) {
+        const struct group_settings *group = &settings->groups[i];
+        if (raw_values_service_of(settings->raw_values, group->name) != NULL) {
+            return true;
+        }
+        if (group->shards != NULL || actor_config_voters(group->config) > 0) {
+            return true;
+        }
+        for (int j = 0; j < group->hook_count && !group->never_leads; j++) {
+            if ((group->hooks[j].events & role_events) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 const struct group_settings *settings_group(const struct settings *settings, const char *name)

@@ -96,6 +96,7 @@ struct settings {
     const char *sync_listen;        // listening address for nodes without actord; NULL: none
     bool events;
     bool is_minimal;            // --profile minimal
+    bool is_metered;            // any profile that saves traffic
     bool is_encrypted;          // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died
     enum topics topics;
@@ -120,6 +121,9 @@ bool settings_init(struct settings *settings, struct diagnostics *diagnostics);
 
 // Whether the IP address is a floating address of any service.
 bool settings_is_floating_address(const struct settings *settings, const char *ip);
+
+// Whether work depends on this host's roles: a service, shards, a vote or a steady leader's hook.
+bool settings_has_work(const struct settings *settings);
 
 // The group of that name, or NULL.
 const struct group_settings *settings_group(const struct settings *settings, const char *name);

@@ -2,6 +2,7 @@
 // Runs the separate MQTT connection for publishing events (--events-to) inside the agent's event
 // loop.
 #include "events_link.h"
+#include "asyncactor/client.h"
 
 #include "daemon/base/log.h"
 
@@ -83,6 +84,7 @@ enum status events_link_open(struct events_link **result, struct agent *agent)
     if (error == ACTOR_OK) {
         actor_link_config_set_name(config, actor_link_name(agent->link));
         actor_link_config_set_prefix(config, actor_link_prefix(agent->link));
+        actor_link_config_set_metered(config, settings->is_metered);
         actor_link_config_set_log(config, settings->log_level, log_line, NULL);
         actor_link_config_set_announced(config, on_announced, link);
         error = actor_link_config_set_url(config, settings->events_to);
