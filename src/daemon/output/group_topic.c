@@ -130,6 +130,9 @@ static void step(struct group_topic *topic, struct publisher_input input)
     input.is_connected = brokers.is_up;
     input.is_acked = proven_ns == 0 || proven_ns >= topic->published_ns;
     publisher_step(&topic->publisher, &input, &effects);
+    if (topic->publisher.is_publisher || topic->publisher.other[0] != '\0') {
+        topic->group->is_publisher = topic->publisher.is_publisher;
+    }
     apply(topic, &effects);
     if (topic->has_left) {
         uv_timer_stop(&topic->timer);

@@ -10,9 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum {
-    EARLY_MS = 150, // a message is renewed this long before the broker expires it
+    EARLY_MS = 150,    // a message is renewed this long before the broker expires it
+    ROSTER_CYCLES = 3, // the lifetime of a member list
     REPEAT_MAX_MS = 2000,
     TTL_MIN_MS = 1000 + 2 * EARLY_MS,
 };
@@ -195,12 +197,13 @@ static json_t *roster_of(const struct actor_event *event, bool settled)
 // Publishes the member list, which is normally republished once per leader rotation. It expires
 // after three rotation periods plus `more_ns`, which tolerates one missed rotation followed by a
 // late one.
-static void publish_roster(struct retained_topics *topics, const struct actor_event *event,
-                           json_t *roster, int64_t more_ns)
+static void publish_roster(struct retained_topics *topics, struct retained_now now, json_t *roster,
+                           int64_t more_ns)
 {
-    int64_t ttl_ns = 3 * topics->cycle_ns + more_ns;
-    publish(topics, topics->roster_topic, roster, time_of(event), ttl_ns - topics->gap_ns,
-            seconds_within(event->time_ms, ttl_ns / NS_PER_MS));
+    int64_t ttl_ns = ROSTER_CYCLES * topics->cycle_ns + more_ns;
+    topics->roster_ns = now.mono_ns + ROSTER_CYCLES * topics->cycle_ns / 2;
+    publish(topics, topics->roster_topic, roster, now, ttl_ns - topics->gap_ns,
+            seconds_within(now.time_ms, ttl_ns / NS_PER_MS));
 }
 
 // Republishes the member list. The latest turn holder does this, because it has the most recent
@@ -208,7 +211,44 @@ static void publish_roster(struct retained_topics *topics, const struct actor_ev
 static void renew_roster(struct retained_topics *topics, const struct actor_event *event)
 {
     if (topics->roster != NULL) {
-        publish_roster(topics, event, json_copy(topics->roster), 0);
+        publish_roster(topics, time_of(event), json_copy(topics->roster), 0);
+    }
+}
+
+static void add_member(void *members, const char *name, uint32_t index)
+{
+    (void)index;
+    json_array_append_new(members, json_pack("{s:s, s:I}", "node", name, "index",
+                                             (json_int_t)json_array_size(members) + 1));
+}
+
+// Only the turn holder knows the order of a list that has not settled.
+void retained_keep_roster(struct retained_topics *topics, const struct actor *actor,
+                          struct retained_now now)
+{
+    json_t *roster = json_copy(topics->roster);
+    if (roster == NULL) {
+        json_t *members = json_array();
+        actor_members(actor, add_member, members);
+        roster = json_pack("{s:I, s:b, s:o}", "view", (json_int_t)topics->view, "settled", false,
+                           "members", members);
+    }
+    publish_roster(topics, now, roster, 0);
+}
+
+// A changed list waits for a gap, which collects a burst of changes. A restarted broker may have
+// lost the list, and gets it at once.
+static void schedule_roster(struct retained_topics *topics, const struct actor_event *event)
+{
+    const uint64_t changes = 1U << ACTOR_EVENT_JOIN | 1U << ACTOR_EVENT_LEAVE |
+                             1U << ACTOR_EVENT_SETTLED | 1U << ACTOR_EVENT_SETTLING;
+    if (event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_TRANSPORT_UP) {
+        topics->roster_ns = event->mono_ns;
+    } else if ((changes >> event->type & 1) != 0) {
+        topics->roster_ns = MIN(topics->roster_ns, event->mono_ns + topics->gap_ns);
+    }
+    if (event->type == ACTOR_EVENT_SETTLED || event->type == ACTOR_EVENT_ROSTER) {
+        topics->view = (int64_t)event->view;
     }
 }
 
@@ -243,6 +283,7 @@ static void on_link_up(struct retained_topics *topics, const struct actor_event 
 
 void retained_event(struct retained_topics *topics, const struct actor_event *event)
 {
+    schedule_roster(topics, event);
     if (event->type == ACTOR_EVENT_SETUP) {
         topics->cycle_ns = event->cycle_ns;
         topics->gap_ns = event->gap_ns;
@@ -264,7 +305,7 @@ void retained_event(struct retained_topics *topics, const struct actor_event *ev
     } else if (event->type == ACTOR_EVENT_SETTLED || event->type == ACTOR_EVENT_SETTLING) {
         on_settled(topics, event);
     } else if (event->type == ACTOR_EVENT_ROSTER) {
-        publish_roster(topics, event, roster_of(event, event->settled),
+        publish_roster(topics, time_of(event), roster_of(event, event->settled),
                        event->settled ? 0 : topics->drain_ns);
     }
 }

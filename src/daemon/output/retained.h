@@ -27,6 +27,8 @@ struct retained_topics {
     uint64_t slot;
     int64_t steady_since_ms; // when this node became the steady leader; 0: it is not
     struct json_t *roster;   // the member list in force; NULL while it is changing
+    int64_t view;            // of the last list that this node knows
+    int64_t roster_ns;       // when retained_keep_roster() is due
     char leader_topic[TOPIC_MAX];
     char roster_topic[TOPIC_MAX];
     char steady_topic[TOPIC_MAX];
@@ -53,6 +55,11 @@ void retained_shards(struct retained_topics *topics, const struct actor *actor,
 
 // Republishes the message that names this node as the turn holder, before the broker expires it.
 void retained_renew(struct retained_topics *topics, struct retained_now now);
+
+// Publishes the member list outside this node's turn. One agent of the group does that, because a
+// turn holder that is a library program publishes no topics.
+void retained_keep_roster(struct retained_topics *topics, const struct actor *actor,
+                          struct retained_now now);
 
 // retained_clear_leader() clears the topic that names the turn holder. retained_clear() clears both
 // leader topics and the member list, for an empty group.

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <uv.h>
 
@@ -18,6 +19,7 @@ struct publisher {
     struct actor_link *link;
     enum topics topics; // which events to publish; TOPICS_NONE if the transport has no topics
     bool has_left;      // this node has left the group, and no longer updates retained topics
+    const struct agent_group *group;
     struct group_state *state;
     struct retained_topics retained;
     uv_timer_t timer;           // for the deadlines in `state` and `retained`
@@ -44,10 +46,23 @@ static void publish(struct publisher *publisher, const char *topic, const char *
 
 static void on_timer(uv_timer_t *timer);
 
+// The agent that publishes joins and leaves also keeps the member list. It does not while it
+// is disconnected, or the group has no turn holder.
+static int64_t roster_due_ns(const struct publisher *publisher)
+{
+    if (!publisher->group->is_publisher || publisher->has_left) {
+        return GROUP_STATE_NEVER;
+    }
+    if (publisher->state->vacant_ns == GROUP_STATE_NEVER && !publisher->state->has_turn) {
+        return GROUP_STATE_NEVER;
+    }
+    return publisher->retained.roster_ns;
+}
+
 static void set_timer(struct publisher *publisher)
 {
     int64_t vacant_ns = publisher->has_left ? GROUP_STATE_NEVER : publisher->state->vacant_ns;
-    int64_t renew_ns = publisher->retained.renew_ns;
+    int64_t renew_ns = MIN(publisher->retained.renew_ns, roster_due_ns(publisher));
     int64_t due_ns = vacant_ns < renew_ns ? vacant_ns : renew_ns;
     if (publisher->topics == TOPICS_NONE || due_ns == GROUP_STATE_NEVER) {
         uv_timer_stop(&publisher->timer);
@@ -78,6 +93,9 @@ static void on_timer(uv_timer_t *timer)
                                      .mono_ns = clock_boottime_ns()};
     if (now.mono_ns >= publisher->retained.renew_ns) {
         retained_renew(&publisher->retained, now);
+    }
+    if (now.mono_ns >= roster_due_ns(publisher)) {
+        retained_keep_roster(&publisher->retained, publisher->group->actor, now);
     }
     if (now.mono_ns >= publisher->state->vacant_ns) {
         on_vacant(publisher, now.mono_ns - publisher->state->vacant_ns);
@@ -165,6 +183,7 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     publisher->link = link;
     enum topics topics = group->agent->settings->topics;
     publisher->topics = topics == TOPICS_MEMBERS ? TOPICS_NONE : topics;
+    publisher->group = group;
     publisher->state = &group->state;
     snprintf(publisher->node_topic, TOPIC_MAX, "%s/%s/event/%s", prefix, group_name,
              actor_link_name(link));
