@@ -64,8 +64,6 @@ static const char *advice_on(const char *name)
         const char *name, *advice;
     } known[] = {
         {"service", "service belongs in a group"},
-        {"vip", "vip belongs in a group's section service { }"},
-        {"unit", "unit belongs in a group's section service { }"},
         {"peer", "unknown setting peer; " OTHER_HOSTS_ADVICE},
         {"key", "key belongs in a section tls { }; the key that encrypts the group is key-file"},
     };
@@ -77,32 +75,97 @@ static const char *advice_on(const char *name)
     return NULL;
 }
 
-// Reports an error of libconfuse. For an unknown key, suggests a similar setting.
+// The places in which a key is valid, as the end of the sentence "KEY belongs ...".
+struct homes {
+    char text[DIAGNOSTIC_MAX_BYTES / 4];
+};
+
+static void add_home(struct homes *homes, const char *place, const char *section)
+{
+    size_t used = strlen(homes->text);
+    snprintf(homes->text + used, sizeof homes->text - used, "%s%s section %s { }",
+             used > 0 ? ", or " : "", place, section);
+}
+
+static void add_service_homes(struct homes *homes, const cfg_opt_t *section, const char *place,
+                              const char *key)
+{
+    for (const cfg_opt_t *option = section->subopts; option->name != NULL; option++) {
+        if (strcmp(option->name, key) == 0) {
+            add_home(homes, place, section->name);
+        }
+        if (option->type == CFGT_SEC) {
+            add_service_homes(homes, option, "in a service's", key);
+        }
+    }
+}
+
+static const char *home_of_setting(const struct option_def *setting)
+{
+    if (setting->within != NULL) {
+        return "in a section tls { }, outside of groups";
+    }
+    if (setting->is_per_group) {
+        return "in a group, or outside of all sections";
+    }
+    return "outside of all sections";
+}
+
+// The text is empty if no section has the key.
+static struct homes find_homes(const char *key)
+{
+    struct homes homes = {""};
+    const struct option_def *setting = option_by_key(key);
+    if (setting != NULL) {
+        snprintf(homes.text, sizeof homes.text, "%s", home_of_setting(setting));
+    }
+    cfg_opt_t service = service_section_option();
+    add_service_homes(&homes, &service, "in a group's", key);
+    for (int i = 0; i < options_count; i++) {
+        const char *const *keys = options_table[i].section;
+        for (; keys != NULL && *keys != NULL; keys++) {
+            if (strcmp(*keys, key) == 0) {
+                add_home(&homes, "in a group's", option_key(&options_table[i]));
+            }
+        }
+    }
+    return homes;
+}
+
+// Reports an unknown key with its right section, or with a similar setting. Returns false if there
+// is nothing to suggest.
+static bool report_unknown_key(cfg_t *cfg, const char *name)
+{
+    struct homes homes = find_homes(name);
+    const char *valid = service_section_keys(cfg_name(cfg));
+    const struct option_def *similar = option_most_similar(name);
+    if (advice_on(name) != NULL) {
+        report_error(cfg->line, "%s", advice_on(name));
+    } else if (homes.text[0] != '\0') {
+        report_error(cfg->line, "%s belongs %s", name, homes.text);
+    } else if (valid != NULL) {
+        report_error(cfg->line, "%s: unknown key %s; valid keys are %s", cfg_name(cfg),
+                     printable_text(name).text, valid);
+    } else if (similar != NULL && option_key(similar) != NULL) {
+        report_error(cfg->line, "unknown setting %s; did you mean %s?", printable_text(name).text,
+                     option_key(similar));
+    } else {
+        return false;
+    }
+    return true;
+}
+
+// Reports an error of libconfuse.
 __attribute__((format(printf, 2, 0))) static void on_error(cfg_t *cfg, const char *format,
                                                            va_list args)
 {
     char message[DIAGNOSTIC_MAX_BYTES / 2], name[64];
-    int line = cfg != NULL ? cfg->line : 0;
     vsnprintf(message, sizeof message, format, args);
-    bool is_unknown = sscanf(message, "no such option '%63[^']'", name) == 1;
-    const struct option_def *similar = is_unknown ? option_most_similar(name) : NULL;
-    const char *valid = is_unknown && cfg != NULL ? service_section_keys(cfg_name(cfg)) : NULL;
-    const char *key = similar != NULL ? option_key(similar) : NULL;
-    if (valid != NULL) {
-        report_error(line, "%s: unknown key %s; valid keys are %s", cfg_name(cfg),
-                     printable_text(name).text, valid);
-    } else if (is_unknown && advice_on(name) != NULL) {
-        report_error(line, "%s", advice_on(name));
-    } else if (key != NULL && strcmp(key, name) == 0) {
-        report_error(line, "%s belongs %s", key,
-                     similar->within != NULL ? "in a section tls { }, outside of groups"
-                     : similar->is_per_group ? "in a group, or outside of all sections"
-                                             : "outside of all sections");
-    } else if (key != NULL) {
-        report_error(line, "unknown setting %s; did you mean %s?", printable_text(name).text, key);
-    } else {
-        report_error(line, "%s", printable_text(message).text);
+    bool is_unknown = cfg != NULL && sscanf(message, "no such option '%63[^']'", name) == 1;
+    if (is_unknown && report_unknown_key(cfg, name)) {
+        return;
     }
+    report_error(cfg != NULL ? cfg->line : 0, "%s", printable_text(message).text);
 }
 
 // --- Values --------------------------------------------------------------------------------------

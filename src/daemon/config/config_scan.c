@@ -91,6 +91,18 @@ static bool takes_list(const char *key)
     return strcmp(key, "event") == 0 || has_list(service_section_option().subopts, key);
 }
 
+static bool names_section(const char *key)
+{
+    static const char *const sections[] = {"group", "tls", "service", "ocf", "ready", "watchdog"};
+    for (size_t i = 0; i < sizeof sections / sizeof *sections; i++) {
+        if (strcmp(key, sections[i]) == 0) {
+            return true;
+        }
+    }
+    const struct option_def *setting = option_by_key(key);
+    return setting != NULL && setting->section != NULL;
+}
+
 // Returns the remedy for further text after the value of a key.
 static const char *advice_for(const char *key)
 {
@@ -331,10 +343,8 @@ static void copy_key(struct scan *scan)
         next += blank_len(next);
     }
     bool follows_value = scan->line == scan->token_line && scan->key[0] != '\0';
-    if (follows_value && strcmp(key, "group") != 0 && !starts_with(next, "/*") &&
-        (*next == '\0' || strchr("=+{(", *next) == NULL) && strcmp(key, "on") != 0 &&
-        strcmp(key, "check") != 0 && strcmp(key, "tls") != 0 && strcmp(key, "ocf") != 0 &&
-        strcmp(key, "service") != 0 && strcmp(key, "ready") != 0 && strcmp(key, "watchdog") != 0) {
+    if (follows_value && !names_section(key) && !starts_with(next, "/*") &&
+        (*next == '\0' || strchr("=+{(", *next) == NULL)) {
         report_error(scan, scan->line, "unexpected text after the value of %s; %s", scan->key,
                      advice_for(scan->key));
     }
@@ -446,6 +456,11 @@ static void copy_punctuation(struct scan *scan)
         advance(scan, true);
         scan->position = VALUE;
     } else if (c == '=') {
+        if (scan->position == TITLE && names_section(scan->key)) {
+            bool has_title = strcmp(scan->key, "group") == 0 || strcmp(scan->key, "ocf") == 0;
+            report_error(scan, scan->line, "%s is a section, and takes no =; write %s%s { ... }",
+                         scan->key, scan->key, has_title ? " NAME" : "");
+        }
         if (innermost(scan)->has_unique_keys && scan->key[0] != '\0') {
             record_action_key(scan);
         }
