@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Expands a manual page template from standard input to standard output. @NAME@ becomes the
-// description of that option; @agent@, @groups@ and @tls@ describe the keys of that file section.
-// An unknown name is an error, and so is an option that the template omits.
+// description of that option; @agent@, @groups@, @tls@ and @service@ describe the keys of that file
+// section. An unknown name is an error, and so is an option that the template omits.
 #include "daemon/config/options.h"
 
 #include <ctype.h>
@@ -13,12 +13,15 @@ enum { LINE_MAX_BYTES = 1024, SETTINGS_MAX = 128 };
 
 static bool has_list; // a template with a key list need not describe every option
 
-// Prints text with roff escapes. With `as_key`, an option such as --gap appears as its key.
+// Prints text with roff escapes. With `as_key`, an option such as --gap appears as its key, except
+// within a `command`.
 static void print_text(const char *text, bool as_key)
 {
     char name[64];
+    bool is_in_command = false;
     while (*text != '\0') {
-        bool is_option = as_key && sscanf(text, "--%63[a-z-]", name) == 1;
+        is_in_command ^= *text == '`';
+        bool is_option = as_key && !is_in_command && sscanf(text, "--%63[a-z-]", name) == 1;
         const struct option_def *option = is_option ? option_by_name(name) : NULL;
         if (option != NULL && option_key(option) != NULL) {
             printf("\\fB");
@@ -76,6 +79,17 @@ static void print_key(const struct option_def *setting)
     print_meaning(setting, true);
 }
 
+static void print_service_keys(void)
+{
+    for (const struct service_key *row = service_keys; row->key != NULL; row++) {
+        printf(".TP\n\\fB");
+        print_text(row->key, false);
+        printf("\\fR = \\fI%s\\fR\n", row->argument);
+        print_text(row->help, true);
+        printf("\n");
+    }
+}
+
 // The template describes the settings that are sections.
 static bool print_list(const char *name)
 {
@@ -110,6 +124,8 @@ int main(void)
         if (setting != NULL && !has_list) {
             print_setting(setting);
             is_documented[setting - options_table] = true;
+        } else if (strcmp(name, "service") == 0) {
+            print_service_keys();
         } else if (!print_list(name)) {
             fprintf(stderr, "manual: unknown option %s\n", name);
             return EXIT_FAILURE;

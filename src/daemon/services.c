@@ -443,19 +443,72 @@ void services_check(const struct settings *settings, const struct settings *runn
     json_decref(owners);
 }
 
+// Prints a string, number, switch or list, each item after a space.
+static void print_value(const json_t *value)
+{
+    if (json_is_string(value)) {
+        printf(" %s", printable_text(json_string_value(value)).text);
+    } else if (json_is_number(value)) {
+        printf(" %g", json_number_value(value));
+    } else if (json_is_boolean(value)) {
+        fputs(json_is_true(value) ? " true" : " false", stdout);
+    } else if (json_array_size(value) == 0) {
+        fputs(" none", stdout);
+    }
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        print_value(json_array_get(value, i));
+    }
+}
+
+// Arguments and the values of OCF parameters are left out, because they may be secret.
+static void print_resource(const json_t *resource)
+{
+    static const char *const details[] = {"device", "provider", "type",   "engine",
+                                          "user",   "interval", "timeout"};
+    const char *parameter;
+    const json_t *value;
+    printf("  service: %s", text_of(resource, "kind"));
+    print_value(json_object_get(resource, is_kind(resource, "vip") ? "addresses" : "name"));
+    size_t words = json_array_size(json_object_get(resource, "exec"));
+    if (words > 1) {
+        printf(" with %zu argument%s", words - 1, words == 2 ? "" : "s");
+    }
+    for (size_t i = 0; i < sizeof details / sizeof *details; i++) {
+        if (json_object_get(resource, details[i]) != NULL) {
+            printf(", %s", details[i]);
+            print_value(json_object_get(resource, details[i]));
+        }
+    }
+    if (is_kind(resource, "check")) {
+        fputs(", fall", stdout);
+        print_value(json_object_get(resource, "fall"));
+    }
+    json_object_foreach(json_object_get(resource, "params"), parameter, value)
+    {
+        printf(", %s=***", parameter);
+    }
+    putchar('\n');
+}
+
+static void print_resources(const json_t *resources)
+{
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        print_resource(json_array_get(resources, i));
+    }
+}
+
 void services_describe(const struct settings *settings, const char *group)
 {
     json_t *service = load(raw_values_service_of(settings->raw_values, group));
-    const json_t *resources = json_object_get(service, "resources");
-    for (size_t i = 0; i < json_array_size(resources); i++) {
-        const json_t *resource = json_array_get(resources, i);
-        const json_t *addresses = json_object_get(resource, "addresses");
-        printf("  service: %s", text_of(resource, "kind"));
-        for (size_t j = 0; j < json_array_size(addresses); j++) {
-            printf(" %s", json_string_value(json_array_get(addresses, j)));
-        }
-        printf("%s%s\n", addresses == NULL ? " " : "",
-               addresses == NULL ? printable_text(text_of(resource, "name")).text : "");
+    if (service == NULL) {
+        return;
+    }
+    print_resources(json_object_get(service, "resources"));
+    print_resources(json_object_get(service, "ready"));
+    for (const struct service_key *row = service_keys; row->key != NULL; row++) {
+        printf("  service: %s =", row->key);
+        print_value(json_object_get(service, row->member));
+        putchar('\n');
     }
     if (watchdog_number(service, "device") >= 0) {
         printf("  watchdog: /dev/watchdog%d, timeout %d s\n", watchdog_number(service, "device"),

@@ -18,7 +18,7 @@ static const char *const topics[] = {[TOPICS_ALL] = "all",
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug", NULL};
 static const char *const leases[] = {"shortest", "longest", NULL};
 static const char *const none[] = {"none", NULL};
-static const char *const profiles[] = {"lan", "metered", "minimal", NULL};
+static const char *const profiles[] = {"lan", "metered", "minimal", "none", NULL};
 
 const struct option_def options_table[] = {
     {.name = "name",
@@ -264,7 +264,7 @@ const struct option_def options_table[] = {
      .argument = "COUNT|NAME,...",
      .help =
          "divide 1 to 1024 shards among the nodes, for the hooks on shard and unshard; the same "
-         "on all nodes; not needed for actorctl run --shards",
+         "on all nodes; not needed for `actorctl run --shards`",
      .field = GROUP_FIELD(shards),
      .set_value = option_check_shards},
     {.name = "voters",
@@ -651,3 +651,23 @@ const struct option_def options_table[] = {
 };
 
 const int options_count = sizeof options_table / sizeof *options_table;
+
+const struct service_key service_keys[] = {
+    {"startup", "startup", "S",
+     "How long a check may fail after a start, until its first pass. Default: 30 s."},
+    {"grace", "grace", "S",
+     "How long the whole stop may take before containers, units and the command are killed. "
+     "Default: 90 s, but after a failed check a container then gets only its own stop timeout."},
+    {"wait-for-all", "wait_for_all", "SWITCH",
+     "Keep a host that may have missed a run of the service from starting it; needs --voters. "
+     "Default: false."},
+    {"compare", "compare", "{ PATH, ... }",
+     "Up to 16 files or directories whose contents must be equal on all hosts, each of at most 16 "
+     "MiB and 4096 files; needs --key-file."},
+    {"compare-arguments", "compare_arguments", "SWITCH",
+     "Also compare arguments, OCF parameters, checks and the user; needs --key-file. Default: "
+     "false."},
+    {"compare-hosts", "compare_hosts", "SWITCH",
+     "With false, this host is exempt from all comparison. Default: true."},
+    {NULL, NULL, NULL, NULL},
+};

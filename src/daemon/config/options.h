@@ -66,6 +66,18 @@ struct option_def {
 extern const struct option_def options_table[];
 extern const int options_count;
 
+// A key of a `service` section that concerns the service as a whole. `actord --check` and
+// actord.conf(5) are generated from the table of these.
+struct service_key {
+    const char *key;
+    const char *member;   // its name in the service's JSON definition
+    const char *argument; // placeholder in the manual
+    const char *help;
+};
+
+// Ends with a NULL key.
+extern const struct service_key service_keys[];
+
 // The setting of that name or letter, or NULL.
 const struct option_def *option_by_name(const char *name);
 const struct option_def *option_by_letter(int letter);
