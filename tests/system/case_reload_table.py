@@ -293,6 +293,8 @@ def documented_costs() -> dict[str, str]:
         for name in re.findall(r"[a-z-]+", names):
             check(name not in costs, f"the manual lists {name} twice")
             costs[name] = cost
+    for key, option in (("node", "name"), ("check", "health")):
+        costs[option] = costs.pop(key)
     return costs
 
 
