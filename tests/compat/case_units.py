@@ -20,3 +20,12 @@ def units(world: World, release: Release) -> None:
                   f"{unit} starts {done.stdout.splitlines()}; in {release.version} {expected} {done.stderr}")
         else:
             release.check_present(unit, [expected], (UNITS / unit).read_text().splitlines())
+
+
+@case(seconds=1)
+def units_start_without_a_time_server(_world: World) -> None:
+    """No unit waits for the clock's synchronization, which may never come. The agent would wait with it."""
+    for path in UNITS.glob("*.service"):
+        for line in path.read_text().splitlines():
+            is_waiting = line.startswith("After=") and ("time-sync" in line or "time-wait-sync" in line)
+            check(not is_waiting, f"{path.name} has {line}")
