@@ -15,7 +15,9 @@ extern "C" {
 // returned, and must not block. Their strings are valid during the call.
 struct actor_callbacks {
     // The steady leader has changed. `name` is "" while none is known. A stalled process learns of
-    // a change late, so guard each protected action with actor_may_act().
+    // a change late, so guard each protected action with actor_may_act(). Without this callback,
+    // the program leaves the role to nodes that have work for it, until it calls actor_may_act()
+    // with ACTOR_ROLE_STEADY.
     void (*leader)(void *context, const char *name, bool is_self);
     // Another node has joined, or was a member already when this node joined.
     void (*join)(void *context, const char *name);

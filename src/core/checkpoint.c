@@ -697,17 +697,19 @@ static uint64_t shards_format_hash(void)
                       TABLE(record_fields));
 }
 
-// --- The minimal profile -------------------------------------------------------------------------
+// --- Optional fields of nodes --------------------------------------------------------------------
 
-// This byte and a flag for each node follow the member list only under rule S9, so that other
-// checkpoints keep their format. The hash that begins the shards has a longer encoding.
-enum { MINIMAL_MARK = 1 };
+// A mark and a field of each node follow the member list only if that field is in use, so that
+// other checkpoints keep their format. The hash that begins the shards has a longer encoding.
+enum { MINIMAL_MARK = 1, WORK_MARK };
 
-static void copy_minimal(struct out *out, struct in *in, const struct nodes *nodes)
+static void copy_marked(struct out *out, struct in *in, const struct nodes *nodes, uint64_t mark)
 {
-    static const struct field flag = ONE(struct node, needs_lists, AS_FLAG, 1, 0);
+    static const struct field fields[] = {
+        [MINIMAL_MARK] = ONE(struct node, needs_lists, AS_FLAG, 1, 0),
+        [WORK_MARK] = ONE(struct node, work, AS_NUMBER, WORK_SOME, 0)};
     for (uint32_t i = 0; i < nodes->count && !in->is_bad; i++) {
-        copy_fields(out, in, nodes_get(nodes, nodes->order[i]), &flag, 1);
+        copy_fields(out, in, nodes_get(nodes, nodes->order[i]), &fields[mark], 1);
     }
 }
 
@@ -722,7 +724,14 @@ size_t checkpoint_write(const struct engine *e, uint8_t *bytes, size_t size)
     put_fields(&out, e, proof_fields, count_proof_fields(e));
     if (e->config.is_minimal) {
         put_number(&out, MINIMAL_MARK);
-        copy_minimal(&out, &(struct in){0}, &e->nodes);
+        copy_marked(&out, &(struct in){0}, &e->nodes, MINIMAL_MARK);
+    }
+    for (uint32_t i = 0; i < e->nodes.count; i++) {
+        if (nodes_get(&e->nodes, e->nodes.order[i])->work != WORK_UNKNOWN) {
+            put_number(&out, WORK_MARK);
+            copy_marked(&out, &(struct in){0}, &e->nodes, WORK_MARK);
+            break;
+        }
     }
     if (e->shards != NULL && e->shards->setup.count > 0) {
         put_number(&out, shards_format_hash());
@@ -762,7 +771,10 @@ struct engine *checkpoint_read(void *memory, void *shards, const uint8_t *bytes,
     get_fields(&in, e, proof_fields, count_proof_fields(e), 0);
     if (in.at != in.end && *in.at == MINIMAL_MARK) {
         e->config.is_minimal = get_number(&in) == MINIMAL_MARK;
-        copy_minimal(NULL, &in, &e->nodes);
+        copy_marked(NULL, &in, &e->nodes, MINIMAL_MARK);
+    }
+    if (in.at != in.end && *in.at == WORK_MARK) {
+        copy_marked(NULL, &in, &e->nodes, get_number(&in));
     }
     e->shards = shards;
     if (shards != NULL && in.at != in.end) {

@@ -63,6 +63,20 @@ const struct params *engine_params(const struct engine *e)
     return &e->params;
 }
 
+static bool is_observer(const struct node *node)
+{
+#if CORE_HAS_LEASE
+    if (node->work == WORK_NONE) {
+        return true;
+    }
+#endif
+    // Only a Python node has no `vers`, no presence record and no place in the member list.
+    if (!node->is_actord && !node->present && node->rank == 0) {
+        return true;
+    }
+    return node->preference.never;
+}
+
 bool engine_next_member(const struct engine *e, uint32_t *at, struct member_status *other)
 {
     while (*at < e->nodes.count) {
@@ -73,7 +87,8 @@ bool engine_next_member(const struct engine *e, uint32_t *at, struct member_stat
                                             .rank = node->rank,
                                             .heard_ns = node->last_message_ns,
                                             .back_by_ns = node->is_away ? node->back_by_ns : 0,
-                                            .is_unready = node->ready == READY_NO};
+                                            .is_unready = node->ready == READY_NO,
+                                            .is_observer = is_observer(node)};
             return true;
         }
     }

@@ -28,6 +28,11 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
         callbacks->join(callbacks->context, event->member);
     } else if (event->type == ACTOR_EVENT_LEAVE && callbacks->leave != NULL) {
         callbacks->leave(callbacks->context, event->member);
+    } else if (event->type == ACTOR_EVENT_NAME_TAKEN) {
+        link_log(actor->link, ACTOR_LOG_ERROR,
+                 "%s: another process already uses the node name %s, so this one has left the "
+                 "group; pass a unique name to actor_join()",
+                 event->group, event->node);
     }
     char leader[sizeof membership->leader] = "";
     actor_steady_leader(actor, leader, sizeof leader);
@@ -48,8 +53,12 @@ static struct actor *start(struct membership *membership, struct actor_link_conf
         why = actor_link_config_why(node);
     } else if (actor_new(&actor, link, group, on_event, membership) != ACTOR_OK) {
         why = actor_config_why(group);
-    } else if (actor_link_start(link) == ACTOR_OK) {
-        return actor;
+    } else {
+        // A minimal node without the callback is `never` instead.
+        actor->is_passive = membership->callbacks.leader == NULL && !membership->callbacks.minimal;
+        if (actor_link_start(link) == ACTOR_OK) {
+            return actor;
+        }
     }
     membership->callbacks.log(membership->callbacks.context, ACTOR_LOG_ERROR, why);
     actor_free(actor);

@@ -39,6 +39,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_HAND_OVER_STEADY] = {.input = "move", .bytes = "node", .is_name = true},
     [INPUT_RETAIN] = {.input = "retain", .numbers = {"retains"}},
     [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
+    [INPUT_WORK] = {.input = "work", .numbers = {"has_work"}},
     [INPUT_VOLUNTEER] = {.input = "volunteer"},
     [INPUT_WITNESS_UP] = {.input = "witness-up"},
     [INPUT_WITNESS_DOWN] = {.input = "witness-down"},
@@ -122,6 +123,7 @@ struct record_input record_input_from(const struct input *input,
     case INPUT_RETAIN:
     case INPUT_HEALTH:
     case INPUT_WITNESS_PROBE:
+    case INPUT_WORK:
     case INPUT_SERVING:
         recorded.numbers[0] = input->number;
         break;
@@ -260,6 +262,7 @@ const char *record_input_restore(const struct record_input *recorded,
         return read_number(recorded, 0, EPOCH_MAX, input);
     case INPUT_RETAIN:
     case INPUT_HEALTH:
+    case INPUT_WORK:
     case INPUT_SERVING:
         return read_number(recorded, 0, 1, input);
     case INPUT_WITNESS_PROBE:

@@ -442,6 +442,9 @@ static enum drop read_lease_key(struct reader *r, enum key key, bool is_view_cha
                                 struct message *m)
 {
     struct lease_fields *lease = &m->lease;
+    if (key == KEY_PASSIVE) {
+        return read_bool(r, &lease->passive);
+    }
     if (key == KEY_VOTERS) {
         return read_uint32(r, 1, UINT32_MAX, &lease->voters);
     }

@@ -52,6 +52,7 @@ enum key {
     KEY_OFFER,
     KEY_ALONE,
     KEY_BACKED,
+    KEY_PASSIVE,
     KEY_NEXT,
     KEY_ASK,
     KEY_VOTERS,

@@ -73,6 +73,7 @@ struct lease_fields {
     // In a heartbeat: the leader has only just met its first other member, or its deputy confirms
     // its heartbeats (rule L4).
     bool alone, backed;
+    bool passive; // in a heartbeat or `vers`: the sender has no work for the role (rule L2)
     // In a `release`: the sender's next lease message follows within this time, or 0 (rule H5).
     uint32_t next_ms;
     struct name asked;  // an overdue member that is asked to respond; may be empty (rule H5)

@@ -24,6 +24,9 @@ enum { VIEWLESS_MAX = 3 };
 #define PART(file)
 #endif
 
+// Whether a node has work for the steady role (rule L2).
+enum work { WORK_UNKNOWN, WORK_NONE, WORK_SOME };
+
 struct node {
     PART(nodes) struct {
         uint64_t hash;
@@ -108,6 +111,7 @@ struct node {
         uint8_t silent_rounds; // for how many checks the node has been overdue
     };
     PART(candidates) bool lacks_lease; // runs release 0.2.0 or older (rule O1)
+    PART(candidates) uint8_t work;     // an enum work; only a passive node records WORK_SOME
     PART(voter) bool has_other_voters; // does not use this node's list of voters (rule U1)
     PART(deputy) struct {
         int64_t unconfirmed_ns; // when the node last failed to confirm as deputy, or 0 (rule L11)

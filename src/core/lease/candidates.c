@@ -4,7 +4,13 @@
 #include "core/base/effects.h"
 #include "core/base/lease_query.h"
 #include "core/base/predicates.h"
+#include "core/base/vers.h"
 #include "deputy.h"
+
+bool is_passive(const struct engine *e, node_id id)
+{
+    return nodes_get(&e->nodes, id)->work == WORK_NONE;
+}
 
 // A node is not a candidate if the transport reports it as present but it has never sent a message,
 // because it may have been started in listen-only mode (rule J1).
@@ -14,6 +20,10 @@ bool is_lease_candidate(const struct engine *e, node_id id)
         return is_ready(e) && !e->config.preference.never;
     }
     if (id == NODE_ABSENT) {
+        return false;
+    }
+    // A passive node gives way to this one, so it is neither a rival nor a successor.
+    if (is_passive(e, id) && !is_passive(e, SELF)) {
         return false;
     }
     const struct node *node = nodes_get(&e->nodes, id);
@@ -96,6 +106,47 @@ int64_t preferred_joined_ns(const struct engine *e)
         }
     }
     return joined_ns;
+}
+
+// --- Members without work (rule L2) --------------------------------------------------------------
+
+static bool is_working_candidate(const struct engine *e, node_id id)
+{
+    return nodes_get(&e->nodes, id)->work == WORK_SOME && is_lease_candidate(e, id);
+}
+
+bool must_give_way(const struct engine *e)
+{
+    return is_passive(e, SELF) && best_of(e, is_working_candidate) != NODE_ABSENT;
+}
+
+void candidates_set_work(struct engine *e, bool has_work, struct effects *fx)
+{
+    nodes_get(&e->nodes, SELF)->work = has_work ? WORK_UNKNOWN : WORK_NONE;
+    if (is_linked(e) && e->self.enabled) {
+        vers_send(e, fx);
+    }
+}
+
+void candidates_note_work(struct engine *e, node_id id, const struct message *m)
+{
+    struct node *node = nodes_get(&e->nodes, id);
+    if (m->lease.passive) {
+        node->work = WORK_NONE;
+    } else {
+        node->work = is_passive(e, SELF) ? WORK_SOME : WORK_UNKNOWN;
+    }
+    if (is_passive(e, id) == is_passive(e, SELF) || !is_lease_candidate(e, SELF)) {
+        return;
+    }
+    // Tell a newcomer of the other kind about this node, because member lists do not.
+    if (m->type == MESSAGE_VERS && e->vers.introduce) {
+        vers_introduce_soon(e);
+    }
+    // Tell a passive leader again, because it would have given way if it knew.
+    if (m->type == MESSAGE_BEAT && m->lease.passive) {
+        vers_introduce_again(e);
+    }
 }
 
 // --- Members without a lease (rule O1) -----------------------------------------------------------

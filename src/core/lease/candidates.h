@@ -25,6 +25,18 @@ uint32_t candidate_rank(const struct engine *e);
 // Returns when the last candidate with a higher `prefer` than this node's joined, or LONG_AGO_NS.
 int64_t preferred_joined_ns(const struct engine *e);
 
+// Whether the node is known to have no work for the steady role.
+bool is_passive(const struct engine *e, node_id id);
+
+// Whether this node is passive, and knows a candidate that has work. It then must not lead.
+bool must_give_way(const struct engine *e);
+
+// Handles INPUT_WORK.
+void candidates_set_work(struct engine *e, bool has_work, struct effects *fx);
+
+// Records from its `vers` or heartbeat whether another member is passive.
+void candidates_note_work(struct engine *e, node_id id, const struct message *m);
+
 // Records a member's protocol version, and reports a member that has no lease as an error.
 void candidates_note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx);
 

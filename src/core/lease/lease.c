@@ -167,6 +167,7 @@ static void send_heartbeat(struct engine *e, struct effects *fx)
     note_renewal(e, deputy, late);
     m->lease.alone = was_alone(e);
     m->lease.backed = is_backed(e);
+    m->lease.passive = is_passive(e, SELF);
     if (is_voting(e)) {
         ballots_open(e, m);
         bool is_testing = e->proof.phase == PROOF_TAKING || e->proof.phase == PROOF_HOLDING;
@@ -611,6 +612,10 @@ static void handle_forced_claim(struct engine *e, const struct message *m, struc
 // confirmations do not count against it (rule L4).
 static bool has_more_support(const struct engine *e, node_id rival, const struct message *heartbeat)
 {
+    // A passive leader never displaces one that has work.
+    if (heartbeat->lease.passive != is_passive(e, SELF)) {
+        return heartbeat->lease.passive;
+    }
     int own = (is_backed(e) && e->lease.confirmed_by != rival) - was_alone(e);
     return own > heartbeat->lease.backed - heartbeat->lease.alone;
 }
@@ -692,7 +697,9 @@ void lease_params_changed(struct engine *e)
 static void check_conditions(struct engine *e, struct effects *fx)
 {
     const struct lease *lease = &e->lease;
-    if (lease->state == LEASE_CLAIMING) {
+    if (must_give_way(e)) {
+        lease_abandon(e, UNTAG_HANDOVER, fx);
+    } else if (lease->state == LEASE_CLAIMING) {
         bool has_slept = e->now_ns - lease->sent_ns > e->params.gap_ns / 2 + repeat_ns(e);
         if (has_slept || highest_epoch(e) > lease->epoch || partition_is_likely(e)) {
             lease_abandon(e, UNTAG_HANDOVER, fx);

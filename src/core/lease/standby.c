@@ -33,6 +33,9 @@ void standby_init(struct engine *e)
 
 static bool is_eligible(const struct engine *e)
 {
+    if (must_give_way(e)) {
+        return false;
+    }
     return lease_is_linked(e) && is_lease_candidate(e, SELF) && older_candidate(e) == NODE_ABSENT &&
            !partition_is_likely(e) && !lease_awaits_input(e);
 }

@@ -64,6 +64,9 @@ static void note_sender(struct engine *e, node_id sender, const struct message *
         index_channel_works(e, sender);
         liveness_received(e, sender, m);
         voter_note_settings(e, sender, m, fx);
+        if (m->type == MESSAGE_BEAT) {
+            candidates_note_work(e, sender, m);
+        }
     }
 }
 
@@ -149,6 +152,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
     }
     if (m->type == MESSAGE_VERS && !is_python_params(m) && !m->left) {
         candidates_note_rules(e, node_cache_intern(e, m->node), m->rules, fx);
+        candidates_note_work(e, node_cache_intern(e, m->node), m);
         voter_note_settings(e, node_cache_intern(e, m->node), m, fx);
     }
     if (m->type == MESSAGE_INIT || (m->type == MESSAGE_VERS && m->left)) {
@@ -230,6 +234,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         lease_cancel_hand_over(e);
     } else if (input->type == INPUT_RETAIN) {
         lease_retain(e, input->number != 0, fx);
+    } else if (input->type == INPUT_WORK) {
+        candidates_set_work(e, input->number != 0, fx);
     } else if (input->type == INPUT_VOLUNTEER) {
         liveness_volunteer(e);
     } else if (input->type >= INPUT_WITNESS_UP && input->type <= INPUT_SOLO) {

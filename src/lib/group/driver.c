@@ -439,11 +439,24 @@ static void volunteer_if_strict(struct actor *actor, int64_t now_ns)
     }
 }
 
+// actor_may_act() takes no lock, so the engine learns of that call before its next input.
+static void update_work(struct actor *actor, int64_t now_ns)
+{
+    bool is_passive = atomic_load_explicit(&actor->is_passive, memory_order_relaxed);
+    if (is_passive != actor->is_engine_passive) {
+        actor->is_engine_passive = is_passive;
+        step_with(actor,
+                  &(struct input){.type = INPUT_WORK, .now_ns = now_ns, .number = !is_passive},
+                  NULL);
+    }
+}
+
 void driver_step(struct actor *actor, const struct input *input)
 {
     deliver_ack(actor, input->now_ns);
     update_wall_clock(actor, input->now_ns);
     volunteer_if_strict(actor, input->now_ns);
+    update_work(actor, input->now_ns);
     step_with(actor, input, NULL);
 }
 
@@ -451,6 +464,7 @@ void driver_step_packet(struct actor *actor, const struct received_packet *recei
 {
     int64_t now_ns = clock_boottime_ns();
     deliver_ack(actor, now_ns);
+    update_work(actor, now_ns);
     step_with(
         actor,
         &(struct input){.type = INPUT_MESSAGE, .now_ns = now_ns, .message = &actor->link->message},

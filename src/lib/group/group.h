@@ -140,6 +140,9 @@ struct actor {
     // Cleared when this node takes a role or learns of a leader.
     unsigned unjoined;
     bool has_volunteered; // the engine has had INPUT_VOLUNTEER
+    // The application has no work for the steady role (PROTOCOL.md L2). Any thread may clear this.
+    _Atomic bool is_passive;
+    bool is_engine_passive; // as last passed in INPUT_WORK
     // The names of the turn holder and of the steady leader, as last reported in events.
     char leader[NAME_MAX_BYTES + 1], steady_leader[NAME_MAX_BYTES + 1];
     // This node's rank among the members and the number of members, as last reported in events.
