@@ -10,6 +10,7 @@
 #include "format/shard_layout.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
+#include "util/hash.h"
 #include "voting_mistakes.h"
 
 #include "asyncactor/voting.h"
@@ -35,6 +36,24 @@ static void forget(struct recollection *past, int index)
             (size_t)(past->absent_count - index) * sizeof *past->absent);
 }
 
+static void note_observer(void *context, const struct actor_other *other)
+{
+    struct recollection *past = context;
+    if (other->is_observer && past->observer_count < OBSERVERS_MAX) {
+        past->observers[past->observer_count++] = fnv1a32_text(other->name);
+    }
+}
+
+static bool was_observer(const struct recollection *past, const char *name)
+{
+    for (int i = 0; i < past->observer_count; i++) {
+        if (past->observers[i] == fnv1a32_text(name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void recollection_event(struct recollection *past, const struct actor_event *event)
 {
     enum actor_event_type type = event->type;
@@ -58,12 +77,15 @@ void recollection_event(struct recollection *past, const struct actor_event *eve
                                                  : strcmp(reason, "left") == 0 ? HOST_LEFT
                                                                                : HOST_SILENT,
                                      .had_service = past->has_service,
+                                     .was_observer = was_observer(past, event->member),
                                      .since_ns = event->mono_ns};
     snprintf(absent->name, sizeof absent->name, "%s", event->member);
 }
 
 void recollection_update(struct recollection *past, const struct agent_group *group, int64_t now_ns)
 {
+    past->observer_count = 0;
+    actor_others(group->actor, note_observer, past);
     while (past->absent_count > 0 &&
            now_ns - past->absent[0].since_ns >= group->agent->settings->forget_ns) {
         forget(past, 0);
@@ -197,6 +219,7 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
     facts->preempts_below = settings->preempts ? actor_config_prefer(settings->config) : 0;
     facts->withheld = runners_withheld_preemption(group);
     facts->is_preemption_delayed = settings->preempt_delay_ns > 0;
+    facts->is_minimal = group->agent->settings->is_minimal;
     // A leader that is stopping its service still holds the lease.
     facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
     facts->has_turn_holder = agent_group_has_turn(group) ||
@@ -210,6 +233,8 @@ static void add_other(void *collected, const struct actor_other *other)
         host->presence = other->back_by_ns != 0 ? HOST_AWAY : HOST_PRESENT;
         host->is_unready = other->is_unready;
         host->is_unheard = other->heard_ns == 0;
+        // A host that is meant to run the service announces its own obstacle.
+        host->is_observer = other->is_observer && !host->wants_service;
     }
 }
 
@@ -234,6 +259,7 @@ static void collect_absent(struct collected_facts *collected, const struct recol
         struct host_record *host = host_of(collected, past->absent[i].name, true);
         if (host != NULL) {
             host->presence = past->absent[i].presence;
+            host->is_observer |= past->absent[i].was_observer && !host->wants_service;
             host->wants_service |= past->absent[i].had_service;
         }
     }

@@ -7,7 +7,7 @@
 #include "util/recurrence.h"
 #include "verdict_rules.h"
 
-enum { ABSENT_MAX = 32, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
+enum { ABSENT_MAX = 32, OBSERVERS_MAX = 128, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
 
 // What the facts of a group need to know about the past. Zero-initialize, and set `joined_ns`.
 struct recollection {
@@ -17,9 +17,12 @@ struct recollection {
     struct absent_member {
         char name[65];
         enum host_presence presence;
-        bool had_service;
+        bool had_service, was_observer;
         int64_t since_ns;
     } absent[ABSENT_MAX]; // the oldest first
+    // The hashed names of the members that are no standbys, which a `leave` does not say.
+    int observer_count;
+    uint32_t observers[OBSERVERS_MAX];
     struct {
         uint64_t count;
         struct recurrence recurrence;

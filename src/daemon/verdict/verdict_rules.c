@@ -187,14 +187,19 @@ static int list_obstacles(const struct facts *facts, const struct service_facts 
     return able;
 }
 
+// Whether this node expects no steady leader, because it has `never`. Under the minimal profile
+// that is the default for all members, and so holds between two turns too.
+static bool uses_only_turns(const struct facts *facts)
+{
+    return facts->hosts[0].is_observer && (facts->has_turn_holder || facts->is_minimal);
+}
+
 static void assess_leader(const struct facts *facts, const struct service_facts *service,
                           struct causes *causes)
 {
     const struct service_facts election = {.now_ns = facts->now_ns};
     char list[SENTENCE_BYTES] = "";
-    // A group in which every node has `never` uses only the turn.
-    if (facts->leader != NULL ||
-        (facts->hosts[0].is_observer && facts->has_turn_holder && service->runners == 0)) {
+    if (facts->leader != NULL || (uses_only_turns(facts) && service->runners == 0)) {
         return;
     }
     causes_add(causes, CAUSE_NO_LEADER, "the group has no steady leader%s",
@@ -508,9 +513,8 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
     }
     if (facts->leader == NULL) {
         sentence_add(sentence, "", "%s",
-                     facts->hosts[0].is_observer && facts->has_turn_holder
-                         ? "the members take turns, without a steady leader"
-                         : "no steady leader is known at the moment");
+                     uses_only_turns(facts) ? "the members take turns, without a steady leader"
+                                            : "no steady leader is known at the moment");
         return;
     }
     bool is_up = service.status.phase == SERVICE_UP && service.status.reason == SERVICE_NO_REASON;

@@ -19,6 +19,7 @@ struct facts {
     const char *leader;             // the steady leader; NULL: none
     char waits_for[SENTENCE_BYTES]; // why a strict group cannot elect one; "": unknown
     bool has_turn_holder;
+    bool is_minimal;
     bool leads_by_votes; // this node leads under voting, which needs no link
     bool is_voting;      // the group has the setting `voters`
     bool is_disabled;    // by `actorctl disable`

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: MIT
+"""Members without work for the steady role, with listener.c as the program."""
+
+import signal
+
+from case_member import DEFAULTS
+from cases import case
+from clock import check, now, wait_until
+from ctl import ctl, start_agent
+from processes import ACTORD, Node
+from world import World
+
+
+def start_listener(world: World, name: str) -> Node:
+    return world.spawn(name, [str(ACTORD.parent / "tests/system/listener"), name, world.url])
+
+
+def await_leader(world: World, listener: Node, name: str) -> None:
+    world.wait(f"leader {name} on {listener.name}", 10, lambda: listener.log[-1:] == [f"leader: {name}"])
+
+
+def await_verdict(world: World, agent: Node, text: str) -> None:
+    world.wait(f"verdict {text!r}", 10, lambda: ctl(agent, "check").stdout.split("|")[0].strip().endswith(text))
+
+
+@case(seconds=30, timing=DEFAULTS)
+def listeners_give_way(world: World) -> None:
+    """Listeners elect among themselves and give way to agents. They are no standbys until they ask for the role."""
+    world.start_broker()
+    a = start_listener(world, "a")
+    await_leader(world, a, "a")
+    b = start_listener(world, "b")
+    await_leader(world, b, "a")
+    x = start_agent(world, "x")
+    await_leader(world, a, "x")
+    await_verdict(world, x, "the steady leader is x")
+    y = start_agent(world, "y")
+    await_verdict(world, y, "1 standby can take over")
+    x.kill()
+    await_leader(world, b, "y")
+    check(b.log == ["leader: a", "leader: x", "leader: y"], f"a listener has led beside an agent: {b.log}")
+    b.send(signal.SIGUSR1)
+    world.wait("hand-over to b", 10, lambda: ctl(y, "handover", "--steady", "b").returncode == 0)
+    await_leader(world, a, "b")
+
+
+@case(seconds=25, timing=DEFAULTS)
+def listener_that_left_is_no_lost_standby(world: World) -> None:
+    """A second program with the same name logs the cause, and the departure of the first leaves the verdict ok."""
+    world.start_broker()
+    agent, first = start_agent(world, "x"), start_listener(world, "a")
+    await_leader(world, first, "x")
+    await_verdict(world, agent, "the steady leader is x")
+    second = start_listener(world, "a")
+    world.await_word(second, "another process already uses the node name a")
+    for listener in (first, second):
+        listener.terminate()
+    wait_until(world.await_event("leave", 5).mono + 1.5 * DEFAULTS.cycle)
+    done = ctl(agent, "check")
+    check(done.returncode == 0, done.stdout)
+
+
+@case(seconds=10)
+def minimal_group_lacks_no_leader(world: World) -> None:
+    """Under the minimal profile, the verdict misses no steady leader even while nobody holds the turn."""
+    world.start_broker()
+    agent = start_agent(world, "a", "--profile", "minimal", "--value", "null")
+    await_verdict(world, agent, "without a steady leader")
+    wait_until(now() + 8 * world.timing.cycle)
+    check(not agent.said("no steady leader") and ctl(agent, "check").returncode == 0, agent.log)
