@@ -91,9 +91,10 @@ static void request_ack(struct actor_transport *transport)
         mqtt_publish_noop(transport, NOOP_UNSUBSCRIBE); // see mqtt_plain_prove()
         return;
     }
-    // An ACL may deny the other types, so a broker that answers an UNSUBSCRIBE gets no other just
-    // because it is slow.
-    if (transport->confirmed_ns < transport->noop_sent_ns && !transport->answers_unsubscribe) {
+    // An urgent link keeps to an UNSUBSCRIBE that is merely late, because a broker may deny the
+    // other types by disconnecting.
+    bool keeps_type = transport->pace.is_urgent && transport->answers_unsubscribe;
+    if (transport->confirmed_ns < transport->noop_sent_ns && !keeps_type) {
         mqtt_publish_next_noop_type(transport);
     }
     transport->noop_sent_ns = clock_boottime_ns();
