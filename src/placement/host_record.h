@@ -60,6 +60,7 @@ struct host_report {
     int64_t prefer;
     struct drill_result drill;
     int64_t optional_failures; // the number of optional checks that fail there
+    int64_t seen_epoch;        // under `wait-for-all`: that of the last run that it has witnessed
 };
 
 struct host_record {
@@ -102,6 +103,15 @@ struct host_record {
 static inline bool host_reports(const struct host_record *host, int flags)
 {
     return (host->report.flags & flags) != 0;
+}
+
+// Under `wait-for-all`, a host of a higher rank has newer data. A witnessed run ranks above all
+// earlier runs, and below the host's own run of that epoch.
+static inline int64_t host_data_rank(const struct host_record *host)
+{
+    const struct host_report *report = &host->report;
+    return report->seen_epoch > report->run_epoch ? 2 * report->seen_epoch - 1
+                                                  : 2 * report->run_epoch;
 }
 
 // Returns 0 once the host's announcement has expired.

@@ -105,7 +105,7 @@ static const struct host_record *choose_paused(const struct context *c)
     }
     const struct host_record *latest = orders->self;
     FOR_RECORDS (host, orders->hosts) {
-        bool is_later = c->view->waits_for_all && host->report.run_epoch > latest->report.run_epoch;
+        bool is_later = c->view->waits_for_all && host_data_rank(host) > host_data_rank(latest);
         if (is_later || (!latest->serves && host_reports(host, REPORT_ABLE))) {
             latest = host;
         }

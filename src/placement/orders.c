@@ -142,6 +142,25 @@ void orders_override(struct orders *orders, int64_t now_ns)
     orders->current_until_ns = now_ns + FAILOVER_NS;
 }
 
+// A run counts once its host has stored it, so that no witness outranks that host.
+static bool has_stored_run(const struct host_record *host)
+{
+    return host_reports(host, REPORT_UP) && host_reports(host, REPORT_STORED);
+}
+
+static void witness_runs(struct orders *orders, const struct orders_view *view)
+{
+    FOR_RECORDS (host, orders->hosts) {
+        if (host == orders->self || !host->is_voter || !orders_is_fresh(host, view)) {
+            continue;
+        }
+        if (has_stored_run(host) && host->report.run_epoch > orders->seen_epoch) {
+            orders->seen_epoch = host->report.run_epoch;
+            orders->is_dirty = true;
+        }
+    }
+}
+
 // Decides for a host that may have missed a run of the service.
 static enum bar compare_runs(struct orders *orders, const struct orders_view *view)
 {
@@ -154,7 +173,7 @@ static enum bar compare_runs(struct orders *orders, const struct orders_view *vi
             unseen = host;
         } else if (view->has_leader && host != orders->self && host_reports(host, REPORT_UP)) {
             return BAR_NONE;
-        } else if (host->report.run_epoch > latest->report.run_epoch) {
+        } else if (host_data_rank(host) > host_data_rank(latest)) {
             latest = host;
         }
     }
@@ -314,6 +333,10 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     struct host_report report = view->report;
     bool has_led = host_reports(self, REPORT_LEADS) && orders_is_fresh(self, view);
     orders_add(orders, self->name, (report.flags & REPORT_SERVES) != 0);
+    if (view->waits_for_all && self->serves) {
+        witness_runs(orders, view);
+    }
+    report.seen_epoch = orders->seen_epoch;
     if (orders->is_dirty) {
         report.flags &= ~REPORT_STORED;
     }
@@ -322,6 +345,9 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     self->heard_ns = view->now_ns;
     self->clock_ms = view->now_ns / NS_PER_MS;
     self->has_mode = true;
+    if (view->waits_for_all && has_changed && has_stored_run(self)) {
+        orders_inquire(orders); // repeats the report for the witnesses
+    }
     orders->bar = decide(orders, view, has_led);
     if (orders->inquiries < INQUIRIES && count_fresh(orders, view) > INFORMANTS) {
         orders->inquiries = 0;

@@ -89,7 +89,7 @@ enum bar {
     BAR_PAUSED,       // on another host
     BAR_UNINFORMED,   // it has just started, and may have missed an order
     BAR_VOTER_UNSEEN, // `wait-for-all`: the voter `awaited` may have run the service meanwhile
-    BAR_OUTDATED,     // `wait-for-all`: the voter `awaited` has run it later than this host
+    BAR_OUTDATED,     // `wait-for-all`: the voter `awaited` has newer data than this host
 };
 
 struct orders_view {
@@ -107,7 +107,7 @@ struct orders {
     char awaited[ORDERS_NAME_BYTES];
     struct host_table *hosts;
     struct host_record *self;
-    bool is_dirty;    // the mode or the serving hosts have changed; the caller clears it to write
+    bool is_dirty;    // what is stored has changed; the caller clears it to write
     bool is_informed; // another host has reported its mode
     int inquiries;    // so many further messages ask for the others' reports
     int64_t joined_ns, adopted_ns;
@@ -115,6 +115,7 @@ struct orders {
     int64_t watched_until_ns; // changes are reported at once until then
     int64_t drill_until_ns;   // this host must not preempt until then
     int64_t current_until_ns; // `wait-for-all`: this host has missed no run until then
+    int64_t seen_epoch;       // as in struct host_report; stored
     struct host_response response;
 };
 

@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 
@@ -325,3 +326,18 @@ def orders_after_a_removal(world: World) -> None:
     group.order(group.first, "reload", says="was left")
     world.wait("the service", 20, lambda: len(group.log()) == 2)
     group.order(group.first, "stop")
+
+
+@case(seconds=35, timing=STEADY)
+def reinstalled_host_does_not_start(world: World) -> None:
+    """Under `wait-for-all`, a standby that has only witnessed the run outranks the leader with an empty disk."""
+    group = Group(world, "abc", service="wait-for-all = true", options=("--voters", "a,b,c"))
+    record = world.dir / f"{group.second}.state/g+{group.second}.orders"
+    world.wait("the witnessed run", 10, lambda: "seen" in json.loads(record.read_text())["record"])
+    group.cut_power(*"abc")
+    for name in "abc".replace(group.second, ""):
+        shutil.rmtree(world.dir / f"{name}.state")
+        group.boot(name, "--prefer", "90")
+    group.boot(group.second)
+    world.wait("the start", 25, group.log)
+    group.expect(f"{group.second} start")

@@ -110,6 +110,20 @@ START_TEST(leader_waits_for_all_after_losing_its_lease)
 }
 END_TEST
 
+START_TEST(witnessed_run_ranks_between_earlier_and_own_runs)
+{
+    view.waits_for_all = true;
+    receive((struct orders_message){.report = {REPORT_UP, .run_epoch = 6}}); // not stored
+    pass(0);
+    receive((struct orders_message){.report = {REPORT_UP | REPORT_STORED, .run_epoch = 5}});
+    ck_assert_int_eq(pass(0), BAR_OUTDATED);
+    receive((struct orders_message){.report.seen_epoch = 6});
+    ck_assert_int_eq(pass(0), BAR_OUTDATED);
+    receive((struct orders_message){.report.run_epoch = 4});
+    ck_assert_int_eq(pass(0), BAR_NONE);
+}
+END_TEST
+
 START_TEST(long_reason_is_shortened_to_whole_characters)
 {
     struct orders_message sent = {.mode = {MODE_STOPPED, .version = 7, .reason = "\n"}}, received;
@@ -162,6 +176,7 @@ int main(void)
     tcase_add_test(tests, strict_member_waits_for_the_mode_for_one_timeout);
     tcase_add_test(tests, standby_waits_for_all_after_losing_the_majority);
     tcase_add_test(tests, leader_waits_for_all_after_losing_its_lease);
+    tcase_add_test(tests, witnessed_run_ranks_between_earlier_and_own_runs);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);
     tcase_add_test(tests, invalid_fields_are_ignored);
     tcase_add_test(tests, record_of_format_1_is_restored);

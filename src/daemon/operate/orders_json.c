@@ -21,10 +21,15 @@ void orders_json_copy_text(char *to, size_t size, const char *from)
 }
 
 // Anything but a number from 0 to NUMBER_MAX reads as 0, so that no sum overflows.
+static int64_t number_of(const json_t *value)
+{
+    json_int_t number = json_integer_value(value);
+    return number > 0 && number <= NUMBER_MAX ? number : 0;
+}
+
 static int64_t number_at(const json_t *array, size_t index)
 {
-    json_int_t number = json_integer_value(json_array_get(array, index));
-    return number > 0 && number <= NUMBER_MAX ? number : 0;
+    return number_of(json_array_get(array, index));
 }
 
 static void read_name(const json_t *array, size_t index, char name[ORDERS_NAME_BYTES])
@@ -75,7 +80,8 @@ static struct host_report read_report(const json_t *array)
         .failures = number_at(array, 2),
         .prefer = number_at(array, 3),
         .drill = {number_at(array, 4), number_at(array, 5), number_at(array, 6)},
-        .optional_failures = number_at(array, 7)};
+        .optional_failures = number_at(array, 7),
+        .seen_epoch = number_at(array, 8)};
 }
 
 // --- Messages ------------------------------------------------------------------------------------
@@ -94,6 +100,9 @@ static json_t *write_message(const struct orders_message *message)
     }
     json_t *report = write_report(&message->report);
     json_array_append_new(report, json_integer(message->report.optional_failures)); // not stored
+    if (message->report.seen_epoch != 0) {
+        json_array_append_new(report, json_integer(message->report.seen_epoch));
+    }
     return json_pack("[Iiooo?o?s*]", (json_int_t)message->clock_ms, (int)message->inquiry,
                      write_mode(&message->mode), report, asked, response,
                      message->failure[0] != '\0' ? message->failure : NULL);
@@ -159,8 +168,9 @@ json_t *orders_json_record(const struct orders *orders, const struct host_report
             json_array_append_new(hosts, json_string(host->name));
         }
     }
-    return json_pack("{s:o, s:o, s:o}", "mode", write_mode(&orders->mode), "report",
-                     write_report(own), "hosts", hosts);
+    json_t *seen = orders->seen_epoch != 0 ? json_integer(orders->seen_epoch) : NULL;
+    return json_pack("{s:o, s:o, s:o, s:o*}", "mode", write_mode(&orders->mode), "report",
+                     write_report(own), "hosts", hosts, "seen", seen);
 }
 
 bool orders_json_restore(json_t *record, struct orders *orders, struct host_report *own)
@@ -172,6 +182,7 @@ bool orders_json_restore(json_t *record, struct orders *orders, struct host_repo
         orders_add(orders, name, name[0] != '\0');
     }
     orders->is_dirty = false;
+    orders->seen_epoch = number_of(json_object_get(record, "seen"));
     *own = read_report(json_object_get(record, "report"));
     return read_mode(json_object_get(record, "mode"), &orders->mode);
 }

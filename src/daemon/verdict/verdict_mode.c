@@ -66,10 +66,10 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
         assess_agreement(orders, facts, causes);
     }
     if (orders->bar >= BAR_VOTER_UNSEEN && causes->sentences[CAUSE_NO_LEADER][0] != '\0') {
-        causes_add(causes, CAUSE_WAITING_FOR_ALL, "this host waits for %s, which %s",
-                   orders->awaited,
-                   orders->bar == BAR_OUTDATED ? "has run the service last"
-                                               : "may have run the service last");
+        causes_add(
+            causes, CAUSE_WAITING_FOR_ALL, "this host waits for %s, which %s", orders->awaited,
+            orders->bar == BAR_OUTDATED ? "has run the service last, or has witnessed that run"
+                                        : "may have run the service last");
     }
 }
 

@@ -162,7 +162,7 @@ struct host {
     int64_t agent_due_ns; // the earliest restart
     uint32_t serial;      // yields the IDs of runners and connections
     struct mode stored_mode;
-    int64_t stored_epoch;
+    int64_t stored_epoch, stored_seen_epoch;
     struct sim_agent agent;
     struct sim_server server;
     struct sim_watchdog watchdog;

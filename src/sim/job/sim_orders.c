@@ -112,6 +112,7 @@ static void store(struct host *host)
         own->written_ns = 0;
         host->stored_mode = own->state.mode;
         host->stored_epoch = own->run_epoch;
+        host->stored_seen_epoch = own->state.seen_epoch;
     }
 }
 
@@ -165,6 +166,7 @@ void sim_orders_start(struct host *host)
             host->fleet->config.waits_for_all;
     }
     own->run_epoch = host->stored_epoch;
+    own->state.seen_epoch = host->stored_seen_epoch;
     orders_inquire(&own->state);
 }
 
