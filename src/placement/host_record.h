@@ -38,6 +38,7 @@ enum report_flag {
     REPORT_NO_DISK = 1 << 10,     // it has no state directory, or the last write has failed
     REPORT_DRILLING = 1 << 11,    // it runs a drill, so no host may preempt
     REPORT_SHARDS_ONLY = 1 << 12, // its service does not follow the steady role
+    REPORT_PROBING = 1 << 13,     // a resource may have been started there by hand (rule G5)
 };
 
 static inline int64_t flag_if(bool holds, enum report_flag flag)

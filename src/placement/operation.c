@@ -377,6 +377,10 @@ static enum progress await_service(const struct context *c)
         return await_settling(c, up);
     }
     op->up_ns = 0;
+    const struct host_record *probing = find_reporting(c, REPORT_PROBING);
+    if (probing != NULL && host_reports(probing, REPORT_ACTIVE)) {
+        return about(c, probing->name, PROGRESS_STOPPING);
+    }
     if (up != NULL && target != NULL) {
         bool is_pending = host_reports(up, REPORT_BUSY) || host_reports(target, REPORT_ABLE);
         return about(c, target->name, is_pending ? PROGRESS_TESTING : PROGRESS_UNABLE);

@@ -9,6 +9,8 @@
 // Under `wait-for-all`, a standby that has seen no leader for longer than a failover takes may be
 // the one that is cut off.
 #define FAILOVER_NS (15 * NS_PER_S)
+// A start waits this long for a probe that does not return.
+#define PROBE_NS (30 * NS_PER_S)
 
 enum { INQUIRIES = 5 };  // they end before a newcomer can lead (rule L1)
 enum { INFORMANTS = 8 }; // all hosts answer each inquiry, so none is repeated after so many reports
@@ -102,6 +104,9 @@ static int compare_modes(const struct mode *first, const struct mode *second)
 
 static void adopt(struct orders *orders, const struct orders_view *view, const struct mode *mode)
 {
+    bool was_held = orders->mode.kind != MODE_RUNNING || orders->awaits_probes;
+    orders->awaits_probes = was_held && mode->kind == MODE_RUNNING;
+    orders->probe = orders->awaits_probes ? mode->version : 0;
     orders->mode = *mode;
     orders->is_dirty = true;
     orders->adopted_ns = view->now_ns;
@@ -121,10 +126,12 @@ void orders_issue(struct orders *orders, const struct orders_view *view, struct 
     adopt(orders, view, &mode);
 }
 
-// A stop that ends a pause must not let the leader start anything first.
+// The leader stays paused through a stop, and until the probes have ended, so that it starts
+// nothing.
 bool orders_is_paused(const struct orders *orders)
 {
-    if (orders->mode.kind == MODE_STOPPED && host_reports(orders->self, REPORT_LEADS)) {
+    bool is_held = orders->mode.kind == MODE_STOPPED || orders->awaits_probes;
+    if (is_held && host_reports(orders->self, REPORT_LEADS)) {
         return host_reports(orders->self, REPORT_PAUSED);
     }
     return orders->mode.kind == MODE_PAUSED;
@@ -218,6 +225,39 @@ static bool is_uninformed(const struct orders *orders, const struct orders_view 
     return orders->self->serves && view->now_ns < orders->joined_ns + view->election_ns;
 }
 
+// Ends this host's probe if it is done or overdue. Returns the flags to add to its report.
+static int64_t review_probe(struct orders *orders, const struct orders_view *view)
+{
+    bool is_late = view->now_ns >= orders->adopted_ns + PROBE_NS;
+    if (!view->can_probe || view->probed == orders->probe ||
+        (view->report.flags & REPORT_LEADS) != 0) {
+        orders->probe = 0;
+    }
+    // A resource that is known to be active has no time limit, because a second start destroys
+    // data.
+    if (is_late && (view->report.flags & REPORT_ACTIVE) == 0) {
+        orders->probe = 0;
+    }
+    if (orders->probe == 0) {
+        return 0;
+    }
+    return REPORT_PROBING | flag_if(orders->self->condition.stuck[0] == '\0', REPORT_BUSY);
+}
+
+static bool is_any_probing(struct orders *orders, const struct orders_view *view)
+{
+    FOR_RECORDS (host, orders->hosts) {
+        bool is_fresh = orders_is_fresh(host, view);
+        int64_t due_ns = orders->adopted_ns + (is_fresh ? PROBE_NS : round_trip_ns(view));
+        bool may_begin = host->serves && !host->has_mode && view->now_ns < due_ns;
+        if (may_begin || (is_fresh && host_reports(host, REPORT_PROBING))) {
+            orders_copy_name(orders->awaited, host->name);
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum bar decide(struct orders *orders, const struct orders_view *view, bool has_led)
 {
     enum bar waiting = view->waits_for_all ? wait_for_all(orders, view, has_led) : BAR_NONE;
@@ -227,6 +267,12 @@ static enum bar decide(struct orders *orders, const struct orders_view *view, bo
     }
     if (mode->kind == MODE_PAUSED && strcmp(mode->node, orders->self->name) != 0) {
         return BAR_PAUSED;
+    }
+    orders->awaits_probes = orders->awaits_probes && is_any_probing(orders, view);
+    // A paused leader keeps the role meanwhile; see orders_is_paused().
+    if (orders->awaits_probes &&
+        (orders->bar != BAR_NONE || !host_reports(orders->self, REPORT_LEADS))) {
+        return BAR_PROBING;
     }
     return is_uninformed(orders, view) ? BAR_UNINFORMED : waiting;
 }
@@ -324,7 +370,7 @@ static bool must_inquire(const struct orders *orders, const struct orders_view *
     if (view->waits_for_all && view->now_ns >= orders->current_until_ns) {
         return orders->mode.kind != MODE_STOPPED;
     }
-    return orders->inquiries > 0 && orders->self->serves;
+    return (orders->inquiries > 0 || orders->awaits_probes) && orders->self->serves;
 }
 
 void orders_review(struct orders *orders, const struct orders_view *view)
@@ -336,6 +382,7 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     if (view->waits_for_all && self->serves) {
         witness_runs(orders, view);
     }
+    report.flags |= review_probe(orders, view);
     report.seen_epoch = orders->seen_epoch;
     if (orders->is_dirty) {
         report.flags &= ~REPORT_STORED;
@@ -391,7 +438,7 @@ int64_t orders_next_ns(const struct orders *orders, const struct orders_view *vi
     if (orders->bar == BAR_UNINFORMED) {
         next_ns = MIN(next_ns, orders->joined_ns + view->election_ns);
     }
-    if (view->waits_for_all || view->now_ns < orders->watched_until_ns) {
+    if (view->waits_for_all || orders->awaits_probes || view->now_ns < orders->watched_until_ns) {
         next_ns = MIN(next_ns, view->now_ns + repeat_ns(view));
     }
     return next_ns;

@@ -88,6 +88,7 @@ enum bar {
     BAR_STOPPED,
     BAR_PAUSED,       // on another host
     BAR_UNINFORMED,   // it has just started, and may have missed an order
+    BAR_PROBING,      // a stop or a pause has ended, and a resource may be active on `awaited`
     BAR_VOTER_UNSEEN, // `wait-for-all`: the voter `awaited` may have run the service meanwhile
     BAR_OUTDATED,     // `wait-for-all`: the voter `awaited` has newer data than this host
 };
@@ -97,7 +98,9 @@ struct orders_view {
     int64_t time_s;      // the wall clock
     int64_t election_ns; // the election timeout of a strict group; otherwise 0
     bool has_key, waits_for_all;
-    bool has_leader;           // some host holds the lease
+    bool has_leader; // some host holds the lease
+    bool can_probe;  // `actorctl serve` is connected, and takes requests to probe
+    int64_t probed;  // the last such request after which it has found all resources stopped
     struct host_report report; // of this host
 };
 
@@ -115,6 +118,8 @@ struct orders {
     int64_t watched_until_ns; // changes are reported at once until then
     int64_t drill_until_ns;   // this host must not preempt until then
     int64_t current_until_ns; // `wait-for-all`: this host has missed no run until then
+    bool awaits_probes;       // rule G5 holds the start back
+    int64_t probe;            // the request that the caller must send to `actorctl serve`; 0: none
     int64_t seen_epoch;       // as in struct host_report; stored
     struct host_response response;
 };

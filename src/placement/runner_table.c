@@ -63,6 +63,7 @@ int runner_table_add(struct runner_table *table, const struct group_view *group,
     item->takes_orders = runner->takes_orders;
     // These hold for one connection.
     item->has_started = item->is_held = item->is_paused = item->is_restarting = false;
+    item->probe = 0;
     item->connection = runner->connection;
     item->is_engaged |= group->is_steady;
     item->is_unresponsive = item->is_stalled = item->is_inert = false;

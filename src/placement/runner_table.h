@@ -63,6 +63,7 @@ struct runner_entry {
     enum runner_order order;
     void *connection; // opaque; NULL: disconnected, but the command may run until `expires_ns`
     int64_t expires_ns;
+    int64_t probe;         // the last `probe` event that it was sent
     bool is_held;          // the last `hold` event that it was sent
     bool is_paused;        // the last `pause` event that it was sent
     bool is_restarting;    // it was sent `restart`, and has not reported the stop

@@ -341,3 +341,26 @@ def reinstalled_host_does_not_start(world: World) -> None:
     group.boot(group.second)
     world.wait("the start", 25, group.log)
     group.expect(f"{group.second} start")
+
+
+@case(seconds=25, timing=STEADY)
+def start_waits_for_stray_resource(world: World) -> None:
+    """`resume` and `start` wait for the slow stop of a resource that was started by hand on the standby."""
+    group = Group(world)
+    first, second = group.first, group.second
+    hang = world.dir / f"{second}.stop.hangs"
+    for begin, end in (("pause", "resume"), ("stop", "start")):
+        group.order(first, begin)
+        (world.dir / "log").write_text("")
+        (world.dir / f"{first}.runs").unlink(missing_ok=True)
+        hang.touch()
+        (world.dir / f"{second}.runs").touch()
+        with subprocess.Popen(group.command(first, end, "--timeout", "60"), stdout=subprocess.PIPE, text=True) as order:
+            try:
+                check(any(f"stopping the service on {second}" in line for line in order.stdout), "no stop is shown")
+                group.await_monitors(first, 3)
+                group.expect()
+            finally:
+                hang.unlink()
+            check("runs on" in order.stdout.read() and order.wait() == 0, f"{end} has failed")
+        check([line.split()[1] for line in group.log()] == ["stop", "start"], group.log())

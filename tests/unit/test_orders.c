@@ -124,6 +124,30 @@ START_TEST(witnessed_run_ranks_between_earlier_and_own_runs)
 }
 END_TEST
 
+START_TEST(start_waits_for_a_probe_but_not_for_a_silent_host)
+{
+    orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
+    orders_issue(&orders, &view, (struct mode){.kind = MODE_RUNNING});
+    ck_assert_int_eq(pass(1), BAR_PROBING);
+    receive((struct orders_message){.mode = orders.mode, .report.flags = REPORT_PROBING});
+    ck_assert_int_eq(pass(1), BAR_PROBING);
+    ck_assert_int_eq(pass(1), BAR_NONE);
+}
+END_TEST
+
+START_TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
+{
+    view.can_probe = true;
+    orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
+    orders_issue(&orders, &view, (struct mode){.kind = MODE_RUNNING});
+    ck_assert_int_eq(pass(29), BAR_PROBING);
+    view.report.flags |= REPORT_ACTIVE;
+    ck_assert_int_eq(pass(600), BAR_PROBING);
+    view.report.flags &= ~REPORT_ACTIVE;
+    ck_assert_int_eq(pass(0), BAR_NONE);
+}
+END_TEST
+
 START_TEST(long_reason_is_shortened_to_whole_characters)
 {
     struct orders_message sent = {.mode = {MODE_STOPPED, .version = 7, .reason = "\n"}}, received;
@@ -177,6 +201,8 @@ int main(void)
     tcase_add_test(tests, standby_waits_for_all_after_losing_the_majority);
     tcase_add_test(tests, leader_waits_for_all_after_losing_its_lease);
     tcase_add_test(tests, witnessed_run_ranks_between_earlier_and_own_runs);
+    tcase_add_test(tests, start_waits_for_a_probe_but_not_for_a_silent_host);
+    tcase_add_test(tests, only_an_active_resource_outlasts_the_limit_of_a_probe);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);
     tcase_add_test(tests, invalid_fields_are_ignored);
     tcase_add_test(tests, record_of_format_1_is_restored);

@@ -308,6 +308,9 @@ static void on_event(void *context, const json_t *event)
     if (is_event(event, "test") && runner->settings->task.view != NULL) {
         runner->settings->task.view->test_requests++;
     }
+    if (is_event(event, "probe") && runner->settings->task.view != NULL) {
+        runner->settings->task.view->probe = json_integer_value(json_object_get(event, "number"));
+    }
     runner->control.is_restarting |= is_event(event, "restart");
     role_event(&runner->role, event, now_ns);
     runner_registration_event(&runner->registration, event);

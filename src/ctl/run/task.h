@@ -21,6 +21,7 @@ struct role_view {
     _Atomic int64_t until_ns; // the task must be dead by this time, on CLOCK_BOOTTIME
     _Atomic int64_t slot, view, fence, epoch; // as in struct role
     atomic_uint test_requests;                // how often the agent has asked to test this host
+    _Atomic int64_t probe;                    // the agent's last request to probe all resources
     atomic_bool is_paused;                    // the operator works on the service by hand
     atomic_bool has_addresses;                // set by the task once its addresses are added
     atomic_bool keeps_addresses; // they must stay after SIGTERM, because a service still stops

@@ -105,6 +105,7 @@ void resource_report_update(struct resource_report *report, struct service *serv
     const struct resource *resources = is_leading ? service->leading : service->standing_by;
     bool is_paused = service->is_paused;
     uint64_t hash = FNV1A_BASIS + 2 * (uint64_t)(inspection->results + service->terms) + is_paused;
+    hash = fnv1a(hash, &service->probed, sizeof service->probed);
     int count = 0, running = 0;
     bool has_policy = false;
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
@@ -121,14 +122,15 @@ void resource_report_update(struct resource_report *report, struct service *serv
     unsigned unanswered = has_keeper ? atomic_fetch_add(&service->unanswered, is_due) + is_due : 0;
     char unready[SERVICE_FINDING_BYTES];
     memcpy(unready, inspection->unready, sizeof unready);
-    send_report(
-        service->agent,
-        json_pack(
-            "{s:i, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b}", "watchdog", watchdog_s, "paused",
-            is_paused, "resources", list_in_order(resources, unanswered < DOUBT_REPORTS),
-            "generation", (json_int_t)inspection->generation, "tests", inspection->tests, "unready",
-            unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests", inspection->digests,
-            "secret", json_object_get(inspection->definition, "secret"), "autostart", has_policy));
+    send_report(service->agent,
+                json_pack("{s:i, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b, s:I}", "watchdog",
+                          watchdog_s, "paused", is_paused, "resources",
+                          list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
+                          (json_int_t)inspection->generation, "tests", inspection->tests, "unready",
+                          unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests",
+                          inspection->digests, "secret",
+                          json_object_get(inspection->definition, "secret"), "autostart",
+                          has_policy, "probed", (json_int_t)service->probed));
     *report = (struct resource_report){hash, clock_boottime_ns() + REPEAT_NS, running == count,
                                        unanswered >= FROZEN_REPORTS};
 }

@@ -116,6 +116,18 @@ static bool is_serving(const struct sequence *sequence)
     return true;
 }
 
+void sequence_probe_again(struct sequence *sequence)
+{
+    struct item *item;
+    FOR_ITEMS(item, sequence)
+    {
+        if (item->phase == PHASE_IDLE) {
+            item->is_probed = false;
+            item->monitor_ns = 0;
+        }
+    }
+}
+
 void sequence_forget(struct sequence *sequence)
 {
     struct item *item;

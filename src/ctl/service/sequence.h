@@ -123,6 +123,9 @@ int sequence_find_absent(const struct sequence *sequence);
 // Returns the index of a resource that has failed to stop, once the grace period is over; else -1.
 int sequence_find_stuck(const struct sequence *sequence, int64_t now_ns);
 
+// On a standby: has every inactive resource probed now. No probe may be in progress.
+void sequence_probe_again(struct sequence *sequence);
+
 // On a standby: discards all knowledge of the resources, because this host has led meanwhile. No
 // action may be in progress.
 void sequence_forget(struct sequence *sequence);

@@ -30,6 +30,7 @@ struct watch {
     const struct agent *agent;
     const struct run_settings *settings;
     unsigned terms;    // the number of keepers that the sequence's knowledge accounts for
+    int64_t probe;     // the agent's last request that the sequence has taken up
     pid_t runner;      // 0: none
     bool is_dismissed; // the runner has been sent SIGTERM; a second one would kill the service
     int64_t start_ns;  // the earliest start of the next runner
@@ -101,6 +102,23 @@ static void confirm_stop(struct watch *watch)
     watch->has_confirmed = resource_report_activity(service, watchdog, false);
 }
 
+// The operator may have started a resource since its last probe (rule G5).
+static void follow_probe_request(struct watch *watch)
+{
+    struct service *service = watch->executor.service;
+    struct sequence *sequence = &watch->executor.sequence;
+    if (watch->probe != service->view.probe) {
+        watch->probe = service->view.probe;
+        executor_cancel_monitors(&watch->executor);
+        sequence_probe_again(sequence);
+    }
+    // A manager that does not respond must not hold the start back.
+    bool has_ended = sequence_is_probed(sequence) && sequence_is_idle(sequence);
+    if (has_ended || sequence_is_stopped(sequence)) {
+        service->probed = watch->probe;
+    }
+}
+
 // Probes and stops resources, unless a keeper has or wants them. Returns the time of the next call.
 static int64_t watch_resources(struct watch *watch)
 {
@@ -122,6 +140,7 @@ static int64_t watch_resources(struct watch *watch)
             watch->has_confirmed = false;
             sequence_forget(&executor->sequence);
         }
+        follow_probe_request(watch);
         // What a lost lease has left is stopped despite a pause.
         executor->service->is_paused = watch->runner != 0 && service->view.is_paused &&
                                        sequence_is_stopped(&executor->sequence);

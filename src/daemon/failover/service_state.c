@@ -145,6 +145,8 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     state->generation = json_integer_value(json_object_get(report, "generation"));
     state->is_up = state->resources != NULL;
     state->may_outlive = false;
+    state->can_probe = json_is_integer(json_object_get(report, "probed"));
+    state->probed = json_integer_value(json_object_get(report, "probed"));
     state->is_down = true;
     state->is_paused = json_is_true(json_object_get(report, "paused"));
     state->reported = (struct condition){.tests = number_of(report, "tests", INT32_MAX),

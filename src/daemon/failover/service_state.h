@@ -23,6 +23,8 @@ struct service_state {
     json_t *resources, *digests; // NULL: none
     int64_t expires_ns;
     int64_t generation; // changes when `actorctl serve` restarts or reloads
+    bool can_probe;     // release 0.5.0 cannot
+    int64_t probed;     // as in struct orders_view
     bool is_up;         // all resources run
     bool is_down;       // all have stopped
     bool is_paused;     // `actorctl serve` leaves them alone

@@ -9,8 +9,8 @@
 // Returns the flags that describe the service, and a digest of its definition and files.
 int64_t local_service_flags(const struct agent_group *group, int64_t *digest);
 
-// Sends a `pause` event to each runner that does not know yet.
-void local_service_set_paused(const struct agent_group *group, bool is_paused);
+// Sends the events `pause` and `probe` to each runner that lacks them.
+void local_service_instruct(const struct agent_group *group, const struct orders *orders);
 
 // Has all runners stop their commands and start them again. Returns an error, or NULL.
 const char *local_service_restart(const struct agent_group *group);

@@ -245,6 +245,9 @@ static void review(uv_timer_t *timer)
     }
     store(driver, view.now_ns);
     view.report = report_of(driver);
+    view.can_probe =
+        runners_service(group)->can_probe && runners_context(group).runners.servers > 0;
+    view.probed = runners_service(group)->probed;
     if (view.report.failures != orders->self->report.failures) {
         memcpy(message.failure, driver->operation.failure, sizeof message.failure);
     }
@@ -255,8 +258,9 @@ static void review(uv_timer_t *timer)
     if (orders->bar == BAR_STOPPED) {
         incidents_expect(group, INCIDENT_STOP, orders->mode.reason);
     }
-    local_service_set_paused(group, orders_is_paused(orders));
-    actor_strict_keep_leadership(group->strict, orders->bar == BAR_STOPPED);
+    local_service_instruct(group, orders);
+    actor_strict_keep_leadership(group->strict,
+                                 orders->bar == BAR_STOPPED || orders->bar == BAR_PROBING);
     agent_group_set_disabled(group, DISABLED_BY_ORDER, orders->bar != BAR_NONE);
     if (orders_compose(orders, &view, &message)) {
         send_message(driver, &message);
@@ -294,7 +298,7 @@ void orders_driver_notify(struct agent_group *group, const json_t *failure)
         orders_json_copy_text(driver->operation.failure, ORDERS_TEXT_BYTES, text);
         driver->own.failures++;
     }
-    local_service_set_paused(group, orders_is_paused(&driver->orders));
+    local_service_instruct(group, &driver->orders);
     review_soon(driver);
 }
 

@@ -65,6 +65,10 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
     if (orders->mode.version != 0) {
         assess_agreement(orders, facts, causes);
     }
+    if (orders->awaits_probes && causes->sentences[CAUSE_SERVICE_DOWN][0] != '\0') {
+        causes_add(causes, CAUSE_SERVICE_DOWN, "the start waits until no resource is active on %s",
+                   orders->awaited);
+    }
     if (orders->bar >= BAR_VOTER_UNSEEN && causes->sentences[CAUSE_NO_LEADER][0] != '\0') {
         causes_add(
             causes, CAUSE_WAITING_FOR_ALL, "this host waits for %s, which %s", orders->awaited,
