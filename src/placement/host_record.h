@@ -39,6 +39,7 @@ enum report_flag {
     REPORT_DRILLING = 1 << 11,    // it runs a drill, so no host may preempt
     REPORT_SHARDS_ONLY = 1 << 12, // its service does not follow the steady role
     REPORT_PROBING = 1 << 13,     // a resource may have been started there by hand (rule G5)
+    REPORT_MODE_LOST = 1 << 14,   // it could not read its stored mode
 };
 
 static inline int64_t flag_if(bool holds, enum report_flag flag)

@@ -143,6 +143,10 @@ static enum progress change_mode(const struct context *c)
         (op->verb == VERB_START && kind == MODE_PAUSED && !op->is_forced)) {
         return PROGRESS_WRONG_MODE;
     }
+    // The list of hosts was lost with the mode, so their silence proves nothing.
+    if (c->orders->bar == BAR_MODE_LOST && !op->is_forced) {
+        return PROGRESS_MODE_LOST;
+    }
     if (op->verb == VERB_START && op->is_forced) {
         orders_override(c->orders, c->view->now_ns);
     }

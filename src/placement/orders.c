@@ -108,6 +108,7 @@ static void adopt(struct orders *orders, const struct orders_view *view, const s
     orders->awaits_probes = was_held && mode->kind == MODE_RUNNING;
     orders->probe = orders->awaits_probes ? mode->version : 0;
     orders->mode = *mode;
+    orders->is_mode_lost = false;
     orders->is_dirty = true;
     orders->adopted_ns = view->now_ns;
     orders->watched_until_ns = view->now_ns + round_trip_ns(view);
@@ -268,6 +269,9 @@ static enum bar decide(struct orders *orders, const struct orders_view *view, bo
     if (mode->kind == MODE_PAUSED && strcmp(mode->node, orders->self->name) != 0) {
         return BAR_PAUSED;
     }
+    if (orders->is_mode_lost && view->has_key) { // without a key, there is no stop or pause
+        return BAR_MODE_LOST;
+    }
     orders->awaits_probes = orders->awaits_probes && is_any_probing(orders, view);
     // A paused leader keeps the role meanwhile; see orders_is_paused().
     if (orders->awaits_probes &&
@@ -336,6 +340,11 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
     bool is_other = host != orders->self;
     if (is_other && view->has_key) { // a forged stop would outlast reboots
         receive_mode(orders, view, &message->mode);
+        // Another host may also know that no order was ever given.
+        if (orders->is_mode_lost && (message->report.flags & REPORT_MODE_LOST) == 0) {
+            orders->is_mode_lost = false;
+            orders->is_dirty = true;
+        }
     }
     if (message->inquiry == INQUIRY_WATCH) {
         orders->watched_until_ns = view->now_ns + round_trip_ns(view);
@@ -370,7 +379,8 @@ static bool must_inquire(const struct orders *orders, const struct orders_view *
     if (view->waits_for_all && view->now_ns >= orders->current_until_ns) {
         return orders->mode.kind != MODE_STOPPED;
     }
-    return (orders->inquiries > 0 || orders->awaits_probes) && orders->self->serves;
+    bool is_waiting = orders->awaits_probes || orders->bar == BAR_MODE_LOST;
+    return (orders->inquiries > 0 || is_waiting) && orders->self->serves;
 }
 
 void orders_review(struct orders *orders, const struct orders_view *view)
@@ -382,7 +392,7 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     if (view->waits_for_all && self->serves) {
         witness_runs(orders, view);
     }
-    report.flags |= review_probe(orders, view);
+    report.flags |= review_probe(orders, view) | flag_if(orders->is_mode_lost, REPORT_MODE_LOST);
     report.seen_epoch = orders->seen_epoch;
     if (orders->is_dirty) {
         report.flags &= ~REPORT_STORED;

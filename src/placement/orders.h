@@ -88,6 +88,7 @@ enum bar {
     BAR_STOPPED,
     BAR_PAUSED,       // on another host
     BAR_UNINFORMED,   // it has just started, and may have missed an order
+    BAR_MODE_LOST,    // it may have had an order to stop
     BAR_PROBING,      // a stop or a pause has ended, and a resource may be active on `awaited`
     BAR_VOTER_UNSEEN, // `wait-for-all`: the voter `awaited` may have run the service meanwhile
     BAR_OUTDATED,     // `wait-for-all`: the voter `awaited` has newer data than this host
@@ -110,9 +111,10 @@ struct orders {
     char awaited[ORDERS_NAME_BYTES];
     struct host_table *hosts;
     struct host_record *self;
-    bool is_dirty;    // what is stored has changed; the caller clears it to write
-    bool is_informed; // another host has reported its mode
-    int inquiries;    // so many further messages ask for the others' reports
+    bool is_dirty;     // what is stored has changed; the caller clears it to write
+    bool is_mode_lost; // the stored mode was unreadable, and none has replaced it; stored
+    bool is_informed;  // another host has reported its mode
+    int inquiries;     // so many further messages ask for the others' reports
     int64_t joined_ns, adopted_ns;
     int64_t send_ns, sent_ns;
     int64_t watched_until_ns; // changes are reported at once until then

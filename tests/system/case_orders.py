@@ -364,3 +364,28 @@ def start_waits_for_stray_resource(world: World) -> None:
                 hang.unlink()
             check("runs on" in order.stdout.read() and order.wait() == 0, f"{end} has failed")
         check([line.split()[1] for line in group.log()] == ["stop", "start"], group.log())
+
+
+@case(seconds=35, timing=STEADY)
+def unreadable_order_keeps_host_waiting(world: World) -> None:
+    """A host with a damaged record learns the mode from another. If all have lost it, they wait across reboots."""
+    group = Group(world)
+    first, second = group.first, group.second
+
+    def damage(*names):
+        group.cut_power(*names)
+        for name in names:
+            (world.dir / f"{name}.state/g+{name}.orders").write_text("{")
+            group.boot(name)
+
+    damage(second)
+    group.await_ok("ab")
+    group.order(first, "stop")
+    damage(first, second)
+    group.await_cause(first, "mode-differs", "could not read")
+    group.cut_power(first)
+    group.boot(first)
+    group.await_cause(first, "mode-differs", "could not read")
+    group.order(first, "start", status=1, says="could not read")
+    group.expect(f"{first} stop")
+    group.order(first, "start", "--force", says="runs on")

@@ -74,7 +74,10 @@ json_t *stored_record_open(struct stored_record *record, const struct agent_grou
     // When a group is rejoined, its last write may not have reached the file.
     char *pending = record->file != NULL ? atomic_file_pending(record->file) : NULL;
     if (pending == NULL) {
-        return load(path, format);
+        bool exists = access(path, F_OK) == 0;
+        json_t *loaded = load(path, format);
+        record->is_unread = exists && loaded == NULL;
+        return loaded;
     }
     json_t *content = json_loads(pending, 0, NULL);
     json_t *value = json_incref(json_object_get(content, "record"));

@@ -12,6 +12,7 @@
 struct stored_record {
     struct atomic_file *file; // NULL: there is no state directory
     int format;
+    bool is_unread;    // there was a file that could not be read
     bool is_unencoded; // the last write lacked memory
 };
 

@@ -476,7 +476,9 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     orders_init(orders, runners_hosts(group), &(struct mode){0}, clock_boottime_ns());
     json_t *record =
         stored_record_open(&driver->record, group, "orders", ORDERS_RECORD_FORMAT, has_memory);
-    if (record != NULL && !orders_json_restore(record, orders, &driver->own)) {
+    bool is_invalid = record != NULL && !orders_json_restore(record, orders, &driver->own);
+    if (is_invalid || driver->record.is_unread) {
+        orders->is_mode_lost = orders->is_dirty = true;
         log_printf(ACTOR_LOG_WARNING, "group %s: the stored order is invalid; asking other hosts",
                    group->settings->name);
     }
@@ -484,7 +486,8 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     read_settings(driver);
     orders_inquire(orders);
     agent_group_set_disabled(group, DISABLED_BY_ORDER,
-                             orders->mode.kind != MODE_RUNNING || driver->waits_for_all);
+                             orders->mode.kind != MODE_RUNNING || driver->waits_for_all ||
+                                 orders->is_mode_lost);
     uv_timer_init(actor_link_loop(group->agent->link), &driver->timer);
     driver->timer.data = driver;
     review_soon(driver);

@@ -34,6 +34,8 @@ static const char *const texts[][2] = {
     [PROGRESS_ABSENT] = {"", " does not respond: it is absent, or runs a release before 0.5.0"},
     [PROGRESS_NO_DISK] = {"", " cannot store the order: give its agent a writable STATE_DIRECTORY "
                               "with free space (see `journalctl -u actord` there), or use --force"},
+    [PROGRESS_MODE_LOST] = {"this host could not read its stored order, and reaches no host that "
+                            "knows it; --force proceeds anyway"},
     [PROGRESS_WRONG_MODE] = {"the service is"},
     [PROGRESS_UNPAUSABLE] =
         {"a pause needs `actorctl serve` of this release as the only runner on ",

@@ -65,6 +65,12 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
     if (orders->mode.version != 0) {
         assess_agreement(orders, facts, causes);
     }
+    if (orders->bar == BAR_MODE_LOST) {
+        causes_add(causes, CAUSE_MODE_DIFFERS,
+                   "%s could not read its stored order, and waits for another host or `actorctl "
+                   "start --force`",
+                   self->name);
+    }
     if (orders->awaits_probes && causes->sentences[CAUSE_SERVICE_DOWN][0] != '\0') {
         causes_add(causes, CAUSE_SERVICE_DOWN, "the start waits until no resource is active on %s",
                    orders->awaited);
