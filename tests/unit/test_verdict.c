@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/failover/service_state.h"
 #include "daemon/verdict/verdict_rules.h"
 #include "util/recurrence.h"
 #include "util/utf8.h"
@@ -289,6 +290,30 @@ START_TEST(remedy_fits_the_standby)
 }
 END_TEST
 
+START_TEST(stopped_service_is_not_blamed_on_its_first_resource)
+{
+    struct service_state state = {0};
+    json_t *report = json_pack("[{ssssss}{ssssss}]", "kind", "vip", "name", "addresses", "state",
+                               "stopped", "kind", "exec", "name", "job", "state", "stopped");
+    ck_assert(service_state_report(&state, report, true, NS_PER_S));
+    ck_assert_str_eq(state.reported.pending, "all resources are stopped");
+    service_state_free(&state);
+    json_decref(report);
+}
+END_TEST
+
+START_TEST(decoder_knows_the_released_sentences)
+{
+    json_t *json = json_pack("{ssss}", "cause", "it is configured not to lead", "pending",
+                             "the start waits 9 s for any previous leader's watchdog");
+    ck_assert(condition_read(json).awaits_watchdog);
+    ck_assert_int_eq(condition_read(json).obstacle_kind, OBSTACLE_NEVER_LEADS);
+    json_object_set_new(json, "cause", json_string("a health check fails there"));
+    ck_assert_int_eq(condition_read(json).obstacle_kind, OBSTACLE_UNHEALTHY);
+    json_decref(json);
+}
+END_TEST
+
 START_TEST(each_cause_has_a_code_and_a_remedy_and_failures_come_first)
 {
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
@@ -430,6 +455,8 @@ int main(void)
     TCase *tests = tcase_create("verdict");
     tcase_add_loop_test(tests, facts_give_causes, 0, sizeof rows / sizeof *rows);
     tcase_add_loop_test(tests, remedy_fits_the_standby, 0, sizeof standbys / sizeof *standbys);
+    tcase_add_test(tests, stopped_service_is_not_blamed_on_its_first_resource);
+    tcase_add_test(tests, decoder_knows_the_released_sentences);
     tcase_add_test(tests, each_cause_has_a_code_and_a_remedy_and_failures_come_first);
     tcase_add_loop_test(tests, sentences_are_valid_text_of_limited_length, 0, 4);
     tcase_add_loop_test(tests, causes_count_after_a_delay, 0, sizeof series / sizeof *series);

@@ -161,6 +161,10 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     {
         note_resource(state, item);
     }
+    // Name no resource if all have stopped, because any of them may have failed.
+    if (state->is_down && json_array_size(resources) > 1) {
+        snprintf(state->reported.pending, CONDITION_TEXT_MAX, "all resources are stopped");
+    }
     // A report that was under way when the service failed proves nothing.
     if (state->is_up && state->failed == 0) {
         state->failed_ns = 0;
