@@ -22,9 +22,6 @@
 #include <sys/param.h>
 #include <uv.h>
 
-// Prefix of the messages in which a node announces its runners. It distinguishes them from messages
-// that other programs send through actor_tell().
-static const char message_prefix[] = "runners:";
 // Each of these is followed by the sender's number of failing optional checks.
 static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 
@@ -90,15 +87,6 @@ void runners_send(const struct runner_entry *runner, json_t *event)
     }
     free(text);
     json_decref(event);
-}
-
-json_t *runners_names(const char *names)
-{
-    json_t *array = json_array();
-    for (const char *name = names; *name != '\0'; name += strcspn(name, "\n") + 1) {
-        json_array_append_new(array, json_stringn(name, strcspn(name, "\n")));
-    }
-    return array;
 }
 
 struct service_context runners_context(const struct agent_group *group)
@@ -180,36 +168,13 @@ static struct group_view view_of(const struct agent_group *group, char leader[st
 
 // --- Steps and their effects ---------------------------------------------------------------------
 
-// Names, and then the texts, are left out if the message would not fit into a packet.
 static void announce(const struct agent_group *group, const struct announcement *status)
 {
     char text[1024];
-    size_t skip = sizeof message_prefix - 1, len = 0;
-    size_t room = MAX(MIN(sizeof text, actor_tell_max(group->actor)), skip) - skip;
-    json_t *message = json_pack("{s:i, s:i, s:i, s:i, s:s*}", "count", status->count, "prefer",
-                                status->prefer, "backoff", status->backoff_ms, "for",
-                                status->for_ms, "ask", status->asks ? status->asked : NULL);
-    json_t *names = runners_names(status->names);
-    json_object_set(message, "names", names);
-    condition_write(&status->condition, message);
-    if (status->troubles != 0) {
-        json_object_set_new(message, "troubles", json_integer(status->troubles));
+    size_t len = runners_json_encode(status, text, MIN(sizeof text, actor_tell_max(group->actor)));
+    if (len > 0) {
+        actor_tell(group->actor, text, len);
     }
-    if (status->is_new) {
-        json_object_set_new(message, "new", json_true());
-    }
-    if (status->is_settled) {
-        json_object_set_new(message, "settled", json_true());
-    }
-    memcpy(text, message_prefix, skip);
-    while ((len = json_dumpb(message, text + skip, room, JSON_COMPACT)) > room &&
-           (json_array_remove(names, 0) == 0 || condition_shorten(message))) {
-    }
-    if (len > 0 && len <= room) {
-        actor_tell(group->actor, text, skip + len);
-    }
-    json_decref(names);
-    json_decref(message);
 }
 
 static void step(struct agent_group *group, struct placer_input input);
@@ -589,26 +554,10 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
                                         .epoch = event->epoch, .until_ns = event->until_ns});
 }
 
-static int number_of(const json_t *object, const char *key)
-{
-    json_int_t number = json_integer_value(json_object_get(object, key));
-    return (int)MIN(MAX(number, 0), ANNOUNCEMENT_NUMBER_MAX);
-}
-
-// Returns the JSON value that follows the prefix, or NULL for any other message.
-static json_t *parse(const void *payload, size_t len, const char *prefix)
-{
-    size_t skip = strlen(prefix);
-    if (len <= skip || memcmp(payload, prefix, skip) != 0) {
-        return NULL;
-    }
-    return json_loadb((const char *)payload + skip, len - skip, JSON_DECODE_ANY, NULL);
-}
-
 // Returns the number that follows the prefix, or -1 for any other message.
 static int parse_failures(const void *payload, size_t len, const char *prefix)
 {
-    json_t *json = parse(payload, len, prefix);
+    json_t *json = runners_json_parse(payload, len, prefix);
     json_int_t failures = json_is_integer(json) ? json_integer_value(json) : -1;
     json_decref(json);
     return failures >= 0 && failures <= ANNOUNCEMENT_NUMBER_MAX ? (int)failures : -1;
@@ -619,9 +568,9 @@ static void on_message(void *self, struct agent_group *group, const char *sender
 {
     int queried = parse_failures(payload, len, query_prefix);
     int responded = parse_failures(payload, len, response_prefix);
-    json_t *json = parse(payload, len, message_prefix);
+    struct announcement status;
     (void)self;
-    json_t *heir = parse(payload, len, CLEAN_STOP_PREFIX);
+    json_t *heir = runners_json_parse(payload, len, CLEAN_STOP_PREFIX);
     if (heir != NULL) {
         step_succession(group,
                         (struct succession_input){SUCCESSION_CLEAN_STOP,
@@ -633,29 +582,9 @@ static void on_message(void *self, struct agent_group *group, const char *sender
         notify(group,
                (struct placer_input){PLACER_RESPONSE, .node = sender, .failures = responded});
     }
-    if (json == NULL) {
+    if (!runners_json_decode(payload, len, &status)) {
         return;
     }
-    const char *asked = json_string_value(json_object_get(json, "ask"));
-    struct announcement status = {.count = number_of(json, "count"),
-                                  .prefer = number_of(json, "prefer"),
-                                  .backoff_ms = number_of(json, "backoff"),
-                                  .for_ms = number_of(json, "for"),
-                                  .is_new = json_is_true(json_object_get(json, "new")),
-                                  .is_settled = json_is_true(json_object_get(json, "settled")),
-                                  .troubles = number_of(json, "troubles"),
-                                  .asks = asked != NULL,
-                                  .condition = condition_read(json)};
-    snprintf(status.asked, sizeof status.asked, "%s", asked != NULL ? asked : "");
-    const json_t *name;
-    size_t i;
-    json_array_foreach(json_object_get(json, "names"), i, name)
-    {
-        if (condition_is_text(name, RUNNER_NAME_MAX)) {
-            host_add_name(status.names, json_string_value(name));
-        }
-    }
-    json_decref(json);
     notify(group,
            (struct placer_input){PLACER_ANNOUNCEMENT, .node = sender, .announcement = status});
     step_succession(group, (struct succession_input){SUCCESSION_TIMEOUT,

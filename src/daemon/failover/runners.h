@@ -6,6 +6,7 @@
 #define DAEMON_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
+#include "runners_json.h"
 #include "service_state.h"
 
 #include <jansson.h>
@@ -47,9 +48,6 @@ void runners_set_obstacle(struct agent_group *group, const char *cause);
 
 // Returns a new object with the other members' `runners`, their `names` and `cause`.
 json_t *runners_of_members(const struct agent_group *group);
-
-// Returns a new array with the names of a host's runners.
-json_t *runners_names(const char *names);
 
 // Returns the table of hosts, or NULL while this agent is not in the group.
 struct host_table *runners_hosts(const struct agent_group *group);
