@@ -12,6 +12,7 @@ from clock import check, now
 from ctl import Runner, ask, ctl, start_agent
 from operated_group import Group
 from processes import ROOT, Node, free_port
+from release import Release
 from world import STEADY, World
 
 sys.path.append(str(ROOT / "tests/failover"))
@@ -82,10 +83,11 @@ def mixed_strict(world: World) -> None:
             check(answer.get("answer") == total, f"call {total} on {node.name}: {answer}")
 
 
-def mixed_orders(world: World) -> None:
-    """An order names a host of the previous release, and the verdict does so after --force."""
+def mixed_without_orders(world: World) -> None:
+    """An order names a host of release 0.4.0, which knows no orders, and the verdict does so after --force."""
+    program = builds.release(Release("0.4.0").commit) / "actord"
     group = Group(world, runs=True)
-    old = start_agent(world, "old", *group.options, program=previous_actord())
+    old = start_agent(world, "old", *group.options, program=program)
     Runner(world, old, "sleep", "600")
     world.wait("its runner", 10, lambda: "old" in ask(group.agents["a"], "status")["groups"][0]["standbys"])
     group.order("a", "stop", status=1, says="old does not respond.*release")
@@ -95,6 +97,28 @@ def mixed_orders(world: World) -> None:
     group.await_cause("a", "mode-differs", "old")
 
 
+def mixed_orders(world: World) -> None:
+    """A host of the previous release and one of this build obey each other's orders, and share the history. The
+    former keeps the mode through its upgrade."""
+    group = Group(world, builds={"a": previous_actord().parent})
+    for issuer, other in ("ab", "ba"):
+        group.order(issuer, "move")
+        group.order(other, "move")
+        group.expect(f"{group.first} stop", f"{group.second} start", f"{group.second} stop", f"{group.first} start")
+    for issuer, other in ("ab", "ba"):
+        group.order(issuer, "stop", "--reason", f"by {issuer}")
+        check(not list(group.dir.glob("*.runs")), f"the service runs after the stop of {issuer}")
+        world.wait("the stop in the history", 10, lambda i=issuer, o=other: any(
+            entry["detail"] == f"by {i}" for entry in ask(group.agents[o], "history")))
+        group.order(other, "start")
+        check(len(list(group.dir.glob("*.runs"))) == 1, f"not one service after the start of {other}")
+    group.order("b", "stop", "--reason", "upgrade")
+    group.cut_power("a", "b")
+    group.builds.clear()
+    group.boot("a")
+    check(ask(group.agents["a"], "-g", "g", "status")["verdict"]["mode"]["reason"] == "upgrade", "the mode is lost")
+
+
 if os.environ.get("MIXED") == "yes":
-    for function in (mixed_mqtt, mixed_unicast, mixed_strict, mixed_orders):
+    for function in (mixed_mqtt, mixed_unicast, mixed_strict, mixed_orders, mixed_without_orders):
         case(seconds=40, timing=STEADY)(function)

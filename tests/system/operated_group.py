@@ -35,8 +35,9 @@ def send_all(pids, number):
 class Group(Site):
     """Hosts with a key, a state directory and one OCF resource, or with `run` and a command that logs alike."""
 
-    def __init__(self, world, names="ab", *, service="", checks="", options=(), has_key=True, runs=False):
+    def __init__(self, world, names="ab", *, service="", checks="", options=(), has_key=True, runs=False, builds=()):
         super().__init__(world)
+        self.builds = dict(builds)  # the directory of each host that does not run this build
         self.options = (*options, *(self.key("7") if has_key else ()))
         self.service, self.checks, self.runs, self.runners = service, checks, runs, {}
         self.script = self.dir / "resource.d/test/Agent"
@@ -57,9 +58,12 @@ class Group(Site):
         file.chmod(0o644)
         prefix = ["env", f"HOST={name}", f"DIR={self.dir}", f"OCF_ROOT={self.dir}", f"STATE_DIRECTORY={state}"]
         options = [option.replace("STATE", str(state)) for option in (*self.options, *options)]
-        self.agents[name] = start_agent(self.world, name, "-c", str(file), *options, prefix=prefix)
+        actorctl = self.builds.get(name, ACTORCTL.parent) / "actorctl"
+        self.agents[name] = start_agent(
+            self.world, name, "-c", str(file), *options, prefix=prefix, program=actorctl.with_name("actord")
+        )
         words = ["run", "--", "sh", "-c", COMMAND, str(self.script)] if self.runs else ["serve", "-c", str(file)]
-        command = [*prefix, f"RUNTIME_DIRECTORY={state}", str(ACTORCTL), "-s", str(self.agents[name].socket), *words]
+        command = [*prefix, f"RUNTIME_DIRECTORY={state}", str(actorctl), "-s", str(self.agents[name].socket), *words]
         self.runners[name] = self.world.spawn(f"{name}-runner", command)
         self.world.stack.callback(kill_family, self.runners[name])
 
