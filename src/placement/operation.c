@@ -37,9 +37,15 @@ static enum progress about(const struct context *c, const char *node, enum progr
     return progress;
 }
 
+bool operation_reaches(const struct operation *operation, const struct host_record *host,
+                       const struct orders_view *view)
+{
+    return host->heard_ns >= operation->begun_ns && orders_is_fresh(host, view);
+}
+
 static bool is_present(const struct context *c, const struct host_record *host)
 {
-    return host != NULL && host->heard_ns >= c->op->begun_ns && orders_is_fresh(host, c->view);
+    return host != NULL && operation_reaches(c->op, host, c->view);
 }
 
 static const struct host_record *find_reporting(const struct context *c, int flags)
@@ -246,14 +252,19 @@ static bool *visit_of(const struct context *c, const struct host_record *host)
     return &c->op->is_visited[host - c->orders->hosts->list];
 }
 
+static bool is_standby(const struct context *c, const struct host_record *host)
+{
+    return host->serves && host->heard_ns >= c->op->begun_ns &&
+           strcmp(host->name, c->op->home) != 0;
+}
+
 // Without an able standby, returns another one, so that the leader says what it lacks.
 static const struct host_record *choose_standby(const struct context *c)
 {
     const struct host_record *chosen = NULL;
     struct host_record best;
     FOR_RECORDS (host, c->orders->hosts) {
-        bool is_standby = host->serves && strcmp(host->name, c->op->home) != 0;
-        if (!is_standby || host->heard_ns < c->op->begun_ns || *visit_of(c, host)) {
+        if (!is_standby(c, host) || *visit_of(c, host)) {
             continue;
         }
         const struct host_record record = as_reported(c, host);
@@ -306,6 +317,19 @@ static enum progress drill_next(const struct context *c)
     return request(c, VERB_MOVE, op->home, host->name);
 }
 
+// Refuses a drill that would fail after its first outage. The leader judges the first standby.
+static enum progress begin_drill(const struct context *c)
+{
+    const struct host_record *first = choose_standby(c);
+    FOR_RECORDS (host, c->orders->hosts) {
+        bool is_checked = !c->op->is_forced && host != first && is_standby(c, host);
+        if (is_checked && hindrance_of(c, host) >= HINDRANCE_FAILED_START) {
+            return about(c, host->name, PROGRESS_UNABLE);
+        }
+    }
+    return drill_next(c);
+}
+
 static enum progress ask_leader(const struct context *c)
 {
     const struct host_record *leader = find_reporting(c, REPORT_LEADS), *absent = find_absent(c);
@@ -317,7 +341,7 @@ static enum progress ask_leader(const struct context *c)
     if (c->op->verb == VERB_RESTART) {
         return request(c, VERB_RESTART, leader->name, leader->name);
     }
-    return c->op->verb == VERB_MOVE ? move(c) : drill_next(c);
+    return c->op->verb == VERB_MOVE ? move(c) : begin_drill(c);
 }
 
 void operation_receive(struct operation *operation, const struct orders_message *message)
@@ -386,6 +410,9 @@ static enum progress await_service(const struct context *c)
         return about(c, probing->name, PROGRESS_STOPPING);
     }
     if (up != NULL && target != NULL) {
+        if (!is_present(c, target)) {
+            return about(c, target->name, PROGRESS_TARGET_LOST);
+        }
         bool is_pending = host_reports(up, REPORT_BUSY) || host_reports(target, REPORT_ABLE);
         return about(c, target->name, is_pending ? PROGRESS_TESTING : PROGRESS_UNABLE);
     }
@@ -447,7 +474,8 @@ static enum progress poll(const struct context *c)
         return PROGRESS_ASKING;
     }
     if (lacks_node) {
-        return about(c, op->node, PROGRESS_ABSENT);
+        bool is_known = host_table_find(c->orders->hosts, op->node) != NULL;
+        return about(c, op->node, is_known ? PROGRESS_ABSENT : PROGRESS_UNKNOWN_HOST);
     }
     if (verb_switches_host(op->verb)) {
         return request(c, op->verb, op->node, "");

@@ -29,6 +29,7 @@ enum progress {
     PROGRESS_NO_KEY,
     PROGRESS_NO_SERVICE,
     PROGRESS_TOO_MANY,
+    PROGRESS_UNKNOWN_HOST,
     PROGRESS_ABSENT,
     PROGRESS_NO_DISK,
     PROGRESS_MODE_LOST,
@@ -41,6 +42,7 @@ enum progress {
     PROGRESS_OUTRANKED,
     PROGRESS_REFUSED, // see `response`
     PROGRESS_UNABLE,
+    PROGRESS_TARGET_LOST,
     PROGRESS_REPLACED,
     PROGRESS_SERVICE_FAILED,
     PROGRESS_SILENT,
@@ -83,6 +85,10 @@ static inline bool operation_is_drilling(const struct operation *operation)
 {
     return operation_is_running(operation) && operation->verb == VERB_DRILL;
 }
+
+// Whether the host has reported since the operation began, and recently.
+bool operation_reaches(const struct operation *operation, const struct host_record *host,
+                       const struct orders_view *view);
 
 // Takes the response from a message that orders_receive() has handled.
 void operation_receive(struct operation *operation, const struct orders_message *message);

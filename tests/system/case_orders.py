@@ -54,7 +54,7 @@ def forced_stop_reaches_returning_host(world: World) -> None:
     group.cut_power(second)
     group.order(first, "stop", status=1, says=f"{second} does not respond")
     group.expect()
-    group.order(first, "stop", "--force")
+    group.order(first, "stop", "--force", says=f"did not reach {second}, where the service may still run")
     group.boot(second)
     group.await_monitors(second, 5)
     group.expect(f"{first} stop")
@@ -133,7 +133,7 @@ def move_reports_its_outcome(world: World) -> None:
     first, second = group.first, group.second
     group.order(second, "stop", status=1, says="key-file")
     group.order(second, "disable", "--node", first, status=1, says="key-file")
-    group.order(second, "move", "nobody", status=1, says="nobody does not respond")
+    group.order(second, "move", "nobody", status=1, says="nobody is unknown")
     group.order(second, "restart", says=f"runs on {first}")
     group.expect(f"{first} stop", f"{first} start")
 
@@ -389,3 +389,50 @@ def unreadable_order_keeps_host_waiting(world: World) -> None:
     group.order(first, "start", status=1, says="could not read")
     group.expect(f"{first} stop")
     group.order(first, "start", "--force", says="runs on")
+
+
+@case(seconds=20, timing=STEADY)
+def returning_order_is_reported(world: World) -> None:
+    """A host that has missed a forced stop runs the service. The history says why it stops later."""
+    group = Group(world)
+    first, second = group.first, group.second
+    group.cut_power(second)
+    group.order(first, "stop", "--force")
+    group.cut_power(first)
+    group.boot(second)
+    world.wait("the start", 20, lambda: f"{second} start" in group.log())
+    group.boot(first)
+    world.wait("the stop", 10, lambda: f"{second} stop" in group.log())
+    group.order(second, "history", says=f"earlier order from {first} has only now arrived")
+
+
+@case(seconds=20, timing=STEADY)
+def failed_move_says_where_the_service_runs(world: World) -> None:
+    """The target of a move dies during the stop. Another order says that it interrupts a restart."""
+    group = Group(world)
+    first, second = group.first, group.second
+    hang = world.dir / f"{first}.stop.hangs"
+    hang.touch()
+    command = group.command(first, "move", "--timeout", "60")
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as move:
+        world.wait("the stop", 10, (world.dir / f"{first}.stop.waits").exists)
+        group.cut_power(second)
+        hang.unlink()
+        error = move.stderr.read()
+        check(re.search(f"{second} has stopped responding.*runs on {first}", error) and move.wait() == 1, error)
+    hang.touch()
+    group.order(first, "restart", "--timeout", "1", status=75)
+    group.order(first, "stop", "--force", "--timeout", "1", status=75, says="interrupting `actorctl restart`")
+    hang.unlink()
+
+
+@case(seconds=20, timing=STEADY)
+def drill_checks_all_standbys_first(world: World) -> None:
+    """A drill causes no outage while a standby is unable, and `move` chooses the other one."""
+    group = Group(world, "abc")
+    first, second = group.first, group.second
+    third = "abc".replace(first, "").replace(second, "")
+    group.order(first, "disable", "--node", second)
+    group.order(first, "drill", status=1, says=f"{second} cannot take it: it is disabled.*runs on {first}")
+    group.expect()
+    group.order(second, "move", says=f"runs on {third}")

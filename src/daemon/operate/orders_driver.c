@@ -171,14 +171,35 @@ static void review_soon(struct driver *driver)
     uv_timer_start(&driver->timer, review, 0, 0);
 }
 
+// No operator watches an order that a host brings back from an absence.
+static void report_late_order(struct driver *driver, const char *sender)
+{
+    const struct mode *mode = &driver->orders.mode;
+    bool is_stop = mode->kind == MODE_STOPPED;
+    char detail[SENTENCE_BYTES] = "";
+    sentence_add(detail, "",
+                 "an earlier order from %s has only now arrived with %s; `actorctl %s` ends it",
+                 mode->issuer, sender, is_stop ? "start" : "resume");
+    log_printf(ACTOR_LOG_WARNING, "group %s: %s the service: %s", driver->group->settings->name,
+               is_stop ? "stopping" : "pausing", detail);
+    incidents_note(driver->group, is_stop ? INCIDENT_STOP : INCIDENT_PAUSE, NULL, detail);
+}
+
 static void receive(struct driver *driver, const char *sender, const struct orders_message *message)
 {
     const struct orders_view view = view_of(driver);
     struct orders_message copy = *message;
     copy.request.id = driver->request.id == 0 ? copy.request.id : 0; // its sender repeats it
+    bool was_running = driver->orders.mode.kind == MODE_RUNNING &&
+                       host_reports(driver->orders.self, REPORT_ACTIVE);
+    bool is_watched =
+        view.now_ns < driver->orders.watched_until_ns || copy.inquiry == INQUIRY_WATCH;
     if (orders_receive(&driver->orders, &view, sender, &copy)) {
         driver->request = copy.request;
         orders_copy_name(driver->requester, sender);
+    }
+    if (was_running && !is_watched && driver->orders.mode.kind != MODE_RUNNING) {
+        report_late_order(driver, sender);
     }
     operation_receive(&driver->operation, &copy);
     review_soon(driver);
@@ -200,12 +221,12 @@ static void send_message(struct driver *driver, const struct orders_message *mes
 }
 
 // The last entry is replaced in a full list, so that the outcome is never lost.
-static void note_progress(struct driver *driver, bool is_slow)
+static void note_progress(struct driver *driver, const struct orders_view *view, bool is_slow)
 {
     char text[SENTENCE_BYTES] = "";
     size_t count = json_array_size(driver->steps);
     const char *last = json_string_value(json_array_get(driver->steps, count - 1));
-    progress_text(driver->group, &driver->operation, is_slow, text);
+    progress_text(driver->group, &driver->operation, view, is_slow, text);
     bool is_repeated = last != NULL && strncmp(last, text, strlen(text)) == 0;
     if (!is_repeated) {
         json_array_remove(driver->steps, STEPS_MAX - 1);
@@ -228,7 +249,7 @@ static void operate(struct driver *driver, const struct orders_view *view,
         incidents_note(driver->group, causes[op->verb], NULL, op->reason);
     }
     driver->step_ns = op->progress != progress ? view->now_ns : driver->step_ns;
-    note_progress(driver, view->now_ns - driver->step_ns >= SLOW_NS);
+    note_progress(driver, view, view->now_ns - driver->step_ns >= SLOW_NS);
     orders_review(&driver->orders, view);
 }
 
@@ -372,9 +393,13 @@ static bool begin(struct driver *driver, const json_t *body, struct response *re
                        verbs[driver->operation.verb]);
         return false;
     }
+    json_array_clear(driver->steps);
+    if (operation_is_running(&driver->operation)) {
+        json_array_append_new(driver->steps, json_sprintf("interrupting `actorctl %s`",
+                                                          verbs[driver->operation.verb]));
+    }
     driver->operation = next;
     find_candidates(driver);
-    json_array_clear(driver->steps);
     review_soon(driver);
     return true;
 }

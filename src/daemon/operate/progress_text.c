@@ -6,6 +6,8 @@
 #include "daemon/verdict/verdict_rules.h"
 #include "os/clock.h"
 
+#include <sys/param.h>
+
 // The subject's name stands between the two parts, if there is a second.
 // NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts are split into adjacent literals
 static const char *const texts[][2] = {
@@ -31,6 +33,7 @@ static const char *const texts[][2] = {
                          "Keys in doc/security.md)"},
     [PROGRESS_NO_SERVICE] = {"no host of the group has a service or a runner"},
     [PROGRESS_TOO_MANY] = {"over 64 hosts cannot all confirm an order; --force proceeds anyway"},
+    [PROGRESS_UNKNOWN_HOST] = {"", " is unknown as a host of the service; see `actorctl members`"},
     [PROGRESS_ABSENT] = {"", " does not respond: it is absent, or runs a release before 0.5.0"},
     [PROGRESS_NO_DISK] = {"", " cannot store the order: give its agent a writable STATE_DIRECTORY "
                               "with free space (see `journalctl -u actord` there), or use --force"},
@@ -49,6 +52,7 @@ static const char *const texts[][2] = {
     [PROGRESS_OUTRANKED] = {"an optional check fails on ", ", so the service would not stay there"},
     [PROGRESS_REFUSED] = {"", " refuses"},
     [PROGRESS_UNABLE] = {"the service stays, because ", " cannot take it"},
+    [PROGRESS_TARGET_LOST] = {"", " has stopped responding during the move"},
     [PROGRESS_REPLACED] = {"an order from ", " has replaced this one; see `actorctl status`"},
     [PROGRESS_SERVICE_FAILED] = {"the service has failed on ", ""},
     [PROGRESS_SILENT] = {"", " has not confirmed; see `actorctl status`"},
@@ -83,14 +87,45 @@ static void add_detail(const struct agent_group *group, const struct operation *
             op->failure[0] != '\0' ? op->failure : "see `actorctl history`");
     } else if (progress == PROGRESS_UNABLE) {
         sentence_add(text, "", ": ");
-        verdict_explain(&host, host_hindrance(&host, 1, clock_boottime_ns()), NULL, text);
+        verdict_explain(&host, host_hindrance(&host, MAX(op->runners, 1), clock_boottime_ns()),
+                        NULL, text);
     } else if (progress == PROGRESS_STALLED) {
         sentence_add(text, ": ", "%s", monitor_summary(group));
     }
 }
 
-void progress_text(const struct agent_group *group, const struct operation *operation, bool is_slow,
-                   char text[SENTENCE_BYTES])
+static void add_skipped(const struct orders *orders, const struct operation *op,
+                        const struct orders_view *view, char text[SENTENCE_BYTES])
+{
+    char list[SENTENCE_BYTES] = "";
+    FOR_RECORDS (host, orders->hosts) {
+        if (host->serves && !operation_reaches(op, host, view)) {
+            sentence_add(list, ", ", "%s", host->name);
+        }
+    }
+    if (list[0] != '\0') {
+        sentence_add(text, ". ", "But the order did not reach %s%s", list,
+                     orders->mode.kind != MODE_RUNNING ? ", where the service may still run" : "");
+    }
+}
+
+// Says nothing unless a leader responds, because a host that does not may run the service.
+static void add_whereabouts(const struct orders *orders, const struct operation *op,
+                            const struct orders_view *view, char text[SENTENCE_BYTES])
+{
+    FOR_RECORDS (host, orders->hosts) {
+        if (!host_reports(host, REPORT_LEADS) || !host->serves ||
+            !operation_reaches(op, host, view)) {
+            continue;
+        }
+        const char *phase = host_reports(host, REPORT_UP) ? "runs" : "is not up";
+        sentence_add(text, ". ", "The service %s on %s",
+                     host_reports(host, REPORT_PAUSED) ? "is paused" : phase, host->name);
+    }
+}
+
+void progress_text(const struct agent_group *group, const struct operation *operation,
+                   const struct orders_view *view, bool is_slow, char text[SENTENCE_BYTES])
 {
     const char *const *parts = texts[operation->progress];
     sentence_add(text, "", "%s", parts[0]);
@@ -101,5 +136,10 @@ void progress_text(const struct agent_group *group, const struct operation *oper
     bool has_failed = operation->progress > PROGRESS_DONE;
     if (has_failed && operation->version != 0 && operation->progress != PROGRESS_REPLACED) {
         sentence_add(text, ". ", "The order stays in force");
+    }
+    if (has_failed) {
+        add_whereabouts(group->orders, operation, view, text);
+    } else if (!operation_is_running(operation) && !verb_switches_host(operation->verb)) {
+        add_skipped(group->orders, operation, view, text);
     }
 }

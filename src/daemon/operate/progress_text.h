@@ -8,7 +8,7 @@
 #include "placement/operation.h"
 
 // Appends to `text`. With `is_slow`, also names the resource that a start or stop waits for.
-void progress_text(const struct agent_group *group, const struct operation *operation, bool is_slow,
-                   char text[SENTENCE_BYTES]);
+void progress_text(const struct agent_group *group, const struct operation *operation,
+                   const struct orders_view *view, bool is_slow, char text[SENTENCE_BYTES]);
 
 #endif
