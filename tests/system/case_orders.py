@@ -436,3 +436,20 @@ def drill_checks_all_standbys_first(world: World) -> None:
     group.order(first, "drill", status=1, says=f"{second} cannot take it: it is disabled.*runs on {first}")
     group.expect()
     group.order(second, "move", says=f"runs on {third}")
+
+
+@case(seconds=15, timing=STEADY)
+def local_commands_report_their_limits(world: World) -> None:
+    """`handover` moves only the turn. `disable` warns on the last able host, and fails if it cannot be stored."""
+    group = Group(world)
+    first, second = group.first, group.second
+    world.wait("the note", 10, lambda: "only the turn" in ctl(group.agents[first], "handover", second).stderr)
+    group.order(second, "disable", says=r"\A\Z")
+    group.await_cause(first, "no-standby")
+    group.order(second, "disable", "--node", first, says="may run nowhere")
+    group.order(first, "enable", says=r"\A\Z")
+    group.order(first, "disable", "--drain", says="may run nowhere")
+    group.order(second, "enable")
+    (world.dir / f"{second}.state/g+{second}.disabled").mkdir()
+    for verb in ("disable", "enable"):
+        group.order(second, verb, status=1, says=f"{verb}d only until its agent restarts.*Is a directory")

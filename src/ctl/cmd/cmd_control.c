@@ -82,14 +82,49 @@ int cmd_value(const struct agent *agent, const struct args *args)
     return send_to(agent, args, "PUT", "/value", read_json(args->arguments[0]));
 }
 
+static bool has_service(const json_t *group)
+{
+    return json_is_object(json_object_get(group, "service"));
+}
+
+// Whether the service should run, and no host but `node` (NULL: the agent's) can run it.
+static bool is_last_host(const json_t *group, const char *node)
+{
+    const json_t *hosts = json_object_get(group, "hosts");
+    const json_t *mode = json_object_get(json_object_get(group, "verdict"), "mode");
+    node = node != NULL ? node : rest_text(group, "node");
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        const json_t *host = json_array_get(hosts, i);
+        if (json_is_true(json_object_get(host, "able")) &&
+            strcmp(rest_text(host, "name"), node) != 0) {
+            return false;
+        }
+    }
+    return has_service(group) && strcmp(rest_text(mode, "name"), "running") == 0;
+}
+
 static int set_enabled(const struct agent *agent, const struct args *args)
 {
-    if (args->node != NULL) {
-        return cmd_order(agent, args);
+    bool enables = strcmp(args->name, "enable") == 0;
+    int status = STATUS_REFUSED;
+    json_t *before = rest_group_call(agent, args, "GET", "", NULL, &status);
+    if (before == NULL) {
+        return status;
     }
-    return send_to(agent, args, "PUT", "/enabled",
-                   args->drains ? json_string("drain")
-                                : json_boolean(strcmp(args->name, "enable") == 0));
+    if (args->node != NULL) {
+        status = cmd_order(agent, args);
+    } else {
+        status = send_to(agent, args, "PUT", "/enabled",
+                         args->drains ? json_string("drain") : json_boolean(enables));
+    }
+    if (status == STATUS_OK && !enables && is_last_host(before, args->node)) {
+        fail(STATUS_OK,
+             "warning: no other host of the group %s is able to take over, so the service may run "
+             "nowhere until `actorctl enable`; see `actorctl status`",
+             rest_text(before, "group"));
+    }
+    json_decref(before);
+    return status;
 }
 
 int cmd_set_enabled(const struct agent *agent, const struct args *args)
@@ -130,8 +165,16 @@ int cmd_handover(const struct agent *agent, const struct args *args)
     if (args->is_steady) {
         return cmd_handover_steady(agent, args);
     }
-    return send_to(agent, args, "PUT", "/handover",
-                   json_string(args->count > 0 ? args->arguments[0] : ""));
+    int status = send_to(agent, args, "PUT", "/handover",
+                         json_string(args->count > 0 ? args->arguments[0] : ""));
+    json_t *group =
+        status == STATUS_OK ? rest_group_call(agent, args, "GET", "", NULL, &(int){0}) : NULL;
+    // In a strict group, the turn and the steady role move together.
+    if (has_service(group) && !json_is_object(json_object_get(group, "strict"))) {
+        fail(STATUS_OK, "only the turn has moved; `actorctl move` moves the service");
+    }
+    json_decref(group);
+    return status;
 }
 
 int cmd_epoch(const struct agent *agent, const struct args *args)

@@ -42,16 +42,16 @@ static int write_marker(const char *path, const char *text)
     return error;
 }
 
-void maintenance_store(const struct agent *agent, const char *group, enum participation state)
+int maintenance_store(const struct agent *agent, const char *group, enum participation state)
 {
     char path[PATH_MAX];
     int error = 0;
     if (!stored_record_path(agent, group, "disabled", path)) {
-        return;
+        return 0;
     }
     if (state == PARTICIPATION_DISABLED || state == PARTICIPATION_DRAINED) {
         error = write_marker(path, state == PARTICIPATION_DRAINED ? drained : disabled);
-    } else if (unlink(path) != 0 && errno != ENOENT) {
+    } else if (access(path, F_OK) == 0 && unlink(path) != 0) { // EROFS would hide ENOENT
         error = errno;
     }
     if (error != 0) {
@@ -60,4 +60,5 @@ void maintenance_store(const struct agent *agent, const char *group, enum partic
             "cannot update %s: %s; the effect of actorctl %s is lost when the agent restarts", path,
             strerror(error), state == PARTICIPATION_ENABLED ? "enable" : "disable");
     }
+    return error;
 }

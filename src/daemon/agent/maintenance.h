@@ -11,7 +11,7 @@
 enum participation maintenance_load(const struct agent *agent, const char *group);
 
 // Writes a marker file if `state` says that this node is disabled or taken out of the group, and
-// otherwise removes the file. Errors are logged.
-void maintenance_store(const struct agent *agent, const char *group, enum participation state);
+// otherwise removes the file. Returns 0, or an errno, which it has logged.
+int maintenance_store(const struct agent *agent, const char *group, enum participation state);
 
 #endif

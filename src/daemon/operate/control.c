@@ -75,7 +75,14 @@ void control_enabled(struct agent_group *group, const json_t *body, struct respo
         if (!group->agent->set_drained(group, drained)) {
             response_error(response, 503, "cannot rejoin the group; the agent's log has the cause");
         }
-        maintenance_store(group->agent, group->settings->name, agent_group_participation(group));
+        int error = maintenance_store(group->agent, group->settings->name,
+                                      agent_group_participation(group));
+        if (error != 0 && response->body == NULL) {
+            response_error(response, CONFLICT,
+                           "the node is %s only until its agent restarts, because that cannot be "
+                           "stored (%s); repair its state directory, and repeat the command",
+                           json_is_true(body) ? "enabled" : "disabled", strerror(error));
+        }
     }
 }
 
