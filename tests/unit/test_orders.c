@@ -148,6 +148,30 @@ START_TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
 }
 END_TEST
 
+START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
+{
+    orders.is_mode_lost = true;
+    receive((struct orders_message){.report.flags = REPORT_MODE_LOST});
+    ck_assert_int_eq(pass(60), BAR_MODE_LOST);
+    receive((struct orders_message){0});
+    ck_assert_int_eq(pass(0), BAR_NONE);
+}
+END_TEST
+
+START_TEST(full_table_keeps_voters_and_notes_a_dropped_host)
+{
+    for (int i = 0; i < OTHER_HOSTS_MAX; i++) {
+        const char node[] = {'n', (char)('0' + i), '\0'};
+        ck_assert(!orders.hosts->has_overflowed);
+        placement_add(&placer.placement, node, view.now_ns);
+        orders_add(&orders, node, true);
+        placement_forget(&placer.placement, node);
+    }
+    ck_assert(orders.hosts->has_overflowed);
+    ck_assert_ptr_nonnull(host_table_find(orders.hosts, "b"));
+}
+END_TEST
+
 START_TEST(long_reason_is_shortened_to_whole_characters)
 {
     struct orders_message sent = {.mode = {MODE_STOPPED, .version = 7, .reason = "\n"}}, received;
@@ -189,11 +213,18 @@ START_TEST(record_of_format_1_is_restored)
 }
 END_TEST
 
+static TCase *add_case(Suite *suite, const char *name)
+{
+    TCase *tests = tcase_create(name);
+    tcase_add_checked_fixture(tests, set_up, NULL);
+    suite_add_tcase(suite, tests);
+    return tests;
+}
+
 int main(void)
 {
     Suite *suite = suite_create("orders");
-    TCase *tests = tcase_create("orders");
-    tcase_add_checked_fixture(tests, set_up, NULL);
+    TCase *tests = add_case(suite, "orders: G1 to G5");
     tcase_add_test(tests, stop_wins_at_equal_versions_and_needs_a_key);
     tcase_add_test(tests, leader_stops_after_the_standby_has_stored);
     tcase_add_test(tests, request_is_carried_out_once_and_expires);
@@ -203,10 +234,11 @@ int main(void)
     tcase_add_test(tests, witnessed_run_ranks_between_earlier_and_own_runs);
     tcase_add_test(tests, start_waits_for_a_probe_but_not_for_a_silent_host);
     tcase_add_test(tests, only_an_active_resource_outlasts_the_limit_of_a_probe);
+    tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
+    tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);
     tcase_add_test(tests, invalid_fields_are_ignored);
     tcase_add_test(tests, record_of_format_1_is_restored);
-    suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
