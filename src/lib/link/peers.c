@@ -490,6 +490,24 @@ void peers_replay_presence(struct peers *peers, const char *group)
     }
 }
 
+void peers_list(const struct peers *peers, const char *group, actor_member_fn *tell, void *context)
+{
+    const char *name;
+    json_t *known;
+    if (peers->ignores_presence) {
+        return;
+    }
+    json_object_foreach(peers->known, name, known)
+    {
+        json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
+        json_t *about = about_of(known);
+        if (link == (json_int_t)peers->downs && lists_group(about, group)) {
+            tell(context, name, 0);
+        }
+        json_decref(about);
+    }
+}
+
 // Whether a node's announcement lists the group. Uses a substring search, to avoid parsing every
 // announcement of a large group, and therefore misses a group name that JSON escapes.
 static bool may_list_group(const json_t *known, const char *quoted_group)

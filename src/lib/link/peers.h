@@ -105,6 +105,10 @@ void peers_confirm(struct peers *peers, struct name name);
 // Emits a notification for each known member of a group that this node has just joined.
 void peers_replay_presence(struct peers *peers, const char *group);
 
+// Calls `tell` for each node that the transport has reported in the group since the link was last
+// down, confirmed or not.
+void peers_list(const struct peers *peers, const char *group, actor_member_fn *tell, void *context);
+
 // Estimates how many members of a group the transport has reported since the link was last down,
 // including those that have sent no packet yet (PROTOCOL.md M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
