@@ -273,6 +273,7 @@ static const struct field engine_fields[] = {
     DUE(liveness.check_ns),
     DUE(liveness.ask_ns),
     NODE(liveness.suspect),
+    NUMBER(liveness.other_groups, 0),
     FLAG(liveness.is_asked),
     FLAG(liveness.has_expired),
     FLAG(liveness.is_volunteer),

@@ -41,6 +41,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
     [INPUT_HEALTH] = {.input = "health", .numbers = {"healthy"}},
     [INPUT_WORK] = {.input = "work", .numbers = {"has_work"}},
     [INPUT_VOLUNTEER] = {.input = "volunteer"},
+    [INPUT_GROUPS] = {.input = "groups", .numbers = {"others"}},
     [INPUT_WITNESS_UP] = {.input = "witness-up"},
     [INPUT_WITNESS_DOWN] = {.input = "witness-down"},
     [INPUT_WITNESS_ANSWER] = {.input = "witness-answer", .numbers = {"sent_ns"}},
@@ -118,6 +119,7 @@ struct record_input record_input_from(const struct input *input,
         recorded.numbers[0] = input->span_ns;
         break;
     case INPUT_SHARD_RELEASE:
+    case INPUT_GROUPS:
     case INPUT_CLOCK:
     case INPUT_EPOCH:
     case INPUT_RETAIN:
@@ -256,6 +258,8 @@ const char *record_input_restore(const struct record_input *recorded,
                    : "the absence must be 0 to 604800 s";
     case INPUT_HAND_OVER_STEADY:
         return recorded->len > 0 ? read_name(recorded, &input->name) : NULL;
+    case INPUT_GROUPS:
+        return read_number(recorded, 0, UINT32_MAX, input);
     case INPUT_CLOCK:
         return read_number(recorded, -EPOCH_MAX, EPOCH_MAX, input);
     case INPUT_EPOCH:

@@ -410,9 +410,10 @@ struct liveness {
     int64_t check_ns;     // when to look for overdue members
     int64_t ask_ns;       // when to ask `suspect` to respond, or NEVER
     node_id suspect;
-    bool is_asked;     // another member has asked this node to respond
-    bool has_expired;  // some member has been overdue for too long
-    bool is_volunteer; // this node sends heartbeats although it is disabled
+    uint32_t other_groups; // of this node, on the same transport
+    bool is_asked;         // another member has asked this node to respond
+    bool has_expired;      // some member has been overdue for too long
+    bool is_volunteer;     // this node sends heartbeats although it is disabled
 };
 
 // State for choosing epochs: fencing tokens that increase with each new leader (rule L8).

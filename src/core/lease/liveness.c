@@ -28,6 +28,11 @@ void liveness_volunteer(struct engine *e)
     e->liveness.is_volunteer = true;
 }
 
+void liveness_set_other_groups(struct engine *e, uint32_t count)
+{
+    e->liveness.other_groups = count;
+}
+
 static int64_t round_ns(const struct engine *e)
 {
     return e->params.gap_ns / 4;
@@ -58,7 +63,10 @@ static bool makes_promises(const struct engine *e)
 static int64_t interval_ns(const struct engine *e)
 {
     if (e->config.has_ghosts) {
-        return e->params.cycle_ns * (1 + e->ranks.seen / MEMBERS_PER_CYCLE);
+        // All groups share the gossip, so a member counts once for each of this node's groups.
+        int64_t members = e->ranks.seen * ((int64_t)e->liveness.other_groups + 1);
+        int64_t cycles_max = LEASE_MAX_MS * NS_PER_MS / e->params.cycle_ns;
+        return e->params.cycle_ns * earlier(1 + members / MEMBERS_PER_CYCLE, cycles_max);
     }
     return lease_length_ns(e) / 5 * 6 * (1 + e->ranks.seen / MEMBERS_PER_INTERVAL);
 }

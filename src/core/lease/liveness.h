@@ -12,6 +12,9 @@ void liveness_init(struct engine *e);
 // Makes this node send member heartbeats although it takes no part in elections.
 void liveness_volunteer(struct engine *e);
 
+// Sets the number of other groups that share the transport. It applies from the next promise.
+void liveness_set_other_groups(struct engine *e, uint32_t count);
+
 // Adds this node's promise and question to an outgoing lease message.
 void liveness_complete(struct engine *e, struct message *m);
 

@@ -238,6 +238,8 @@ void steady_input(struct engine *e, const struct input *input, struct effects *f
         candidates_set_work(e, input->number != 0, fx);
     } else if (input->type == INPUT_VOLUNTEER) {
         liveness_volunteer(e);
+    } else if (input->type == INPUT_GROUPS) {
+        liveness_set_other_groups(e, (uint32_t)input->number);
     } else if (input->type >= INPUT_WITNESS_UP && input->type <= INPUT_SOLO) {
         voter_input(e, input, fx);
     }

@@ -451,11 +451,24 @@ static void update_work(struct actor *actor, int64_t now_ns)
     }
 }
 
+// On Serf, the engine thins its member heartbeats by the link's groups (PROTOCOL.md H5).
+static void update_groups(struct actor *actor, int64_t now_ns)
+{
+    uint32_t count = actor->link->group_table.count;
+    if (actor->link->ops->ghosts && count > 0 && count - 1 != actor->other_groups) {
+        actor->other_groups = count - 1;
+        step_with(actor,
+                  &(struct input){.type = INPUT_GROUPS, .now_ns = now_ns, .number = count - 1},
+                  NULL);
+    }
+}
+
 void driver_step(struct actor *actor, const struct input *input)
 {
     deliver_ack(actor, input->now_ns);
     update_wall_clock(actor, input->now_ns);
     volunteer_if_strict(actor, input->now_ns);
+    update_groups(actor, input->now_ns);
     update_work(actor, input->now_ns);
     step_with(actor, input, NULL);
 }

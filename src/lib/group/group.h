@@ -139,7 +139,8 @@ struct actor {
     // they were not connected yet. When one connects, the messages are sent again (PROTOCOL.md B1).
     // Cleared when this node takes a role or learns of a leader.
     unsigned unjoined;
-    bool has_volunteered; // the engine has had INPUT_VOLUNTEER
+    uint32_t other_groups; // the number in the last INPUT_GROUPS
+    bool has_volunteered;  // the engine has had INPUT_VOLUNTEER
     // The application has no work for the steady role (PROTOCOL.md L2). Any thread may clear this.
     _Atomic bool is_passive;
     bool is_engine_passive; // as last passed in INPUT_WORK
