@@ -138,6 +138,24 @@ START_TEST(each_change_brings_a_list)
 }
 END_TEST
 
+START_TEST(restart_in_a_large_group_brings_one_list)
+{
+    open_group(40, true);
+    for (int node = 1; node < 10; node++) {
+        world_kill(world, node);
+        run_turns(1);
+        ck_assert_int_eq(seen.sent[MESSAGE_VIEW], 0);
+        world_start(world, node);
+        run_turns(6);
+        ck_assert_int_eq(seen.sent[MESSAGE_VIEW], 1);
+        ck_assert_uint_eq(seen.listed, 40);
+    }
+    world_kill(world, 1);
+    run_turns(6);
+    ck_assert_uint_eq(seen.listed, 39);
+}
+END_TEST
+
 START_TEST(other_member_keeps_its_index_and_role)
 {
     open_group(sizes[_i], true);
@@ -171,6 +189,7 @@ int main(void)
     tcase_add_loop_test(tcase, idle_group_sends_only_beacons, 0, 4);
     tcase_add_loop_test(tcase, steady_leader_adds_one_packet_a_turn, 0, 4);
     tcase_add_test(tcase, each_change_brings_a_list);
+    tcase_add_test(tcase, restart_in_a_large_group_brings_one_list);
     tcase_add_loop_test(tcase, other_member_keeps_its_index_and_role, 0, 4);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

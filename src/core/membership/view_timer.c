@@ -11,9 +11,15 @@ void view_timer_init(struct engine *e)
 
 void view_timer_publish_soon(struct engine *e)
 {
-    if (e->config.has_roster && holds_tag(e)) {
-        e->view_timer.due_ns = later(e->view_timer.sent_ns + e->params.gap_ns, e->now_ns);
+    if (!e->config.has_roster || !holds_tag(e)) {
+        return;
     }
+    int64_t at_ns = later(e->view_timer.sent_ns + e->params.gap_ns, e->now_ns);
+    // Wait for a newcomer's `init`, which would otherwise bring the same list again (rule S9).
+    if (e->config.is_minimal) {
+        at_ns = earlier(e->view_timer.due_ns, later(at_ns, e->now_ns + e->params.gap_ns));
+    }
+    e->view_timer.due_ns = at_ns;
 }
 
 void view_timer_publish_at(struct engine *e, int64_t at_ns)
