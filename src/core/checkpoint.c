@@ -396,6 +396,7 @@ static const struct field node_fields[] = {
     NUMBER(promised_ms, LEASE_MAX_MS),
     NUMBER(silent_rounds, 0),
     FLAG(lacks_lease),
+    FLAG(has_rejoined),
     FLAG(has_other_voters),
     TIME(drained_view),
     TIME(owned_view),

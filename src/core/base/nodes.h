@@ -112,6 +112,8 @@ struct node {
     };
     PART(candidates) bool lacks_lease; // runs release 0.2.0 or older (rule O1)
     PART(candidates) uint8_t work;     // an enum work; only a passive node records WORK_SOME
+    // The node has joined again since its last claim or heartbeat (rule L1).
+    PART(lease_waits) bool has_rejoined;
     PART(voter) bool has_other_voters; // does not use this node's list of voters (rule U1)
     PART(deputy) struct {
         int64_t unconfirmed_ns; // when the node last failed to confirm as deputy, or 0 (rule L11)

@@ -82,6 +82,7 @@ static void lengthen(struct engine *e, struct lease_wait *wait, const struct mes
     bool is_deputy = name_equal(m->lease.deputy, e->config.name);
     wait->end_ns = later(wait->end_ns, e->now_ns + length_ns + (is_deputy ? 0 : e->params.gap_ns));
     wait->is_leader = m->type == MESSAGE_BEAT;
+    nodes_get(&e->nodes, wait->who)->has_rejoined = false;
     e->lease_waits.length_ns = length_ns;
     if (e->now_ns - e->params.gap_ns > wait->gone_ns || !nodes_get(&e->nodes, wait->who)->gone) {
         // The sender is alive after all: it sent this message after it was reported as gone, or it
@@ -128,6 +129,11 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
     waits->resumer = NODE_ABSENT;
     waits->missed_length_ns = 0;
     return is_new;
+}
+
+void lease_waits_init_received(struct engine *e, node_id sender)
+{
+    nodes_get(&e->nodes, sender)->has_rejoined = true;
 }
 
 void lease_waits_forget_epoch(struct engine *e)
@@ -297,6 +303,10 @@ node_id lease_waits_take_timed_out(struct engine *e)
         if (wait->is_leader && wait->end_ns <= e->now_ns) {
             const struct node *node = nodes_get(&e->nodes, wait->who);
             wait->is_leader = false;
+            // A leader that has reconnected lost its role in the outage, and owes no heartbeat.
+            if (node->has_rejoined && node->present) {
+                return NODE_ABSENT;
+            }
             bool is_silent = e->now_ns - node->last_message_ns >= e->params.gap_ns;
             bool is_same = wait->who != SELF && node->incarnation == wait->nonce;
             return is_silent && is_same && link_has_worked(e, node->last_message_ns) ? wait->who

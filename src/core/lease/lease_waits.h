@@ -18,6 +18,8 @@ bool lease_waits_follow(struct engine *e, node_id sender, const struct message *
 // Makes the leader's next heartbeat count as new.
 void lease_waits_forget_epoch(struct engine *e);
 
+void lease_waits_init_received(struct engine *e, node_id sender);
+
 // Blocks this node's leadership claims for a while, so that the successor named by the old leader
 // can take over. The old leader calls this too (rule L5).
 void lease_waits_for_successor(struct engine *e, node_id successor, const struct message *release);

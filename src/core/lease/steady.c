@@ -143,6 +143,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         node_id sender = node_cache_intern(e, m->node);
         lease_schedule_heartbeat(e);
         standby_init_received(e);
+        lease_waits_init_received(e, sender);
         liveness_received(e, sender, m);
         // A restart or reconnection explains the member lists that the sender owes (rule L2).
         index_forget_misses(e, sender);
