@@ -76,9 +76,8 @@ static int add(bool is_minimal, bool never)
     return node;
 }
 
-static void open_group(int count, bool never)
+static void open_with_latency(int count, bool never, struct latency latency)
 {
-    const struct latency latency = {NS_PER_MS, 50 * NS_PER_MS, false};
     world = world_new(&(struct world_config){
         .params = params_default,
         .latency = latency,
@@ -92,6 +91,11 @@ static void open_group(int count, bool never)
     }
     // Each node introduces itself before its first beacon.
     run_turns(10 * count);
+}
+
+static void open_group(int count, bool never)
+{
+    open_with_latency(count, never, (struct latency){NS_PER_MS, 50 * NS_PER_MS, false});
 }
 
 static void close_group(void)
@@ -140,8 +144,8 @@ END_TEST
 
 START_TEST(restart_in_a_large_group_brings_one_list)
 {
-    open_group(40, true);
-    for (int node = 1; node < 10; node++) {
+    open_with_latency(40, true, (struct latency){NS_PER_MS, NS_PER_MS, false}); // keeps the order
+    for (int node = 1; node <= 10; node++) {
         world_kill(world, node);
         run_turns(1);
         ck_assert_int_eq(seen.sent[MESSAGE_VIEW], 0);
