@@ -11,6 +11,7 @@
 #include "core/election/order.h"
 #include "core/election/turn_events.h"
 #include "core/election/turn_lease.h"
+#include "core/membership/doubt.h"
 #include "core/membership/failure_detector.h"
 #include "core/membership/index.h"
 #include "core/membership/node_cache.h"
@@ -68,6 +69,7 @@ static void start_turn(struct engine *e, bool is_new, struct effects *fx)
 {
     e->turn.head.follower = NODE_ABSENT;
     if (is_new) {
+        doubt_turn_begins(e);
         node_id silent = order_count_miss(e);
         if (silent != NODE_ABSENT) {
             failure_detector_silent(e, silent, fx);

@@ -3,6 +3,7 @@
 // through tables, and writes them only while restoring an engine, before its first step.
 #include "checkpoint.h"
 
+#include "checkpoint_field.h"
 #include "checkpoint_stream.h"
 #include "core/base/engine_state.h"
 #include "core/membership/ranks.h"
@@ -12,41 +13,7 @@
 
 // --- Field tables --------------------------------------------------------------------------------
 
-// How a field is encoded and validated.
-enum encoding {
-    AS_NUMBER, // an unsigned number, limited to `most` unless that is 0
-    // A signed number. It must be small enough that arithmetic cannot overflow, or equal the
-    // sentinel value `other`.
-    AS_SIGNED,
-    AS_FLAG,
-    AS_NODE, // an id in the node table, NODE_ABSENT or NODE_UNKNOWN
-    AS_TEXT, // raw bytes
-};
-
-struct field {
-    const char *name;
-    size_t offset;
-    enum encoding encoding;
-    uint8_t size; // bytes per element
-    // Number of array elements, or 1 for a scalar. An array's used length is in the preceding table
-    // entry.
-    uint16_t capacity;
-    uint64_t most;
-    int64_t other;
-};
-
 // NOLINTBEGIN(bugprone-macro-parentheses): a member's name is no expression
-#define SIZE(type, path) sizeof(((type *)0)->path)
-#define FIELD(type, path, encoding_, size_, capacity_, most_, other_)                            \
-    {                                                                                            \
-        .name = #path, .offset = offsetof(type, path), .encoding = (encoding_), .size = (size_), \
-        .capacity = (capacity_), .most = (most_), .other = (other_)                              \
-    }
-#define ONE(type, path, encoding, most, other) \
-    FIELD(type, path, encoding, SIZE(type, path), 1, most, other)
-#define MANY(type, path, encoding) \
-    FIELD(type, path, encoding, SIZE(type, path[0]), SIZE(type, path) / SIZE(type, path[0]), 0, 0)
-
 #define NUMBER(path, most) ONE(struct engine, path, AS_NUMBER, most, 0)
 #define TIME(path) ONE(struct engine, path, AS_SIGNED, 0, 0)
 #define DUE(path) ONE(struct engine, path, AS_SIGNED, 0, NEVER)
@@ -268,6 +235,13 @@ static const struct field engine_fields[] = {
     TIME(standby.response_seq),
     TIME(standby.response_epoch),
     FLAG(standby.owes_response),
+    TIME(doubts.connected_ns),
+    DUE(doubts.check_ns),
+    DUE(doubts.ask_ns),
+    TIME(doubts.sent_ns),
+    DUE(doubts.list_ns),
+    FLAG(doubts.awaits_ack),
+    FLAG(doubts.has_list),
     TIME(liveness.sent_ns),
     NUMBER(liveness.promised_ms, LEASE_MAX_MS),
     DUE(liveness.check_ns),
@@ -392,6 +366,15 @@ static const struct field node_fields[] = {
     FLAG(preference.never),
     FLAG(preference.preempt),
     TIME(back_by_ns),
+    TIME(reported_ns),
+    TIME(doubted_alive_ns),
+    TIME(doubt_due_ns),
+    TIME(asked_ns),
+    NUMBER(doubt, DOUBT_CLOSED),
+    NUMBER(questions, 0),
+    NUMBER(undelivered, 0),
+    FLAG(lacks_record),
+    FLAG(is_passive),
     TIME(unconfirmed_ns),
     NUMBER(promised_ms, LEASE_MAX_MS),
     NUMBER(silent_rounds, 0),

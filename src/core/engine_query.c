@@ -7,6 +7,7 @@
 #include "core/lease/lease_waits.h"
 #include "core/lease/steady.h"
 #include "core/lease/voter.h"
+#include "core/membership/doubt.h"
 #include "core/membership/node_cache.h"
 
 // --- Roles, times and members --------------------------------------------------------------------
@@ -30,6 +31,16 @@ int64_t engine_steady_until_ns(const struct engine *e)
 int64_t engine_followed_until_ns(const struct engine *e)
 {
     return lease_waits_leader_until_ns(e);
+}
+
+int64_t engine_discovery_ns(const struct engine *e, uint32_t members)
+{
+    return doubt_discovery_ns(e, members);
+}
+
+enum standing engine_standing(const struct engine *e, struct name name)
+{
+    return doubt_standing(e, name);
 }
 
 struct voting_status engine_voting_status(const struct engine *e, int64_t now_ns)

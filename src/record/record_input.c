@@ -26,6 +26,7 @@ static const struct record_input_keys keys[RECORD_INPUT_TYPES] = {
                             .numbers = {"incarnation"},
                             .bytes = "node",
                             .is_name = true},
+    [INPUT_PEER_ASKED] = {.input = "asked", .bytes = "node", .is_name = true},
     [INPUT_HAND_OVER_TURN] = {.input = "give", .bytes = "node", .is_name = true},
     [INPUT_AWAY] = {.input = "away", .numbers = {"span_ns"}},
     [INPUT_DRAINED] = {.input = "drained"},
@@ -111,6 +112,7 @@ struct record_input record_input_from(const struct input *input,
         recorded.numbers[0] = (int64_t)input->peer.incarnation;
         store_name(&recorded, input->peer.name);
         break;
+    case INPUT_PEER_ASKED:
     case INPUT_HAND_OVER_TURN:
     case INPUT_HAND_OVER_STEADY:
         store_name(&recorded, input->name);
@@ -249,6 +251,7 @@ const char *record_input_restore(const struct record_input *recorded,
     case INPUT_PEER_PRESENT:
         input->peer.incarnation = (uint64_t)recorded->numbers[0];
         return read_name(recorded, &input->peer.name);
+    case INPUT_PEER_ASKED:
     case INPUT_HAND_OVER_TURN:
         return read_name(recorded, &input->name);
     case INPUT_AWAY:

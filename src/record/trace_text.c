@@ -302,6 +302,12 @@ size_t trace_text_effect(char text[TRACE_TEXT_MAX], const struct effect *effect)
     case EFFECT_REQUEST_ACK:
         put(&out, "prove");
         break;
+    case EFFECT_QUESTION:
+        put(&out, "ask");
+        for (uint32_t i = 0; i < effect->question.count; i++) {
+            put_name(&out, " ", effect->question.names[i]);
+        }
+        break;
     case EFFECT_WITNESS:
         put(&out, effect->witness == WITNESS_CONNECT   ? "witness connect"
                   : effect->witness == WITNESS_REQUEST ? "witness request"

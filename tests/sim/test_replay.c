@@ -134,6 +134,7 @@ static void live(int turns)
         step((struct input){.type = INPUT_ACK, .sent_ns = now_ns}, NULL);
     }
     step((struct input){.type = INPUT_HAND_OVER_TURN, .name = name_of("a")}, NULL);
+    step((struct input){.type = INPUT_PEER_ASKED, .name = name_of("b")}, NULL);
     step((struct input){.type = INPUT_PEER_GONE, .peer = {name_of("b"), 9}}, NULL);
     step((struct input){.type = INPUT_DRAINED}, NULL);
     pass(30 * NS_PER_S);

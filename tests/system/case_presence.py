@@ -205,7 +205,8 @@ def lose_two(world: World, broker: Broker, nodes: list[Node]) -> None:
                for node in dead)
     world.note(f"missed {told - up:.1f} s after the link's return")
     check_duration(told - up, FORGOTTEN_MAX, f"only {told - up:.1f} s after the link's return")
-    found = world.wait("end of their presences", 2, lambda: len(left := kept(world)) == 3 and left)
+    found = world.wait("end of their presences", max(2, up + FORGOTTEN_MAX - now()),
+                       lambda: len(left := kept(world)) == 3 and left)
     check(sorted(found) == sorted(node.name for node in living), f"kept: {found}")
     wait_until(up + FORGOTTEN_MAX)
     for node in living:

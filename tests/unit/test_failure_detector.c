@@ -404,11 +404,12 @@ static void let_z_be_silent(int hints)
 }
 
 // Told to be there not at all, once, and again after it had gone.
+// A broker's record does not keep a member that answers no question.
 static const struct {
     int hints;
     bool lingers, leaves;
 } hinted_of[] = {
-    {0, false, true}, {1, false, false}, {1, true, false}, {2, false, false}, {2, true, true}};
+    {0, false, true}, {1, false, false}, {1, true, true}, {2, false, false}, {2, true, true}};
 
 START_TEST(h4_who_was_expected_twice_in_vain_expires_unless_a_transport_knows_of_it)
 {

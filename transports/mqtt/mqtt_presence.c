@@ -65,6 +65,7 @@ struct mqtt_presence {
     mqtt_presence_request_ack_fn *request_ack;
     void *context;
     void (*closed)(void *context);
+    const struct transport_record_ops *record_ops; // may be NULL
     uv_timer_t refresh, query_timer, response_timer, echo;
     int handles; // open handles
     bool is_up;
@@ -245,9 +246,23 @@ static void schedule_query(struct mqtt_presence *p, uint64_t min_ms)
                    min_ms + delay_factor(p) * jitter_within_ms(QUERY_JITTER_MS), 0);
 }
 
+// Asking every node at each connection would make one restart cost everybody all announcements.
+static void remove_vouched(struct mqtt_presence *p)
+{
+    struct unconfirmed *node = LIST_FIRST(&p->unconfirmed);
+    while (node != NULL && p->record_ops != NULL) {
+        struct unconfirmed *next = LIST_NEXT(node, entry);
+        if (p->record_ops->vouches(p->config->host, node->name)) {
+            free(remove_unconfirmed(p, node));
+        }
+        node = next;
+    }
+}
+
 static void on_query_timer(uv_timer_t *timer)
 {
     struct mqtt_presence *p = timer->data;
+    remove_vouched(p);
     if (LIST_EMPTY(&p->unconfirmed)) {
         return;
     }
@@ -340,6 +355,38 @@ static bool is_queried(const struct mqtt_presence *p, const void *names, size_t 
     return len <= 1 || memmem(names, len, own, own_len) != NULL;
 }
 
+// Reads the next string of a query, as quote() writes it. Returns the position after it, or NULL if
+// there is none or it is too long for a name.
+static const char *unquote(const char *at, const char *end, char name[NAME_MAX_BYTES + 1])
+{
+    at = memchr(at, '"', (size_t)(end - at));
+    for (size_t len = 0; at != NULL && len <= NAME_MAX_BYTES && ++at < end; len++) {
+        if (*at == '"') {
+            name[len] = '\0';
+            return at + 1;
+        }
+        if (*at == '\\' && at + 1 < end) {
+            at++;
+        }
+        name[len] = *at;
+    }
+    return NULL;
+}
+
+// Tells the host which nodes a query names. Its callback may close the transport.
+static void report_query(const struct mqtt_presence *p, const char *at, size_t len)
+{
+    const char *end = at + len;
+    char name[NAME_MAX_BYTES + 1];
+    for (int i = 0; i < QUERIED_MAX && p->is_up; i++) {
+        at = unquote(at, end, name);
+        if (at == NULL) {
+            return;
+        }
+        p->record_ops->asked(p->config->host, name);
+    }
+}
+
 static void receive_query(struct mqtt_presence *p, const void *bytes, size_t len)
 {
     if (p->delivery == DELIVERY_PROBED) {
@@ -348,6 +395,9 @@ static void receive_query(struct mqtt_presence *p, const void *bytes, size_t len
     defer_query(p);
     if (is_queried(p, bytes, len) && !uv_is_active((uv_handle_t *)&p->response_timer)) {
         uv_timer_start(&p->response_timer, on_refresh, jitter_within_ms(RESPONSE_JITTER_MS), 0);
+    }
+    if (p->record_ops != NULL && len > 0) {
+        report_query(p, bytes, len);
     }
 }
 
@@ -430,6 +480,11 @@ void mqtt_presence_close(struct mqtt_presence *p, void (*closed)(void *context))
     uv_close((uv_handle_t *)&p->query_timer, on_closed);
     uv_close((uv_handle_t *)&p->response_timer, on_closed);
     uv_close((uv_handle_t *)&p->echo, on_closed);
+}
+
+void mqtt_presence_watch(struct mqtt_presence *p, const struct transport_record_ops *ops)
+{
+    p->record_ops = ops;
 }
 
 const char *mqtt_presence_topic(const struct mqtt_presence *p)

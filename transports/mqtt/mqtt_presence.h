@@ -5,11 +5,11 @@
 // A broker restored from disk keeps retained messages but loses the wills, so a retained message
 // may belong to a dead node. A node known only from a retained message is therefore "unconfirmed".
 // Such nodes are asked, a few at a time, to announce themselves again, and are reported as gone if
-// they do not.
+// they do not. Nodes for which the host vouches are not asked.
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
-#include "asyncactor/transport.h"
+#include "transports/transports.h"
 
 struct mqtt_presence;
 
@@ -28,6 +28,9 @@ struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *con
                                         mqtt_presence_request_ack_fn *request_ack, void *context);
 // Frees the object asynchronously, then calls closed().
 void mqtt_presence_close(struct mqtt_presence *presence, void (*closed)(void *context));
+
+// Lets the host take part in checking the announcements. `ops` is borrowed.
+void mqtt_presence_watch(struct mqtt_presence *presence, const struct transport_record_ops *ops);
 
 // Returns the topic on which this node announces itself.
 const char *mqtt_presence_topic(const struct mqtt_presence *presence);

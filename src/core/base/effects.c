@@ -91,6 +91,13 @@ void emit_ack_request(struct effects *fx)
     emit(fx, EFFECT_REQUEST_ACK);
 }
 
+struct question *emit_question(struct effects *fx)
+{
+    struct question *question = &emit(fx, EFFECT_QUESTION)->question;
+    question->count = 0;
+    return question;
+}
+
 void emit_witness(struct effects *fx, enum witness_action action)
 {
     emit(fx, EFFECT_WITNESS)->witness = action;

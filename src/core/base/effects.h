@@ -16,6 +16,7 @@ void emit_drop(struct effects *fx, enum drop reason);
 // Asks the transport for an acknowledgement that shows that the link works (rule J3).
 void emit_ack_request(struct effects *fx);
 
+struct question *emit_question(struct effects *fx); // without names yet
 void emit_witness(struct effects *fx, enum witness_action action);
 
 // Converts a list of node ids to their names, which are borrowed from the node table.

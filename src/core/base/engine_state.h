@@ -283,6 +283,17 @@ struct absence {
     int64_t next_ns; // earliest time at which an absence may expire
 };
 
+// The questions to members whose presence is in doubt (rule H4).
+struct doubts {
+    int64_t connected_ns;
+    int64_t check_ns; // when to look for silent members and overdue answers
+    int64_t ask_ns;   // when to send the questions that are due, or NEVER
+    int64_t sent_ns;  // when this node last sent questions
+    int64_t list_ns;  // by when a member list should follow the last `init`, or NEVER
+    bool awaits_ack;
+    bool has_list; // a member list has come on this connection
+};
+
 // --- The steady leader ---------------------------------------------------------------------------
 
 enum lease_state {
@@ -541,6 +552,7 @@ struct engine {
 
 #if CORE_HAS_LEASE
     PART(shards) struct shards *shards; // NULL: this engine has no shards
+    PART(doubt) struct doubts doubts;
     PART(lease) struct lease lease;
     PART(deputy) struct deputy deputy;
     PART(lease_waits) struct lease_waits lease_waits;

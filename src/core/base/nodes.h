@@ -16,6 +16,19 @@ typedef uint32_t node_id;
 
 enum readiness { READY_UNKNOWN, READY_YES, READY_NO };
 
+// Why a node is asked whether it is alive (rule H4).
+enum doubt {
+    DOUBT_NONE,
+    DOUBT_RECONNECTED, // this node may have missed its will
+    DOUBT_SILENT,      // it has missed a turn, or been silent for a whole rotation
+    DOUBT_OMITTED,     // a member list lacks it
+    DOUBT_RAISED,      // by its record or the lack of one, a question, or another node's death
+    DOUBT_CLOSED,      // it has not answered
+};
+
+// Without presence notifications, a node counts as gone after it has missed this many turns.
+enum { MISSES_MAX = 2 };
+
 enum { VIEWLESS_MAX = 3 };
 
 // PART(FILE) marks fields that only FILE.c may write. tests/parts enforces this by defining the
@@ -106,6 +119,17 @@ struct node {
         int64_t back_by_ns; // the announced end of the node's planned absence, or 0 (rule S5)
     };
 #if CORE_HAS_LEASE
+    PART(doubt) struct {
+        int64_t reported_ns;      // when a presence record last showed that the node is alive
+        int64_t doubted_alive_ns; // the node's last sign of life when `doubt` began
+        int64_t doubt_due_ns;     // when to ask again, or to decide
+        int64_t asked_ns;         // when the last of the `questions` was delivered
+        enum doubt doubt;
+        uint8_t questions;   // of any node, that the broker has delivered during this doubt
+        uint8_t undelivered; // this node's own questions since then
+        bool lacks_record;   // none has come since this node's last outage
+        bool is_passive;     // the node has been silent for a whole rotation
+    };
     PART(liveness) struct {
         uint32_t promised_ms;  // the node's longest silence, as it has promised, or 0 (rule H5)
         uint8_t silent_rounds; // for how many checks the node has been overdue

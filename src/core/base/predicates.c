@@ -116,9 +116,8 @@ int64_t random_up_to_ns(const struct engine *e, int64_t most_ns)
     return (int64_t)((double)most_ns * (bits / 4294967296.0));
 }
 
-// Random delays grow by one maximum latency for every LARGE_GROUP nodes in the group, to spread the
-// load. At most COUNTED_NODES_MAX nodes are counted (rule M5).
-enum { LARGE_GROUP = 32, COUNTED_NODES_MAX = 1024 };
+// Random delays count at most this many nodes (rule M5).
+enum { COUNTED_NODES_MAX = 1024 };
 
 // Counts the other live nodes, up to `most`. Nodes that were only mentioned by others are not
 // counted, because forged names could otherwise inflate the random delays and silence this node.

@@ -5,6 +5,9 @@
 
 #include "engine_state.h"
 
+// Random delays grow by one gap for every LARGE_GROUP nodes, to spread the load (rule M5).
+enum { LARGE_GROUP = 32 };
+
 // The value that this node puts into its beacons: none while it is unhealthy (rule J2).
 struct value offered_value(const struct engine *e);
 

@@ -12,9 +12,6 @@ enum { PYTHON_WAITS_RINGS = 4 };
 // All later candidates send at about the same time.
 enum { ORDER_POSITIONS = 5 };
 
-// Without presence notifications, a node counts as gone after it has missed this many turns.
-enum { MISSES_MAX = 2 };
-
 void order_init(struct engine *e)
 {
     e->order.expected = NODE_ABSENT;

@@ -257,6 +257,17 @@ void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx
     node->stays_in_rotation = true;
 }
 
+void failure_detector_drop_record(struct engine *e, node_id id)
+{
+    nodes_get(&e->nodes, id)->present = false;
+}
+
+void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx)
+{
+    failure_detector_drop_record(e, id);
+    mark_expired(e, id, fx);
+}
+
 void failure_detector_view_received(struct engine *e, const struct message *view)
 {
     node_id sender =
@@ -264,6 +275,18 @@ void failure_detector_view_received(struct engine *e, const struct message *view
     if (sender != NODE_UNKNOWN) {
         nodes_get(&e->nodes, sender)->timed_out = false;
     }
+}
+
+// Whether a transport reports the node, or may yet deliver its answer to a question (rule H4).
+static bool is_reported(const struct node *node)
+{
+#if CORE_HAS_LEASE
+    bool is_in_doubt = node->doubt != DOUBT_NONE && node->doubt != DOUBT_CLOSED;
+    if (is_in_doubt && node->last_message_ns <= node->doubted_alive_ns) {
+        return true;
+    }
+#endif
+    return node->present;
 }
 
 // Marks long-silent members as gone while this node is the only leader. A dead member is normally
@@ -275,10 +298,14 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
     if (!CORE_HAS_LEASE || !e->beacons.alone || e->turn_lease.state != TURN_LEASE_TAGGED) {
         return;
     }
+    // Silence counts only while this node is connected.
+    if (e->now_ns - e->join.listen_start_ns <= 2 * cycle_max_ns(e)) {
+        return;
+    }
     for (uint32_t i = 0; i < e->ranks.count; i++) {
         node_id id = e->ranks.ids[i];
         const struct node *node = id != NODE_ABSENT ? nodes_get(&e->nodes, id) : NULL;
-        if (node != NULL && id != SELF && node->seen && !node->present && !node->gone &&
+        if (node != NULL && id != SELF && node->seen && !is_reported(node) && !node->gone &&
             node->ready != READY_NO && e->now_ns - node->seen_ns > 2 * cycle_max_ns(e)) {
             mark_expired(e, id, fx);
             return;
@@ -288,11 +315,7 @@ static void expire_beside_lone_node(struct engine *e, struct effects *fx)
 
 void failure_detector_silent(struct engine *e, node_id id, struct effects *fx)
 {
-    const struct node *node = nodes_get(&e->nodes, id);
-    // Some brokers keep reporting a dead node as present. With those, the report is trusted only if
-    // the node has sent a message since it was last reported as gone (rule H4).
-    bool is_known = node->present && (!e->config.lingers || node->last_message_ns > node->gone_ns);
-    if (!is_known && !absence_begins(e, id)) {
+    if (!is_reported(nodes_get(&e->nodes, id)) && !absence_begins(e, id)) {
         leave_member(e, id, MEMBER_EXPIRED, fx);
         ranks_update_and_invalidate(e, id, fx);
     }

@@ -28,7 +28,13 @@ void failure_detector_silent(struct engine *e, node_id id, struct effects *fx);
 // Call when a node has not returned from an announced absence (rule S5).
 void failure_detector_expired(struct engine *e, node_id id, struct effects *fx);
 
-// Call when a leader's lease has timed out (rule L1).
+// Makes a node count as one that no transport reports (rule H4).
+void failure_detector_drop_record(struct engine *e, node_id id);
+
+// Call when a member has no presence record after a reconnection, and does not answer (rule H4).
+void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx);
+
+// Call when a leader's lease has timed out (rule L1), or a member does not answer (rules H4, H5).
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx);
 
 // Clears the `timed_out` flag of the node that sent a member list. Heartbeats use the same channel

@@ -264,6 +264,9 @@ static void apply_effect(struct actor *actor, const struct effect *effect, int64
     case EFFECT_DROP:
         driver_count_drop(actor, effect->drop, 1);
         break;
+    case EFFECT_QUESTION:
+        peer_query_ask(link, &effect->question);
+        break;
     case EFFECT_WITNESS:
         voting_act(actor->voting, effect->witness);
         break;
@@ -542,7 +545,7 @@ struct engine *driver_new_engine(struct actor *actor, const struct actor_config 
         .lease_ns = link_lease_ns(link),
         .reports_sends = !link->ops->proves,
         .echoes = link->ops->echoes,
-        .lingers = link->ops->lingers,
+        .lingers = link->peers.is_checked,
         .lacks_presence = lacks_presence(link),
         .has_ghosts = link->ops->ghosts,
         // On an encrypted link, replace a departed leader only when its time would have run out

@@ -195,6 +195,11 @@ static int64_t gap_ns(const struct link_group *handle)
     return engine_params(((const struct actor *)handle)->engine)->gap_ns;
 }
 
+static enum standing standing(const struct link_group *handle, const char *node)
+{
+    return engine_standing(((const struct actor *)handle)->engine, name_of(node));
+}
+
 static bool may_hand_over(const struct link_group *handle)
 {
     const struct actor *actor = (const struct actor *)handle;
@@ -209,6 +214,7 @@ static bool may_hand_over(const struct link_group *handle)
 static const struct link_group_ops group_ops = {
     .deadline_ns = sealed_deadline_ns,
     .gap_ns = gap_ns,
+    .standing = standing,
     .may_hand_over = may_hand_over,
     .step = sealed_on_input,
     .packet = receive_packet,

@@ -45,6 +45,8 @@ struct link_group_ops {
     // Sends `about` to the group in a packet. `about` is this node's metadata, or "?/NAME/.../" to
     // request the metadata of the named nodes (PROTOCOL.md S6).
     void (*announce)(struct link_group *handle, const char *about);
+    // Returns what the group knows of a node that has, or had, a presence record.
+    enum standing (*standing)(const struct link_group *handle, const char *node);
     // Reports that another node's metadata has changed.
     void (*peer_changed)(struct link_group *handle, const char *node);
     // Reports that the transport has gone up or down.

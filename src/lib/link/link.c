@@ -4,6 +4,7 @@
 #include "link.h"
 #include "format/url.h"
 #include "lib/seal/seal.h"
+#include "transports/transports.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -331,6 +332,29 @@ static void on_peer(void *host, const char *group, const struct actor_transport_
     link_run_deferred(link);
 }
 
+static void on_asked(void *host, const char *name)
+{
+    struct actor_link *link = host;
+    for (struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        if (handle->ops->standing(handle, name) != STANDING_NONE) {
+            peers_note_asked(&link->peers, name);
+            step(link, handle,
+                 &(struct input){.type = INPUT_PEER_ASKED,
+                                 .now_ns = clock_boottime_ns(),
+                                 .name = name_of(name)});
+        }
+    }
+    link_run_deferred(link);
+}
+
+static bool on_vouches(void *host, const char *name)
+{
+    return peer_query_standing(host, name) == STANDING_ALIVE;
+}
+
+static const struct transport_record_ops record_ops = {.asked = on_asked, .vouches = on_vouches};
+
 static size_t on_probe(void *host, const char *group, void *packet)
 {
     const struct actor_link *link = host;
@@ -424,6 +448,11 @@ static void on_presence_complete(void *context)
     link_timer_expire(&link->timer);
 }
 
+static bool on_is_watched(void *context, const char *node)
+{
+    return peer_query_standing(context, node) != STANDING_NONE;
+}
+
 static const struct peers_ops peers_ops = {
     .announce = announce_publish,
     .addresses_changed = on_addresses_changed,
@@ -431,6 +460,7 @@ static const struct peers_ops peers_ops = {
     .presence_complete = on_presence_complete,
     .other_end = on_other_end,
     .changed = on_peer_changed,
+    .is_watched = on_is_watched,
 };
 
 void link_replay_presence(struct actor_link *link, const struct link_group *handle)
@@ -474,6 +504,9 @@ static int open_single(struct actor_link *link, const struct actor_transport_con
 {
     int error = transport_slot_open(link->slots, common, error_text, error_size);
     link->transport = link->slots[0].transport;
+    if (error == ACTOR_OK && !link->peers.ignores_presence) {
+        link->peers.is_checked = transport_watch_records(link->ops, link->transport, &record_ops);
+    }
     return error;
 }
 

@@ -129,6 +129,28 @@ void peer_query_heard(struct actor_link *link, const char *group, struct name no
     }
 }
 
+void peer_query_ask(const struct actor_link *link, const struct question *question)
+{
+    struct batch batch = {.names = json_array()};
+    for (uint32_t i = 0; i < question->count; i++) {
+        const struct name *name = &question->names[i];
+        json_array_append_new(batch.names, json_stringn(name->text, name->len));
+    }
+    send_batch(link, &batch);
+    json_decref(batch.names);
+}
+
+enum standing peer_query_standing(const struct actor_link *link, const char *node)
+{
+    enum standing best = STANDING_NONE;
+    for (const struct link_group *handle = link->group_table.first; handle != NULL;
+         handle = handle->next) {
+        enum standing standing = handle->ops->standing(handle, node);
+        best = MAX(best, standing);
+    }
+    return best;
+}
+
 void peer_query_forget(struct actor_link *link, struct name node)
 {
     char name[NAME_MAX_BYTES + 1] = "";

@@ -189,9 +189,18 @@ static void notify_group(const struct peers *peers, const char *group,
                                           .group = group});
 }
 
+// Whether the entry is from an earlier connection, and is kept only while the node is a member.
+static bool is_kept(const struct peers *peers, const json_t *known)
+{
+    json_int_t link = json_integer_value(json_object_get(known, LINK_KEY));
+    return peers->is_checked && known != NULL && link >= 0 && link != (json_int_t)peers->downs;
+}
+
 static void remove_peer(struct peers *peers, const char *name)
 {
-    uint64_t incarnation = incarnation_of(json_object_get(peers->known, name));
+    const json_t *known = json_object_get(peers->known, name);
+    // The node may have restarted since a kept entry was stored.
+    uint64_t incarnation = is_kept(peers, known) ? 0 : incarnation_of(known);
     notify(peers, (struct peers_presence){.name = name, .incarnation = incarnation});
     json_object_del(peers->known, name); // delete last: notify() may still read the entry
 }
@@ -208,17 +217,31 @@ static const char *find_unreported(const struct peers *peers)
     json_t *known;
     json_object_foreach(peers->known, name, known)
     {
-        if (!is_reported(peers, known)) {
+        if (!is_reported(peers, known) && !is_kept(peers, known)) {
             return name;
         }
     }
     return NULL;
 }
 
+static void forget_unwatched(struct peers *peers)
+{
+    const char *name;
+    json_t *known;
+    void *next;
+    json_object_foreach_safe(peers->known, next, name, known)
+    {
+        if (is_kept(peers, known) && !peers->ops->is_watched(peers->context, name)) {
+            json_object_del(peers->known, name);
+        }
+    }
+}
+
 void peers_remove_unreported(struct peers *peers)
 {
     char name[NAME_MAX_BYTES + 1];
     const char *unreported;
+    forget_unwatched(peers);
     while ((unreported = find_unreported(peers)) != NULL) {
         snprintf(name, sizeof name, "%s", unreported); // copy: remove_peer() frees the key
         remove_peer(peers, name);
@@ -237,7 +260,8 @@ static void on_report_timeout(uv_timer_t *timer)
 static void remove_or_doubt(struct peers *peers, const char *name)
 {
     json_t *known = json_object_get(peers->known, name);
-    if (!json_is_true(json_object_get(known, DUPLICATE_KEY))) {
+    json_object_del(peers->asked, name);
+    if (!json_is_true(json_object_get(known, DUPLICATE_KEY)) || is_kept(peers, known)) {
         remove_peer(peers, name);
         return;
     }
@@ -293,7 +317,8 @@ static json_t *store(struct peers *peers, const char *name, const char *text)
         json_decref(about);
         return NULL;
     }
-    bool confirmed = is_confirmed(peers, old, about), is_new = differs(old, about);
+    bool is_answer = json_object_del(peers->asked, name) == 0;
+    bool confirmed = is_answer || is_confirmed(peers, old, about), is_new = differs(old, about);
     peers->has_unconfirmed |= !confirmed;
     json_object_set_new(peers->known, name,
                         json_pack("{s:s, s:I, s:I, s:b, s:b}", TEXT_KEY, text, INCARNATION_KEY,
@@ -321,7 +346,8 @@ void peers_confirm(struct peers *peers, struct name name)
     char key[NAME_MAX_BYTES + 1] = "";
     memcpy(key, name.text, name.len);
     json_t *known = json_object_get(peers->known, key);
-    if (known != NULL && !json_is_true(json_object_get(known, CONFIRMED_KEY))) {
+    if (known != NULL && !json_is_true(json_object_get(known, CONFIRMED_KEY)) &&
+        !is_kept(peers, known)) {
         json_object_set_new(known, CONFIRMED_KEY, json_true());
         json_t *about = about_of(known);
         notify_present(peers, key, about);
@@ -370,6 +396,12 @@ static void evict_if_full(json_t **table, const char *name)
     } else if (json_object_size(*table) >= PEERS_MAX && json_object_get(*table, name) == NULL) {
         json_object_del(*table, json_object_iter_key(json_object_iter(*table)));
     }
+}
+
+void peers_note_asked(struct peers *peers, const char *name)
+{
+    evict_if_full(&peers->asked, name);
+    json_object_set_new(peers->asked, name, json_true());
 }
 
 // Stores metadata from an encrypted packet. Packets may be reordered, so the metadata is ignored if
@@ -448,7 +480,8 @@ void peers_remove_metadata(struct peers *peers, struct name name)
     char key[NAME_MAX_BYTES + 1] = "";
     memcpy(key, name.text, name.len);
     const json_t *known = json_object_get(peers->known, key);
-    if (json_integer_value(json_object_get(known, LINK_KEY)) == FROM_PACKET) {
+    if (json_integer_value(json_object_get(known, LINK_KEY)) == FROM_PACKET ||
+        is_kept(peers, known)) {
         json_object_del(peers->known, key);
     }
     json_object_del(peers->sealed, key);
@@ -536,7 +569,8 @@ uint32_t peers_count(const struct peers *peers, const char *group)
 bool peers_has_metadata(const struct peers *peers, const char *node)
 {
     const json_t *entry = trusted_entry(peers, node);
-    return entry != NULL && !json_is_true(json_object_get(entry, STALE_KEY));
+    return entry != NULL && !is_kept(peers, entry) &&
+           !json_is_true(json_object_get(entry, STALE_KEY));
 }
 
 json_t *peers_get_metadata(const struct peers *peers, const char *node)
@@ -567,6 +601,7 @@ void peers_link_up(struct peers *peers)
 void peers_link_down(struct peers *peers)
 {
     peers->downs++;
+    json_object_clear(peers->asked);
     uv_timer_stop(&peers->timer);
 }
 
@@ -588,5 +623,6 @@ void peers_close(struct peers *peers)
     json_decref(peers->known);
     json_decref(peers->sealed);
     json_decref(peers->legacy);
+    json_decref(peers->asked);
     free(peers->announced);
 }

@@ -38,6 +38,8 @@ struct peers_ops {
     const char *(*other_end)(void *context);
     // A node's metadata has changed. Any presence notification follows this call.
     void (*changed)(void *context, const char *node);
+    // Returns whether a group takes the node for a member, or is asking it.
+    bool (*is_watched)(void *context, const char *node);
 };
 
 struct peers {
@@ -50,10 +52,12 @@ struct peers {
     bool is_sealed;
     bool ignores_presence;   // the transport's reports that a node is present are ignored
     bool needs_confirmation; // a node counts as present only after its first packet has arrived
+    bool is_checked;         // the groups ask a node whose record is in doubt (PROTOCOL.md H4)
     bool has_unconfirmed;    // some node was reported present, but may have sent no packet yet
     struct json_t *known;    // one entry for each node, by name
     struct json_t *sealed;   // the metadata from encrypted packets, by name
     struct json_t *legacy;   // the names of the nodes that send encrypted packets of release 0.2.0
+    struct json_t *asked;    // the names of the nodes whose next announcement answers a question
     uint64_t serial;         // counts the changes of `announced`
     uint64_t downs;          // how often the link has gone down
     uv_timer_t timer;
@@ -93,14 +97,17 @@ void peers_store_metadata(struct peers *peers, const char *name, const char *abo
 // another process of that node stays readable, but is requested again (PROTOCOL.md S7).
 void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation);
 
-// Forgets the metadata that a node has sent in a packet (see peers_store_metadata()). The transport
-// never reports such a node as gone, so the entry must be removed explicitly.
+// Forgets the metadata of a node that has left, if it came in a packet or on an earlier connection.
+// The transport will not report such a node as gone.
 void peers_remove_metadata(struct peers *peers, struct name name);
 
 // Marks a node as alive, because its packet has arrived or a member list names it. If the transport
 // has already reported the node as present, the groups are now told. Needed only while
 // `has_unconfirmed` is set.
 void peers_confirm(struct peers *peers, struct name name);
+
+// Makes the node's next announcement count as an answer, which needs no confirmation.
+void peers_note_asked(struct peers *peers, const char *name);
 
 // Emits a notification for each known member of a group that this node has just joined.
 void peers_replay_presence(struct peers *peers, const char *group);
@@ -121,7 +128,7 @@ void peers_link_down(struct peers *peers);
 
 // Removes the nodes that the transport should have reported again but has not, and tells the groups
 // that they are gone. A new report is due after a reconnect, and when one of two processes with the
-// same name has left.
+// same name has left. With `is_checked`, a reconnect removes no member: the groups ask it.
 void peers_remove_unreported(struct peers *peers);
 
 // Whether a notification concerns the group.

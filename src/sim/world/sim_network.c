@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 #include "sim_network.h"
 
-#include "sim_records.h"
 #include "xalloc.h"
 
 #include <string.h>
@@ -142,15 +141,41 @@ void network_notify_presence(struct world *w, int about, int to, bool is_present
                                         .incarnation = member->incarnation});
 }
 
-static bool is_connected(const struct member *member)
+void network_publish_record(struct world *w, int index, bool is_present)
 {
-    return member->engine != NULL && member->up && !member->dropped;
+    struct member *member = &w->nodes[index];
+    member->record = is_present ? member->nonce : 0;
+    for (int to = 0; to < w->count; to++) {
+        const struct member *peer = &w->nodes[to];
+        if (to != index && is_connected(peer) && peer->partition == member->partition) {
+            network_notify_presence(w, index, to, is_present, 0);
+        }
+    }
+}
+
+// Publishes the node's record or its will, if its connection has begun or ended.
+static void update_record(struct world *w, int index)
+{
+    struct member *member = &w->nodes[index];
+    if (member->has_will != is_connected(member)) {
+        member->has_will = !member->has_will;
+        network_publish_record(w, index, member->has_will);
+    }
+}
+
+int world_find(const struct world *w, struct name name)
+{
+    int index = w->count - 1;
+    while (index >= 0 && !name_equal(name_of(w->nodes[index].name), name)) {
+        index--;
+    }
+    return index;
 }
 
 void network_update_presence(struct world *w, int index)
 {
     if (w->config.records != RECORDS_NONE) {
-        sim_records_update(w, index);
+        update_record(w, index);
         return;
     }
     const struct member *member = &w->nodes[index];

@@ -109,6 +109,13 @@ struct sim_packet *sim_packet_new_presence(const struct peer *peer, bool here)
     return packet;
 }
 
+struct sim_packet *sim_packet_new_question(struct name name)
+{
+    struct sim_packet *packet = sim_packet_new(&(struct message){.node = name});
+    packet->type = INPUT_PEER_ASKED;
+    return packet;
+}
+
 struct sim_packet *sim_packet_new_drained(uint64_t works)
 {
     struct sim_packet *packet = sim_packet_new(&(struct message){0});
@@ -167,6 +174,8 @@ struct input sim_packet_input(const struct sim_packet *packet)
     struct input input = {.type = packet->type};
     if (packet->type == INPUT_MESSAGE) {
         input.message = &packet->message;
+    } else if (packet->type == INPUT_PEER_ASKED) {
+        input.name = packet->message.node;
     } else {
         input.peer = (struct peer){packet->message.node, packet->incarnation};
     }

@@ -157,6 +157,9 @@ static void apply_effect(struct world *w, int index, const struct effect *effect
     case EFFECT_EVENT:
         track_index(w, index, &effect->event);
         break;
+    case EFFECT_QUESTION:
+        sim_records_ask(w, index, &effect->question);
+        break;
     case EFFECT_WITNESS:
         sim_witness_act(w, index, effect->witness);
         break;
@@ -190,8 +193,8 @@ static void step(struct world *w, int index, struct input input)
 static void raise_link(struct world *w, int index)
 {
     if (w->config.records != RECORDS_NONE) {
-        sim_records_subscribe(w, index);
-        sim_records_update(w, index);
+        sim_records_subscribe(w, index, step);
+        network_update_presence(w, index);
     }
     if (w->config.broker_ns == 0) {
         step(w, index, (struct input){.type = INPUT_LINK_UP});
@@ -217,20 +220,11 @@ static void reconnect_if_dropped(struct world *w, int index)
     }
 }
 
-int world_find(const struct world *w, struct name name)
-{
-    int index = w->count - 1;
-    while (index >= 0 && !name_equal(name_of(w->nodes[index].name), name)) {
-        index--;
-    }
-    return index;
-}
-
 // Passes a message or a presence notification to the node.
 static void read_packet(struct world *w, int index, const struct sim_packet *packet)
 {
-    const struct input input = sim_packet_input(packet);
-    if (w->config.records != RECORDS_NONE && !sim_records_receive(w, index, &input)) {
+    struct input input = sim_packet_input(packet);
+    if (w->config.records != RECORDS_NONE && !sim_records_receive(w, index, &input, step)) {
         return;
     }
     if (input.type == INPUT_MESSAGE && input.message->type == MESSAGE_TELL &&

@@ -119,6 +119,7 @@ struct world_config {
     bool echoes;      // senders receive their own messages
     struct presence_model hints;
     enum records records;   // needs `hints`
+    bool denies_questions;  // the broker drops questions about records (rule H4)
     bool manual_presence;   // world_notify_presence() may be called
     enum takeover takeover; // when a node may take over from a leader that is gone (rule H2)
     bool has_roster;        // nodes publish member lists (rule S1)

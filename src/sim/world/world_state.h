@@ -38,7 +38,8 @@ struct member_witness {
 // The presence record that a node has received of another.
 struct known_record {
     uint64_t nonce; // 0: none
-    bool is_confirmed;
+    bool is_confirmed, is_asked;
+    bool is_outdated; // it is from an earlier connection
 };
 
 struct member {
@@ -90,6 +91,11 @@ struct world {
     // Outputs of the last step; kept here because they are too large for the stack.
     struct effects effects;
 };
+
+static inline bool is_connected(const struct member *member)
+{
+    return member->engine != NULL && member->up && !member->dropped;
+}
 
 // Converts a time on the world's clock to the node's clock.
 static inline int64_t local_ns(const struct member *member, int64_t world_ns)

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// For programs that keep their own list of who is online: which nodes may be members, and how long
+// it takes to be sure.
+#ifndef ASYNCACTOR_PRESENCE_H
+#define ASYNCACTOR_PRESENCE_H
+
+#include <asyncactor/actor.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+// Calls `tell`, with index 0, for each other node whose presence record names this group. Such a
+// node may be dead, since a broker can keep a record without its will. Records are not
+// authenticated, so a group with a key has none.
+void actor_presences(const struct actor *actor, actor_member_fn *tell, void *context);
+
+// Returns the nanoseconds within which an enabled node becomes a member here, once both are
+// connected, in a group of `members`. A node of the Python package may take longer.
+int64_t actor_discovery_time(const struct actor *actor, uint32_t members);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
