@@ -128,6 +128,14 @@ def rabbitmq_command(broker: Foreign) -> Sequence[str]:
     return ["sh", f"{broker.folder}/root/usr/lib/rabbitmq/bin/rabbitmq-server"]
 
 
+def rabbitmq4_command(broker: Foreign) -> Sequence[str]:
+    rabbitmq_command(broker)
+    root = broker.folder / "root"
+    broker.environment |= {"PATH": f"{root}/bin:{os.environ['PATH']}", "ERL_LIBS": "",
+                           "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-kernel inet_dist_use_interface {127,0,0,1}"}
+    return [f"{root}/lib/rabbitmq/sbin/rabbitmq-server"]
+
+
 def ejabberd_command(broker: Foreign) -> Sequence[str]:
     broker.login = "guest:x@"
     broker.use_erlang()
@@ -249,6 +257,7 @@ dynamic_filters = {"true" if level == 4 else "false"}
 BROKERS = (
     ("mosquitto", "mosquitto", mosquitto_command),
     ("rabbitmq", "rabbitmq", rabbitmq_command),
+    ("rabbitmq4", "rabbitmq4", rabbitmq4_command),
     ("ejabberd", "ejabberd", ejabberd_command),
     ("amqtt", "amqtt", amqtt_command),
     ("aedes", "aedes", aedes_command),
