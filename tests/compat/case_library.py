@@ -7,11 +7,14 @@ from xml.etree import ElementTree
 
 from cases import case
 from clock import Skip, check
-from processes import ROOT
+from processes import ROOT, free_port
 from release import HERE, LIBRARY, LINK_FLAGS, RELEASES, SOURCE, Release, compile_c, execute, for_each_release
 from world import World
 
 ABI_ERROR, ABI_CHANGE, ABI_INCOMPATIBLE = 3, 4, 8  # bits of abidiff's status
+# Only the library allocates these, or it is told their size.
+MAY_GROW = {"actor_callbacks", "actor_client_event", "actor_event", "actor_other", "actor_reason", "actor_strict_member",
+            "actor_transport_info", "actor_transport_state", "actor_weakness"}
 JSON_TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 
 
@@ -83,6 +86,35 @@ def abi_offsets(world: World, release: Release) -> None:
                for member in struct.iter("data-member")}
     check(offsets, "the dump has no structure")
     assert_in_c(world, release, sorted(offsets))
+
+
+@case(seconds=1)
+def abi_fixed_structures(world: World) -> None:
+    """A structure that programs allocate has gained no member since the last release, not even in its padding."""
+    def errors(name: str, members: list[str]) -> str:
+        source = world.dir / "members.c"
+        values = ", ".join(f"old.{member}" for member in members)
+        source.write_text("".join(f"#include <asyncactor/{header}.h>\n" for header in public_headers()) +
+                          f"struct {name} copy(struct {name} old) {{ return (struct {name}){{{values}}}; }}\n")
+        return execute("gcc", "-fsyntax-only", "-Wmissing-field-initializers", f"-I{SOURCE}/include", source).stderr
+
+    fixed = {struct.get("name"): [member[0].get("name") for member in struct.iter("data-member")]
+             for struct in ElementTree.parse(RELEASES[-1].dir / "libasyncactor.abi").iter("class-decl")
+             if struct.get("name").startswith("actor_") and struct.get("name") not in MAY_GROW and len(struct)}
+    for name, members in fixed.items():
+        found = errors(name, members)
+        check(not found, f"struct {name} has changed, and old programs have no room for that:\n{found}")
+    check(errors("actor_transport_config", fixed["actor_transport_config"][:-1]), "a new member is not reported")
+
+
+@case(seconds=2)
+def abi_shorter_transport_config(world: World) -> None:
+    """No built-in transport reads beyond the oldest size of a program's configuration."""
+    compile_c(HERE / "short_config.c", *LINK_FLAGS, "-o", world.dir / "wrapper")
+    address = f"127.0.0.1:{free_port()}"
+    for url in world.url, f"mqtt://{address}", f"serf://{address}", f"udp://{address}?peer=127.0.0.2":
+        status = execute(world.dir / "wrapper", url).returncode
+        check(status == 0, f"with {url}, the program ends with status {status}")
 
 
 @case(seconds=8)
