@@ -7,14 +7,18 @@ from case_tls import Authority
 from cases import case
 from clock import check, deadline, now, wait_until
 from ctl import ctl, start_agent
+from lan import Namespace
 from proxy import Proxy
 from world import STEADY, World
 
 SLOW_AFTER = 20  # seconds of failure after which the delay is at least 15 s
+CONNECT_FLAGS, WILL_FLAG = 9, 4  # the offset in a short CONNECT packet, and a bit there
 
 
 class Line(Proxy):
-    """Records the time of each connection."""
+    """Records the time of each connection. While `passes` is set, closes them until it accepts the first bytes of one."""
+
+    passes = None
 
     def __init__(self, world: World) -> None:
         super().__init__(world.broker.port)
@@ -23,6 +27,10 @@ class Line(Proxy):
 
     def connect(self, node: socket.socket) -> None:
         self.times.append(now())
+        if self.passes and not self.passes(node.recv(64, socket.MSG_PEEK)):
+            node.close()
+            return
+        self.passes = None
         super().connect(node)
 
     def is_quiet(self) -> bool:
@@ -69,6 +77,37 @@ def retries_slow_down_unless_a_service_waits(world: World) -> None:
     ctl(idle, "reload")
     for node in idle, serving:
         world.await_event("link-up", 3, node=node)
+
+
+@case(seconds=45, timing=STEADY)
+def retries_follow_the_network(world: World) -> None:
+    """A node whose delay has grown to about half a minute connects as soon as its host gets an address."""
+    host = Namespace("host")
+    world.stack.callback(host.close)
+    host.ip("link set lo up", "link add one type veth peer name two", "link set one up", "link set two up")
+    (world.dir / "broker.conf").write_text("user root\nlistener 1883\nallow_anonymous true\n")
+    world.spawn("broker", [*host.prefix, "/usr/sbin/mosquitto", "-c", str(world.dir / "broker.conf")])
+    world.node("a", "--profile", "minimal", url="mqtt://192.0.2.1", prefix=host.prefix)
+    wait_until(now() + 2 * SLOW_AFTER)
+    host.ip("address add 192.0.2.1/24 dev one")
+    world.await_event("link-up", 3)
+
+
+@case(seconds=10, timing=STEADY)
+def retries_keep_the_will(world: World) -> None:
+    """A load balancer without a broker closes connections like a broker that refuses wills. The node still returns with its will."""
+    world.start_broker()
+    line = Line(world)
+    node = world.node("a", url=line.url)
+    world.await_event("link-up", 5)
+    line.passes = lambda start: len(start) > CONNECT_FLAGS and not start[CONNECT_FLAGS] & WILL_FLAG
+    lost = now()
+    line.pairs[0].close()
+    world.await_event("link-up", 30, after=lost)
+    tap = world.tap("actor/@/a")
+    world.wait("presence record", 5, lambda: tap.heard)
+    killed = node.kill()
+    world.wait("will", 5, lambda: any(not heard.payload for heard in tap.on("actor/@/a", killed)))
 
 
 @case(seconds=12, timing=STEADY)

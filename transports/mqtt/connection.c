@@ -275,6 +275,11 @@ void mqtt_connection_accepted(struct actor_transport *transport, const struct mq
         mqtt_connection_start(transport);
         return;
     }
+    if (mqtt_negotiation_restore_will(&transport->negotiation)) {
+        mqtt_worker_disconnect(transport->worker);
+        mqtt_connection_start(transport);
+        return;
+    }
     mqtt_negotiation_accepted(&transport->negotiation, clock_boottime_ns() - item->sent_ns, found,
                               sizeof found);
     if (found[0] != '\0') {

@@ -215,6 +215,17 @@ void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation)
     }
 }
 
+bool mqtt_negotiation_restore_will(struct mqtt_negotiation *negotiation)
+{
+    bool had_will = negotiation->has_will_worked;
+    negotiation->has_will_worked = negotiation->connect_params.will != MQTT_WILL_NONE;
+    if (negotiation->has_will_worked || !had_will || negotiation->unanswered == 0) {
+        return false;
+    }
+    negotiation->connect_params.will = MQTT_WILL_EMPTY;
+    return true;
+}
+
 void mqtt_negotiation_accepted(struct mqtt_negotiation *negotiation, int64_t took_ns, char *text,
                                size_t size)
 {

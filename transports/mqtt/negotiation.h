@@ -50,6 +50,7 @@ struct mqtt_negotiation {
     // True if the broker seems overloaded: the last connect succeeded, but slowly and only after
     // unanswered attempts. The next connect then tries MQTT 5 again.
     bool is_busy;
+    bool has_will_worked; // the last successful connect had a will
     bool wants_no_will;
     bool has_v5_worked; // MQTT 5 has worked during this process's lifetime
     // MQTT 5 was given up because of a broker bug, and no MQTT 3.1.1 connect has succeeded yet.
@@ -88,6 +89,10 @@ const char *mqtt_negotiation_refused(struct mqtt_negotiation *negotiation, int r
 // Call after a connect that did not reach the broker. If earlier attempts went unanswered, returns
 // to MQTT 5: the broker was probably shutting down, rather than ignoring that version.
 void mqtt_negotiation_unreachable(struct mqtt_negotiation *negotiation);
+
+// Call after a successful connect. Returns true, once, if it must be repeated with the will that
+// was given up for lack of answers: an outage behind a load balancer looks the same.
+bool mqtt_negotiation_restore_will(struct mqtt_negotiation *negotiation);
 
 // Call after a successful connect that took `took_ns`. Writes a log message about the broker's
 // limitations, or "" if there is nothing new to log.
