@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: MIT
+// The register of one group in the agent, which the files of this folder share. member_driver.c and
+// station_driver.c run the state machines of src/topic, register_output.c publishes for both, and
+// register_module.c connects them to the agent.
+#ifndef DAEMON_REGISTER_GROUP_REGISTER_H
+#define DAEMON_REGISTER_GROUP_REGISTER_H
+
+#include "asyncactor/client.h"
+#include "daemon/base/log.h"
+#include "daemon/output/retained.h"
+#include "os/clock.h"
+#include "register_store.h"
+#include "topic/member_register.h"
+#include "topic/station_publisher.h"
+
+#include <uv.h>
+
+struct group_register {
+    struct agent_group *group;
+    struct actor_link *link; // of the topics
+    char topic[TOPIC_MAX];   // PREFIX/GROUP
+    uv_timer_t timer;
+    int64_t timer_ns; // when it expires
+    bool has_left;
+
+    // A second connection carries the state topics and everything about stations, so that neither a
+    // flood nor a denied topic disturbs the group's own. NULL without `states`.
+    struct actor_client *client;
+    struct log_failure refusal;
+
+    struct register_store member_store;
+    int64_t members_ns;   // the next step of `members`
+    int64_t polled_ns;    // when the engine's members were last read
+    int64_t published_ns; // when the last change was passed to the link
+    uint64_t outages;     // of the brokers, at the last step
+    bool is_member;       // this agent has joined, and does not only listen
+
+    bool has_stations;
+    struct register_store station_store;
+    struct station_publisher stations;
+    uint64_t invalid_reports;
+    int64_t echoed_ns; // when this agent last received its own message to the other agents
+    struct log_failure invalid, overrun, details;
+
+    struct member_register members; // last, since most of its memory stays untouched
+};
+
+static inline struct register_time register_now(void)
+{
+    return (struct register_time){clock_boottime_ns(), clock_realtime_ms()};
+}
+
+// --- member_driver.c ---
+
+bool member_driver_open(struct group_register *self); // false: out of memory
+void member_driver_event(struct group_register *self, const struct actor_event *event);
+void member_driver_message(struct group_register *self, const char *sender, const void *payload,
+                           size_t len);
+void member_driver_forget(struct group_register *self, const char *name); // on all agents
+void member_driver_stop(struct group_register *self);
+int64_t member_driver_run(struct group_register *self); // returns when to call it again
+
+// --- station_driver.c ---
+
+bool station_driver_open(struct group_register *self); // false: out of memory
+void station_driver_event(struct group_register *self, const struct actor_client_event *event);
+void station_driver_forget(struct group_register *self, struct register_entry *entry);
+int64_t station_driver_run(struct group_register *self); // returns when to call it again
+
+// --- register_output.c ---
+
+// PREFIX/GROUP/LEVEL, followed by /NAME unless that is NULL.
+struct register_topic {
+    char text[TOPIC_MAX + 2 * REGISTER_NAME_BYTES];
+};
+struct register_topic register_topic(const struct group_register *self, const char *level,
+                                     const char *name);
+
+// The event points into `change`.
+struct actor_event register_event(const struct group_register *self, const struct change *change);
+
+// Publishes on the event topic. Returns false if the connection has not taken the event.
+bool register_publish(const struct group_register *self, const struct actor_event *event,
+                      uint64_t id, bool is_station);
+
+// Passes a join or leave to this agent's hooks and readers.
+void register_announce(const struct group_register *self, const struct actor_event *event,
+                       bool is_station);
+
+// Returns `state`, `since`, `seen`, `reason` and `until`, as on the state topic.
+struct json_t *register_describe(const struct register_entry *entry);
+
+// Implements write_state() of struct register_ops.
+bool register_write_state(void *context, const struct register_entry *entry);
+
+#endif

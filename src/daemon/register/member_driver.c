@@ -1,0 +1,369 @@
+// SPDX-License-Identifier: MIT
+// Runs topic/member_register.c on the engine's events, and publishes the events of a whole group
+// and the retained list of its members.
+#include "group_register.h"
+
+#include "asyncactor/presence.h"
+#include "daemon/agent/agent.h"
+#include "daemon/output/events_link.h"
+#include "register_text.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { MEMBER_NAMES_MAX = 4096, STATES_AT_ONCE = 100, ABOUT_MAX_BYTES = 4200 };
+
+static const char forget_prefix[] = "forget:";
+
+// --- Effects -------------------------------------------------------------------------------------
+
+static void tell(void *context, const uint8_t *notice, size_t len)
+{
+    const struct group_register *self = context;
+    actor_tell(self->group->actor, notice, len);
+}
+
+static void publish(void *context, const struct change *change)
+{
+    struct group_register *self = context;
+    const struct actor_event event = register_event(self, change);
+    if (!change->is_join && change->reason == NAME_DEAF) {
+        struct actor_event deaf = event;
+        deaf.type = ACTOR_EVENT_DEAF;
+        register_publish(self, &deaf, change->id + 1, false);
+    }
+    self->published_ns = clock_boottime_ns();
+    register_publish(self, &event, change->id, false);
+}
+
+static bool is_listed(const struct register_entry *entry)
+{
+    if (entry->observed.state != NAME_ONLINE) {
+        return false;
+    }
+    return entry->observed.is_present || name_is_joined(entry->row.state);
+}
+
+// The list has no expiry, because renewing it would cost packets. A leaving agent clears it, and
+// its successor publishes it again.
+static void list_members(void *context)
+{
+    const struct group_register *self = context;
+    if (self->group->agent->settings->topics != TOPICS_MEMBERS) {
+        return;
+    }
+    json_t *names = json_array();
+    FOR_ENTRIES (entry, &self->members.publisher.names) {
+        if (is_listed(entry)) {
+            json_array_append_new(names, json_string(entry->name));
+        }
+    }
+    json_t *list = json_pack("{s:s, s:s, s:o}", "node", actor_link_name(self->link), "time",
+                             utc_text(clock_realtime_ms()).text, "members", names);
+    char *text = json_dumps(list, 0);
+    if (text != NULL) {
+        actor_link_publish(self->link, register_topic(self, "members", NULL).text, text,
+                           self->has_left ? 0 : strlen(text), true);
+    }
+    free(text);
+    json_decref(list);
+}
+
+static void announce(void *context, const struct change *change)
+{
+    const struct actor_event event = register_event(context, change);
+    register_announce(context, &event, false);
+}
+
+static void prove(void *context)
+{
+    const struct group_register *self = context;
+    actor_link_prove(self->group->agent->link);
+}
+
+static void drop(void *context, struct register_entry *entry)
+{
+    struct group_register *self = context;
+    register_store_set_details(&self->member_store, entry, "");
+}
+
+// --- Facts ---------------------------------------------------------------------------------------
+
+static void step(struct group_register *self, struct member_input input)
+{
+    self->members_ns = member_register_step(&self->members, &input);
+}
+
+// Only a broker sends wills, and only the group's single transport can take all members with it.
+static int64_t proven_ns(const struct actor_link *link, int64_t now_ns)
+{
+    bool needs_proof =
+        events_link_brokers(link).exists && actor_link_transports(link, NULL, NULL) == 1;
+    return needs_proof ? actor_link_proven(link) : now_ns;
+}
+
+// Call this before step().
+static void update_facts(struct group_register *self)
+{
+    const struct agent_group *group = self->group;
+    const struct actor_link *link = group->agent->link;
+    const struct brokers brokers = events_link_brokers(self->link);
+    const uint32_t *counts = self->members.publisher.names.counts;
+    struct member_facts *facts = &self->members.facts;
+    struct actor_params params;
+    int64_t acked_ns = actor_link_proven(self->link); // 0: the link has no acknowledgements
+    actor_params(group->actor, &params);
+    self->members.publisher.facts =
+        (struct publisher_facts){.now = register_now(),
+                                 .gap_ns = params.gap_ns,
+                                 .self = actor_link_name(link),
+                                 .members = group->state.others,
+                                 .notice_max = actor_tell_max(group->actor),
+                                 .is_ordered = self->link == link,
+                                 .is_observer = !self->is_member,
+                                 .is_connected = brokers.is_up,
+                                 .is_acked = acked_ns == 0 || acked_ns >= self->published_ns};
+    facts->proven_ns = proven_ns(link, self->members.publisher.facts.now.ns);
+    facts->timeout_ns =
+        actor_link_retry_max(link) + actor_discovery_time(group->actor, counts[NAME_ONLINE]);
+    facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);
+    facts->forget_ns = group->agent->settings->forget_ns;
+    if (brokers.outages != self->outages) {
+        self->outages = brokers.outages;
+        step(self, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
+    }
+}
+
+// --- Stations that are members -------------------------------------------------------------------
+
+static bool reports_as_station(const struct group_register *self, const char *name)
+{
+    if (!self->has_stations) {
+        return false;
+    }
+    const struct register_entry *entry = register_find(&self->stations.stations.names, name);
+    return entry != NULL && (name_is_joined(entry->row.state) || entry->row.owes_event);
+}
+
+// A station that holds the turn as the last resort is a member, but has only a station's events.
+static bool is_station(const struct group_register *self, const char *name)
+{
+    char text[ABOUT_MAX_BYTES];
+    if (reports_as_station(self, name)) {
+        return true;
+    }
+    bool is_known = actor_peer_about(self->group->agent->link, name, text, sizeof text) > 0;
+    json_t *about = is_known ? json_loads(text, 0, NULL) : NULL;
+    bool is_marked = json_object_get(json_object_get(about, "tags"), "actord-station") != NULL;
+    json_decref(about);
+    return is_marked;
+}
+
+static void join(struct group_register *self, const char *name, enum name_reason reason)
+{
+    if (!is_station(self, name)) {
+        step(self,
+             (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
+    }
+}
+
+// --- The engine ----------------------------------------------------------------------------------
+
+static void poll_member(void *context, const struct actor_other *other)
+{
+    struct group_register *self = context;
+    bool is_known = register_find(&self->members.publisher.names, other->name) != NULL;
+    // A name that was a station's when it joined may be a member's by now.
+    if (self->has_stations && !is_known && other->back_by_ns == 0) {
+        join(self, other->name, NAME_RETURNED);
+    }
+    step(self, (struct member_input){.type = MEMBER_INPUT_STATUS,
+                                     .name = other->name,
+                                     .heard_ns = other->heard_ns,
+                                     .back_by_ns = other->back_by_ns});
+}
+
+static void poll_record(void *context, const char *name, uint32_t index)
+{
+    struct group_register *self = context;
+    (void)index;
+    bool is_known = register_find(&self->members.publisher.names, name) != NULL;
+    if (is_known || (self->members.is_starting && !is_station(self, name))) {
+        step(self, (struct member_input){.type = MEMBER_INPUT_RECORD, .name = name});
+    }
+}
+
+static void poll_engine(struct group_register *self)
+{
+    const struct publisher *publisher = &self->members.publisher;
+    self->polled_ns = publisher->facts.now.ns;
+    actor_others(self->group->actor, poll_member, self);
+    if (self->is_member) {
+        poll_member(self, &(struct actor_other){.name = publisher->facts.self,
+                                                .heard_ns = self->polled_ns});
+    }
+    if (self->members.facts.has_topic && self->members.is_hearing) {
+        actor_presences(self->group->actor, poll_record, self);
+    }
+}
+
+static void withdraw_stations(struct group_register *self)
+{
+    FOR_ENTRIES (entry, &self->members.publisher.names) {
+        if (reports_as_station(self, entry->name)) {
+            step(self, (struct member_input){.type = MEMBER_INPUT_STATION, .name = entry->name});
+        }
+    }
+}
+
+static void publish_turn_event(struct group_register *self, const struct actor_event *event)
+{
+    if (!self->members.facts.has_topic || self->group->agent->settings->topics == TOPICS_MEMBERS) {
+        return;
+    }
+    bool is_own = event->leader != NULL && strcmp(event->leader, event->node) == 0;
+    if (is_own || event->type == ACTOR_EVENT_ROSTER) {
+        register_publish(self, event, publisher_new_id(&self->members.publisher), false);
+    }
+}
+
+static void on_member_event(struct group_register *self, const struct actor_event *event)
+{
+    struct member_input input = {.name = event->member};
+    update_facts(self);
+    if (event->type == ACTOR_EVENT_JOIN) {
+        join(self, event->member, (enum name_reason)name_reason_parse(event->reason));
+    } else if (event->type == ACTOR_EVENT_LEAVE) {
+        input.type = MEMBER_INPUT_LEAVE;
+        input.reason = (enum name_reason)name_reason_parse(event->reason);
+        step(self, input);
+    } else if (event->here && is_station(self, event->member)) {
+        input.type = MEMBER_INPUT_STATION;
+        step(self, input);
+    }
+}
+
+void member_driver_event(struct group_register *self, const struct actor_event *event)
+{
+    const enum actor_event_type type = event->type;
+    bool *is_linked = &self->members.facts.is_linked;
+    if (type == ACTOR_EVENT_LINK_UP || type == ACTOR_EVENT_LINK_DOWN) {
+        *is_linked = type == ACTOR_EVENT_LINK_UP;
+        update_facts(self);
+        step(self, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
+    }
+    if (!self->is_member && *is_linked && !agent_group_only_listens(self->group)) {
+        self->is_member = true;
+        update_facts(self);
+        step(self, (struct member_input){.type = MEMBER_INPUT_JOIN, .name = event->node});
+    }
+    if (type == ACTOR_EVENT_JOIN || type == ACTOR_EVENT_LEAVE || type == ACTOR_EVENT_PEER) {
+        on_member_event(self, event);
+    } else if (type == ACTOR_EVENT_SLOT || type == ACTOR_EVENT_ROSTER) {
+        publish_turn_event(self, event);
+    }
+}
+
+void member_driver_message(struct group_register *self, const char *sender, const void *payload,
+                           size_t len)
+{
+    const size_t skip = sizeof forget_prefix - 1;
+    char name[REGISTER_NAME_BYTES];
+    update_facts(self);
+    if (len < skip || memcmp(payload, forget_prefix, skip) != 0) {
+        step(self, (struct member_input){
+                       .type = MEMBER_INPUT_NOTICE, .name = sender, .notice = payload, .len = len});
+    } else if (register_parse_name((const char *)payload + skip, len - skip, name)) {
+        step(self, (struct member_input){.type = MEMBER_INPUT_FORGET, .name = name});
+    }
+}
+
+void member_driver_forget(struct group_register *self, const char *name)
+{
+    char message[sizeof forget_prefix + REGISTER_NAME_BYTES];
+    size_t len = (size_t)snprintf(message, sizeof message, "%s%s", forget_prefix, name);
+    actor_tell(self->group->actor, message, len);
+    member_driver_message(self, actor_link_name(self->link), message, len);
+}
+
+// --- Life cycle ----------------------------------------------------------------------------------
+
+static void write_states(struct group_register *self)
+{
+    struct publisher *publisher = &self->members.publisher;
+    // The members' publisher may lack `states` in a group where only some agents keep stations.
+    bool publishes = self->has_stations ? self->stations.publishes : publisher->is_publisher;
+    publisher->names.is_writer = self->client != NULL && publishes;
+    if (publisher->names.is_writer && actor_client_unacked(self->client) < STATES_AT_ONCE) {
+        register_write_states(&publisher->names, STATES_AT_ONCE);
+    }
+}
+
+int64_t member_driver_run(struct group_register *self)
+{
+    struct publisher *publisher = &self->members.publisher;
+    const int64_t now_ns = clock_boottime_ns();
+    if (now_ns >= self->members_ns) {
+        update_facts(self);
+        if (now_ns >= self->polled_ns + publisher->facts.gap_ns) {
+            poll_engine(self);
+        }
+        withdraw_stations(self);
+        step(self, (struct member_input){.type = MEMBER_INPUT_TIMER});
+    }
+    // While the post is vacant, as after an outage, its last holder still counts for other modules.
+    if (publisher->is_publisher || publisher->other[0] != '\0') {
+        self->group->is_publisher = publisher->is_publisher;
+    }
+    if (publisher->has_overflowed) {
+        publisher->has_overflowed = false;
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: over %d members, or over %d joins and leaves that wait for the event "
+                   "topic -> dropping events (check the connection to the broker)",
+                   self->group->settings->name, MEMBER_NAMES_MAX, CHANGES_MAX);
+    }
+    write_states(self);
+    int64_t store_ns = register_store_run(&self->member_store, now_ns);
+    return MIN(self->members_ns, store_ns);
+}
+
+void member_driver_stop(struct group_register *self)
+{
+    struct member_input input = {.type = MEMBER_INPUT_STOP};
+    if (self->group->settings->away_ns > 0) {
+        input.back_by_ns = clock_boottime_ns() + self->group->settings->away_ns;
+    }
+    update_facts(self);
+    step(self, input);
+    write_states(self);
+    // The agent that keeps the state topics may be stopping too.
+    const struct register_entry *own =
+        register_find(&self->members.publisher.names, actor_link_name(self->link));
+    if (self->client != NULL && own != NULL && own->owes_state) {
+        register_write_state(self, own);
+    }
+}
+
+bool member_driver_open(struct group_register *self)
+{
+    static const struct register_ops register_ops = {register_write_state, drop};
+    static const struct publisher_ops publisher_ops = {tell, publish, list_members};
+    static const struct member_register_ops ops = {announce, prove};
+    struct publisher *publisher = &self->members.publisher;
+    self->members.ops = &ops;
+    self->members.facts.has_topic = self->group->agent->settings->topics != TOPICS_NONE &&
+                                    events_link_brokers(self->link).exists;
+    publisher->ops = &publisher_ops;
+    uv_random(NULL, NULL, &publisher->seed, sizeof publisher->seed, 0, NULL);
+    if (!register_store_init(&self->member_store, &publisher->names, MEMBER_NAMES_MAX,
+                             &register_ops, self)) {
+        return false;
+    }
+    bool has_memory =
+        !self->members.facts.has_topic ||
+        register_store_load(&self->member_store, self->group, "register", register_now());
+    publisher->is_stored = self->member_store.is_intact;
+    return has_memory;
+}

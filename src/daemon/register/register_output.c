@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MIT
+// The events and state topics of the register.
+#include "group_register.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { EXTRA_BYTES = 64 };
+
+struct register_topic register_topic(const struct group_register *self, const char *level,
+                                     const char *name)
+{
+    struct register_topic topic;
+    if (name != NULL) {
+        snprintf(topic.text, sizeof topic.text, "%s/%s/%s", self->topic, level, name);
+    } else {
+        snprintf(topic.text, sizeof topic.text, "%s/%s", self->topic, level);
+    }
+    return topic;
+}
+
+struct actor_event register_event(const struct group_register *self, const struct change *change)
+{
+    return (struct actor_event){.type = change->is_join ? ACTOR_EVENT_JOIN : ACTOR_EVENT_LEAVE,
+                                .group = self->group->settings->name,
+                                .node = actor_link_name(self->link),
+                                .time_ms = change->time.ms,
+                                .mono_ns = change->time.ns,
+                                .member = change->member,
+                                .reason = name_reason_text(change->reason)};
+}
+
+// Writes the event with further keys. Returns false if it is too long.
+static bool encode(const struct actor_event *event, bool is_station, const char *more,
+                   char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES])
+{
+    int len = actor_event_json(event, json, ACTOR_EVENT_JSON_MAX);
+    if (len > 0) {
+        snprintf(json + len - 1, EXTRA_BYTES, "%s%s}", is_station ? ", \"station\": true" : "",
+                 more);
+    }
+    return len > 0;
+}
+
+bool register_publish(const struct group_register *self, const struct actor_event *event,
+                      uint64_t id, bool is_station)
+{
+    const struct register_topic topic = register_topic(self, "event", NULL);
+    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES], more[EXTRA_BYTES / 2];
+    snprintf(more, sizeof more, ", \"id\": \"%016" PRIx64 "\"", id);
+    if (!encode(event, is_station, more, json)) {
+        return false;
+    }
+    if (is_station) {
+        return actor_client_publish(self->client, topic.text, json, strlen(json),
+                                    ACTOR_PUBLISH_ACKED) == ACTOR_OK;
+    }
+    return actor_link_publish(self->link, topic.text, json, strlen(json), false) == ACTOR_OK;
+}
+
+void register_announce(const struct group_register *self, const struct actor_event *event,
+                       bool is_station)
+{
+    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES];
+    if (encode(event, is_station, "", json)) {
+        self->group->agent->register_changed(self->group, event, json, is_station);
+    }
+}
+
+json_t *register_describe(const struct register_entry *entry)
+{
+    const struct register_row *row = &entry->row;
+    int64_t seen_ms = row->seen_ms;
+    if (row->state == NAME_ONLINE) {
+        seen_ms = MAX(seen_ms, entry->observed.seen_ms);
+    }
+    json_t *seen = seen_ms != 0 ? json_string(utc_text(seen_ms).text) : json_null();
+    json_t *object = json_pack("{s:s, s:s, s:o}", "state", name_state_text(row->state), "since",
+                               utc_text(row->since_ms).text, "seen", seen);
+    if (row->state == NAME_OFFLINE) {
+        json_object_set_new(object, "reason", json_string(name_reason_text(row->reason)));
+    } else if (row->state == NAME_ASLEEP) {
+        int64_t until_ms = row->seen_ms + row->for_s * MS_PER_S;
+        json_object_set_new(object, "until", json_string(utc_text(until_ms).text));
+    }
+    return object;
+}
+
+bool register_write_state(void *context, const struct register_entry *entry)
+{
+    const struct group_register *self = context;
+    char text[512];
+    size_t len = 0;
+    if (entry->row.state != NAME_FORGOTTEN) {
+        json_t *state = register_describe(entry);
+        json_object_set_new(state, "node", json_string(actor_link_name(self->link)));
+        len = json_dumpb(state, text, sizeof text, 0);
+        json_decref(state);
+        if (len == 0) {
+            return false;
+        }
+    }
+    return actor_client_publish(self->client, register_topic(self, "state", entry->name).text, text,
+                                len, ACTOR_PUBLISH_RETAINED | ACTOR_PUBLISH_ACKED) == ACTOR_OK;
+}
