@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: MIT
+// The module that keeps each group's register, with its timer and its connection.
+#include "group_register.h"
+
+#include "daemon/agent/file_wait.h"
+#include "daemon/agent/uv_handle.h"
+#include "daemon/output/events_link.h"
+#include "util/hash.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+// --- The timer -----------------------------------------------------------------------------------
+
+static void on_timer(uv_timer_t *timer);
+
+static void wake_by(struct group_register *self, int64_t at_ns)
+{
+    if (at_ns < self->timer_ns) {
+        int64_t wait_ns = MAX(at_ns - clock_boottime_ns(), 0);
+        self->timer_ns = at_ns;
+        uv_timer_start(&self->timer, on_timer, (uint64_t)(wait_ns / NS_PER_MS) + 1, 0);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct group_register *self = timer->data;
+    self->timer_ns = REGISTER_NEVER;
+    if (self->has_left) {
+        wake_by(self, clock_boottime_ns() + FILE_WAIT_POLL_MS * NS_PER_MS); // for is_busy()
+        return;
+    }
+    if (self->has_stations) {
+        wake_by(self, station_driver_run(self));
+    }
+    wake_by(self, member_driver_run(self));
+}
+
+// --- The connection ------------------------------------------------------------------------------
+
+static void on_client(void *context, const struct actor_client_event *event)
+{
+    struct group_register *self = context;
+    if (event->type == ACTOR_CLIENT_UP) {
+        register_owe_all_states(&self->members.publisher.names); // the broker may have lost them
+    } else if (event->type == ACTOR_CLIENT_REFUSED) {
+        log_failure_warn(&self->refusal,
+                         "group %s: the broker denies %s: %s -> states or stations are not "
+                         "published (allow the topic in the broker's ACL)",
+                         self->group->settings->name,
+                         event->topic != NULL ? event->topic : "a topic", event->reason);
+    }
+    if (self->has_stations) {
+        station_driver_event(self, event);
+        wake_by(self, station_publisher_deadline(&self->stations));
+    }
+    if (event->type != ACTOR_CLIENT_MESSAGE) {
+        wake_by(self, 0);
+    }
+}
+
+static bool open_client(struct group_register *self)
+{
+    const struct group_settings *settings = self->group->settings;
+    const struct register_topic reports = register_topic(self, "station", "+");
+    const struct register_topic agents = register_topic(self, "register", NULL);
+    const char *filters[WATCHES_MAX + 3] = {0};
+    char suffix[16];
+    int count = 0;
+    if (self->has_stations) {
+        filters[count++] = reports.text;
+        filters[count++] = agents.text;
+    }
+    for (int i = 0; i < settings->watch_count; i++) {
+        filters[count++] = settings->watches[i].topic;
+    }
+    snprintf(suffix, sizeof suffix, "r%08" PRIx32, fnv1a32_text(settings->name));
+    return actor_client_new(&self->client, self->link, suffix, filters, on_client, self) ==
+           ACTOR_OK;
+}
+
+static void close_client(struct group_register *self)
+{
+    actor_client_free(self->client);
+    self->client = NULL;
+}
+
+// --- Module callbacks ----------------------------------------------------------------------------
+
+static struct group_register *active(const struct agent_group *group)
+{
+    struct group_register *self = group->names;
+    return self != NULL && !self->has_left ? self : NULL;
+}
+
+static void on_join(void *module, struct agent_group *group, bool *has_memory)
+{
+    struct group_register *self = group->names = calloc(1, sizeof *self);
+    (void)module;
+    if (self == NULL) {
+        *has_memory = false;
+        return;
+    }
+    self->group = group;
+    self->link = events_link_of(group->agent->events_link, group->agent);
+    self->has_stations = group->settings->has_stations;
+    snprintf(self->topic, TOPIC_MAX, "%s/%s", actor_link_prefix(self->link), group->settings->name);
+    uv_timer_init(actor_link_loop(group->agent->link), &self->timer);
+    self->timer.data = self;
+    self->timer_ns = REGISTER_NEVER;
+    *has_memory &= member_driver_open(self);
+    if (*has_memory && self->has_stations) {
+        *has_memory = station_driver_open(self);
+    }
+    if (*has_memory && group->settings->has_states) {
+        *has_memory = open_client(self);
+    }
+}
+
+static void on_event(void *module, struct agent_group *group, const struct actor_event *event,
+                     const char *json)
+{
+    struct group_register *self = active(group);
+    (void)module;
+    (void)json;
+    if (self == NULL) {
+        return;
+    }
+    if (event->type == ACTOR_EVENT_NAME_TAKEN) {
+        self->has_left = true; // the name's joins and leaves are the other process's
+        close_client(self);
+    } else {
+        member_driver_event(self, event);
+    }
+    wake_by(self, self->has_left ? 0 : self->members_ns);
+}
+
+static void on_message(void *module, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
+{
+    struct group_register *self = active(group);
+    (void)module;
+    if (self != NULL) {
+        member_driver_message(self, sender, payload, len);
+        wake_by(self, self->members_ns);
+    }
+}
+
+static void on_leave(void *module, struct agent_group *group)
+{
+    struct group_register *self = active(group);
+    (void)module;
+    if (self == NULL) {
+        return;
+    }
+    self->has_left = true;
+    member_driver_stop(self);
+    close_client(self);
+    register_store_flush(&self->member_store);
+    register_store_flush(&self->station_store);
+    wake_by(self, 0);
+}
+
+static bool is_busy(const void *module)
+{
+    const struct agent *agent = module;
+    for (int i = 0; i < GROUPS_MAX; i++) {
+        if (agent->groups[i].names != NULL) {
+            return atomic_file_any_is_writing();
+        }
+    }
+    return false;
+}
+
+static void on_part(void *module, struct agent_group *group)
+{
+    struct group_register *self = group->names;
+    (void)module;
+    if (self != NULL) {
+        close_client(self);
+        register_store_free(&self->member_store);
+        register_store_free(&self->station_store);
+        uv_close((uv_handle_t *)&self->timer, free_handle_data);
+    }
+    group->names = NULL;
+}
+
+static enum status open_module(struct agent *agent, void **module)
+{
+    *module = agent;
+    return STATUS_OK;
+}
+
+const struct module register_module = {.open = open_module,
+                                       .join = on_join,
+                                       .event = on_event,
+                                       .message = on_message,
+                                       .leave = on_leave,
+                                       .is_busy = is_busy,
+                                       .part = on_part};
