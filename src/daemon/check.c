@@ -211,6 +211,13 @@ static void print_actions(const struct group_settings *group)
         fputs(check->is_optional ? ", optional" : "", stdout);
         print_action(&check->task);
     }
+    for (int i = 0; i < group->watch_count; i++) {
+        printf("  watch %s", printable_text(group->watches[i].topic).text);
+        if (group->watches[i].every_s != 0) {
+            printf(", every %u s", (unsigned)group->watches[i].every_s);
+        }
+        putchar('\n');
+    }
 }
 
 static void print_settings(const struct settings *settings)

@@ -5,7 +5,7 @@
 static const struct module *const modules[] = {
     &tracker_module,       &export_files_module, &export_redis_module,
     &export_http_module,   &legacy_sync_module,  &legacy_listener_module,
-    &stdout_module,        &topics_module,       &group_topic_module,
+    &stdout_module,        &topics_module,       &register_module,
     &homeassistant_module, &systemd_module,      &holds_module,
     &hooks_module,         &shard_holder_module, &health_module,
     &runners_module,       &orders_module,       &api_module,
@@ -45,6 +45,12 @@ bool modules_join(struct agent_group *group)
 void modules_event(struct agent_group *group, const struct actor_event *event, const char *json)
 {
     CALL_MODULES(group->agent, event, (self, group, event, json))
+}
+
+void modules_register_changed(struct agent_group *group, const struct actor_event *event,
+                              const char *json, bool is_station)
+{
+    CALL_MODULES(group->agent, register_changed, (self, group, event, json, is_station))
 }
 
 void modules_retained(struct agent_group *group, int64_t until_ns)

@@ -8,6 +8,8 @@
 enum status modules_open(struct agent *agent);
 bool modules_join(struct agent_group *group);
 void modules_event(struct agent_group *group, const struct actor_event *event, const char *json);
+void modules_register_changed(struct agent_group *group, const struct actor_event *event,
+                              const char *json, bool is_station);
 void modules_retained(struct agent_group *group, int64_t until_ns);
 bool modules_are_stopping(const struct agent_group *group);
 void modules_message(struct agent_group *group, const char *sender, const void *payload,

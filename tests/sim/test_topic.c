@@ -5,7 +5,8 @@
 #include <check.h>
 
 #include "sim/world/world.h"
-#include "topic/publisher.h"
+#include "topic/member_register.h"
+#include "util/byte_order.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,20 +19,33 @@ enum { NODES_MAX = 8, FAULTS = 20, SIGHTINGS_MAX = 4096, MESSAGES_MAX = 4096 };
 #define SILENCE_NS (3 * KEEPALIVE_NS / 2) // after which the broker drops a connection
 // An agent answers for what it has seen once it has been undisturbed for this long.
 #define DUTY_NS (30 * GAP_NS)
+#define RETRY_NS (4 * NS_PER_S) // the longest delay between connection attempts
+#define TIMEOUT_NS (RETRY_NS + 21 * GAP_NS)
+#define SETTLE_NS (15 * NS_PER_MINUTE) // in which the engine finds a silent death
 
 enum kind {
     CALM,      // only library members start and end: each change is published exactly once
     TAKEOVER,  // the publisher also fails while it publishes: a repeat has the same identifier
     BROKER,    // any node has any fault, on one broker
     EVENTS_TO, // likewise, on a lossy transport without presence, with a separate broker
+    // With stored registers, any node has any fault, and so has the broker:
+    RESTARTS,   // it restarts, with and without its wills and its records
+    UNRETAINED, // likewise, and it sends no retained records
+    BRIDGE,     // a bridged site dies
+    EXACT,      // agents and the broker restart in good order: nothing is repeated
 };
 
 struct host {
-    struct publisher publisher;
     bool is_agent, has_lost_broker;
-    int64_t deadline_ns, acked_ns;
+    bool is_stopping, fails, loses_rest;
+    int others;
+    int64_t left_ns[NODES_MAX]; // change_ns() at each member's last leave in the engine
+    int64_t deadline_ns, acked_ns, polled_ns;
+    int64_t request_ns; // when the unanswered request was sent; 0: there is none
     int64_t disturbed_ns, frozen_ns;
-    int first_sighting; // of this process
+    int first_sighting;                          // of this process
+    struct register_entry memory[NODES_MAX + 1]; // with room for the register's tables
+    struct member_register members;
 };
 
 struct sighting {
@@ -55,7 +69,9 @@ static struct {
     struct prng prng;
     int count, agents;
     struct host nodes[NODES_MAX];
-    bool is_armed; // the next agent that publishes fails
+    int64_t latency_ns, leave_after_ns;
+    bool has_failed[NODES_MAX]; // the node has had a fault of its own
+    bool is_armed;              // the next agent that publishes fails
     struct sighting sightings[SIGHTINGS_MAX];
     struct topic_message messages[MESSAGES_MAX];
     int sighting_count, message_count, repeats;
@@ -71,15 +87,36 @@ static int64_t now_ns(void)
     return world_now_ns(trial.world);
 }
 
+static int64_t round_trip_ns(void)
+{
+    return trial.kind >= RESTARTS ? trial.latency_ns : GAP_NS / 10;
+}
+
 static void trace(int node, const char *verb, const struct change *change)
 {
-    if (getenv("TRACE") != NULL) {
-        printf("%8.3f %c %s %s %s %" PRIx64 "\n", (double)now_ns() / 1e9, 'a' + node, verb,
-               change == NULL    ? ""
-               : change->is_join ? "join"
-                                 : "leave",
-               change != NULL ? change->member : "", change != NULL ? change->id : 0);
+    if (getenv("TRACE") == NULL) {
+        return;
     }
+    printf("%8.3f %c %s", (double)now_ns() / 1e9, 'a' + node, verb);
+    if (change != NULL) {
+        printf(" %s %s (%s) %02x", change->is_join ? "join" : "leave", change->member,
+               name_reason_text(change->reason), (unsigned)(change->id & 0xff));
+    }
+    putchar('\n');
+}
+
+// Prints each item as the member, the key's flags and the end of the identifier.
+static void trace_notice(int node, const uint8_t *notice, size_t len)
+{
+    char text[160];
+    int used = sprintf(text, "%s", notice[7] == '?' ? "claims" : "sends a receipt");
+    for (size_t at = 8; at + 16 <= len && used < 140; at += 16) {
+        const struct name_register *names = &trial.nodes[node].members.publisher.names;
+        const struct register_entry *entry = register_find_key(names, be_load(notice + at, 8));
+        used += sprintf(text + used, " %c:%x:%02x", entry != NULL ? entry->name[0] : '*',
+                        notice[at + 7] & 15U, notice[at + 15]);
+    }
+    trace(node, text, NULL);
 }
 
 // --- The broker and its subscriber ---------------------------------------------------------------
@@ -102,6 +139,10 @@ static bool is_healthy(int node)
 
 static void deliver(const struct change *change)
 {
+    bool is_false = !change->is_join && !trial.has_failed[change->member[0] - 'a'];
+    ck_assert_msg(!is_false || trial.kind < RESTARTS,
+                  "seed %" PRIu64 ": %s has a leave at %.3f s, but has had no fault", trial.seed,
+                  change->member, (double)now_ns() / 1e9);
     for (int i = 0; i < trial.message_count; i++) {
         if (trial.messages[i].id == change->id) {
             trial.repeats++;
@@ -115,60 +156,135 @@ static void deliver(const struct change *change)
 
 // --- Agents --------------------------------------------------------------------------------------
 
-static void tell(int node, const struct publisher_effects *effects)
+static int index_of(const void *host)
 {
+    return (int)((const struct host *)host - trial.nodes);
+}
+
+static void tell(void *host, const uint8_t *notice, size_t len)
+{
+    const int node = index_of(host);
     const struct message message = {.type = MESSAGE_TELL,
                                     .node = name_of(world_name(trial.world, node)),
                                     .nonce = 1,
-                                    .data = effects->notice,
-                                    .data_len = effects->len};
-    if (effects->len > 0 && (trial.kind == EVENTS_TO || reaches_broker(node))) {
-        trace(node, effects->notice[7] == '?' ? "claims" : "sends a receipt", NULL);
+                                    .data = notice,
+                                    .data_len = len};
+    if (trial.kind == EVENTS_TO || reaches_broker(node)) {
+        trace_notice(node, notice, len);
         world_tell(trial.world, node, &message);
     }
 }
 
-// Returns whether the agent is to fail now.
-static bool step(int index, struct publisher_input input)
+static void publish(void *host, const struct change *change)
 {
-    struct host *node = &trial.nodes[index];
-    struct publisher_effects effects;
-    input.now_ns = now_ns();
-    input.gap_ns = GAP_NS;
-    input.self = world_name(trial.world, index);
-    input.notice_max = trial.seed % 2 == 0 ? 48 : 3900;
-    input.is_connected = is_connected(index);
-    input.is_ordered = trial.kind != EVENTS_TO;
-    input.is_acked = now_ns() >= node->acked_ns;
-    publisher_step(&node->publisher, &input, &effects);
-    node->deadline_ns = effects.deadline_ns;
-    tell(index, &effects);
+    struct host *node = host;
+    const int index = index_of(host);
     // The connection of an agent that is about to fail may lose the end of a batch.
-    bool fails =
-        trial.is_armed && input.type == PUBLISHER_TIMER && effects.count > 0 && is_healthy(index);
-    int arriving = fails ? draw(effects.count + 1) : effects.count;
-    for (int i = 0; i < arriving && reaches_broker(index); i++) {
-        trace(index, "publishes", &effects.changes[i]);
-        deliver(&effects.changes[i]);
+    node->fails = trial.is_armed && !node->is_stopping && is_healthy(index);
+    node->loses_rest |= node->fails && draw(2) == 0;
+    if (reaches_broker(index) && !node->loses_rest) {
+        trace(index, "publishes", change);
+        deliver(change);
     }
-    if (effects.count > 0) {
-        node->acked_ns = reaches_broker(index) ? now_ns() + GAP_NS / 10 : NEVER;
-    }
-    return fails;
+    node->acked_ns = reaches_broker(index) ? now_ns() + round_trip_ns() : NEVER;
 }
 
-static void see(int agent, int member, bool is_join)
+// The earliest time of a change that the agent's engine reports now.
+static int64_t change_ns(const struct host *node)
+{
+    return node->disturbed_ns == now_ns() ? node->frozen_ns : now_ns();
+}
+
+static void note_sighting(int agent, int member, bool is_join)
 {
     const struct host *node = &trial.nodes[agent];
-    struct publisher_input input = {.type = PUBLISHER_CHANGE,
-                                    .change = {.is_join = is_join, .seen_ns = now_ns()}};
-    int64_t from_ns = node->disturbed_ns == now_ns() ? node->frozen_ns : now_ns();
+    int64_t from_ns = is_join ? change_ns(node) : node->left_ns[member];
     ck_assert_int_lt(trial.sighting_count, SIGHTINGS_MAX);
     trial.sightings[trial.sighting_count++] =
         (struct sighting){agent, member, is_join, false, now_ns(), from_ns - GAP_NS};
-    input.change.member[0] = (char)('a' + member);
-    trace(agent, "sees", &input.change);
-    step(agent, input);
+}
+
+static void announce(void *host, const struct change *change)
+{
+    trace(index_of(host), "sees", change);
+    note_sighting(index_of(host), change->member[0] - 'a', change->is_join);
+}
+
+static void prove(void *host)
+{
+    struct host *node = host;
+    if (reaches_broker(index_of(host)) && node->request_ns == 0) {
+        node->request_ns = now_ns();
+    }
+}
+
+static void list_members(void *host)
+{
+    (void)host;
+}
+
+static void drop(void *host, struct register_entry *entry)
+{
+    (void)host;
+    ck_abort_msg("seed %" PRIu64 ": %s is dropped", trial.seed, entry->name);
+}
+
+static struct register_time time_now(void)
+{
+    return (struct register_time){now_ns(), 1 + now_ns() / NS_PER_MS};
+}
+
+static void step(int index, struct member_input input)
+{
+    struct host *node = &trial.nodes[index];
+    struct member_facts *facts = &node->members.facts;
+    if (trial.kind == EVENTS_TO) {
+        facts->proven_ns = now_ns();
+    } else if (node->request_ns != 0 && now_ns() >= node->request_ns + round_trip_ns()) {
+        facts->proven_ns = reaches_broker(index) ? node->request_ns : facts->proven_ns;
+        node->request_ns = 0;
+    }
+    node->members.publisher.facts =
+        (struct publisher_facts){.now = time_now(),
+                                 .gap_ns = GAP_NS,
+                                 .self = world_name(trial.world, index),
+                                 .members = node->others,
+                                 .notice_max = trial.seed % 2 == 0 ? 48 : 3900,
+                                 .is_connected = is_connected(index),
+                                 .is_ordered = trial.kind != EVENTS_TO,
+                                 .is_acked = now_ns() >= node->acked_ns};
+    node->deadline_ns = member_register_step(&node->members, &input);
+}
+
+static void set_linked(int index, bool is_linked)
+{
+    trial.nodes[index].members.facts.is_linked = is_linked;
+    trial.nodes[index].request_ns = 0;
+    trace(index, is_linked ? "is linked" : "is unlinked", NULL);
+    step(index, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
+    if (is_linked) {
+        note_sighting(index, index, true);
+    }
+}
+
+static void pass_change(int agent, const struct event *event)
+{
+    static const enum name_reason reasons[] = {
+        [MEMBER_NEW] = NAME_NEW,         [MEMBER_RETURNED] = NAME_RETURNED,
+        [MEMBER_LEFT] = NAME_LEFT,       [MEMBER_LOST] = NAME_LOST,
+        [MEMBER_EXPIRED] = NAME_EXPIRED, [MEMBER_SEND_ONLY] = NAME_DEAF};
+    const struct change change = {.member = {event->who.text[0]},
+                                  .is_join = event->type == EVENT_JOIN,
+                                  .reason = reasons[event->member_reason]};
+    trial.nodes[agent].others += change.is_join ? 1 : -1;
+    if (!change.is_join) {
+        trial.nodes[agent].left_ns[change.member[0] - 'a'] = change_ns(&trial.nodes[agent]);
+    }
+    trace(agent, "gets from its engine", &change);
+    step(agent,
+         (struct member_input){.type = change.is_join ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE,
+                               .name = change.member,
+                               .reason = change.reason});
 }
 
 static void watch(void *context, const struct world_event *event)
@@ -178,14 +294,11 @@ static void watch(void *context, const struct world_event *event)
     if (!trial.nodes[event->node].is_agent) {
         return;
     }
-    if (event->type == WORLD_LINK_DOWN && trial.kind != EVENTS_TO) {
-        step(event->node, (struct publisher_input){.type = PUBLISHER_OUTAGE});
-    } else if (event->type == WORLD_LINK_UP) {
-        step(event->node, (struct publisher_input){.type = PUBLISHER_OUTAGE});
-        see(event->node, event->node, true);
+    if (event->type == WORLD_LINK_DOWN || event->type == WORLD_LINK_UP) {
+        set_linked(event->node, event->type == WORLD_LINK_UP);
     } else if (event->type == WORLD_EFFECT && effect->type == EFFECT_EVENT &&
                (effect->event.type == EVENT_JOIN || effect->event.type == EVENT_LEAVE)) {
-        see(event->node, effect->event.who.text[0] - 'a', effect->event.type == EVENT_JOIN);
+        pass_change(event->node, &effect->event);
     }
 }
 
@@ -194,10 +307,47 @@ static void receive_tell(void *context, int node, const struct message *message)
     const char sender[] = {message->node.text[0], '\0'};
     (void)context;
     if (trial.nodes[node].is_agent) {
-        step(node, (struct publisher_input){.type = PUBLISHER_NOTICE,
-                                            .sender = sender,
-                                            .notice = message->data,
-                                            .len = message->data_len});
+        step(node, (struct member_input){.type = MEMBER_INPUT_NOTICE,
+                                         .name = sender,
+                                         .notice = message->data,
+                                         .len = message->data_len});
+    }
+}
+
+static void poll_engine(int agent)
+{
+    struct member_status other;
+    for (uint32_t at = 0; engine_next_member(world_engine(trial.world, agent), &at, &other);) {
+        step(agent, (struct member_input){.type = MEMBER_INPUT_STATUS,
+                                          .name = other.name.text,
+                                          .heard_ns = other.heard_ns});
+    }
+}
+
+// Begins a new process, which finds the rows of the last one if the world has state directories.
+static void reset_host(int index, bool has_rows)
+{
+    static const struct register_ops register_ops = {.drop = drop};
+    static const struct publisher_ops publisher_ops = {tell, publish, list_members};
+    static const struct member_register_ops ops = {announce, prove};
+    struct host *node = &trial.nodes[index];
+    struct name_register *names = &node->members.publisher.names;
+    struct register_entry stored[NODES_MAX];
+    memcpy(stored, node->memory, sizeof stored);
+    memset(node, 0, offsetof(struct host, members.publisher.changes));
+    node->members.ops = &ops;
+    node->members.facts = (struct member_facts){.has_topic = true,
+                                                .timeout_ns = TIMEOUT_NS,
+                                                .leave_after_ns = trial.leave_after_ns,
+                                                .forget_ns = 604800 * NS_PER_S};
+    node->members.publisher.is_stored = has_rows;
+    node->members.publisher.ops = &publisher_ops;
+    node->members.publisher.seed = prng_bits(&trial.prng);
+    register_init(names, node->memory, NODES_MAX, 0, &register_ops, node);
+    for (int i = 0; has_rows && i < NODES_MAX; i++) {
+        if (stored[i].row.serial != 0) {
+            register_restore(names, stored[i].name, &stored[i].row, time_now());
+        }
     }
 }
 
@@ -219,17 +369,17 @@ static void settle_duty(int agent)
 static void start(int index)
 {
     struct host *node = &trial.nodes[index];
-    memset(node, 0, sizeof *node);
+    reset_host(index, trial.kind >= RESTARTS);
     node->is_agent = index < trial.agents;
-    node->publisher.seed = prng_bits(&trial.prng);
     node->first_sighting = trial.sighting_count;
     node->disturbed_ns = node->frozen_ns = now_ns();
     node->deadline_ns = NEVER;
     trace(index, "starts", NULL);
     world_start(trial.world, index);
     if (node->is_agent) {
-        step(index, (struct publisher_input){.type = PUBLISHER_OUTAGE});
-        see(index, index, true);
+        set_linked(index, true);
+        step(index, (struct member_input){.type = MEMBER_INPUT_JOIN,
+                                          .name = world_name(trial.world, index)});
     }
 }
 
@@ -247,12 +397,12 @@ static void repair(int index)
         node->has_lost_broker = false;
     } else if (node->has_lost_broker) {
         node->has_lost_broker = false;
-        step(index, (struct publisher_input){.type = PUBLISHER_OUTAGE});
+        step(index, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
     } else if (world_is_cut(trial.world, index)) {
         if (trial.kind != EVENTS_TO) {
             world_link(trial.world, index, false); // TCP loses no packet without reconnecting
         } else if (node->is_agent) {
-            step(index, (struct publisher_input){.type = PUBLISHER_OUTAGE});
+            step(index, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
         }
         world_cut(trial.world, index, false);
     }
@@ -268,13 +418,15 @@ static void apply_fault(int index, enum fault fault)
     static const char *const verbs[] = {"is killed", "stops", "disconnects", "is cut", "freezes"};
     struct host *node = &trial.nodes[index];
     settle_duty(index);
+    trial.has_failed[index] = true;
     trace(index, verbs[fault], NULL);
     if (fault == KILL) {
         world_kill(trial.world, index);
     } else if (fault == STOP) {
         if (node->is_agent) {
-            see(index, index, false);
-            step(index, (struct publisher_input){.type = PUBLISHER_STOP});
+            node->is_stopping = true;
+            step(index, (struct member_input){.type = MEMBER_INPUT_STOP});
+            node->is_agent = false;
         }
         world_stop(trial.world, index);
     } else if (fault == DISCONNECT && trial.kind == EVENTS_TO && node->is_agent) {
@@ -291,9 +443,15 @@ static void apply_fault(int index, enum fault fault)
 
 static void run_timer(int agent)
 {
-    if (step(agent, (struct publisher_input){.type = PUBLISHER_TIMER})) {
-        trial.is_armed = false;
-        trial.nodes[agent].acked_ns = NEVER;
+    struct host *node = &trial.nodes[agent];
+    if (now_ns() >= node->polled_ns + GAP_NS) {
+        node->polled_ns = now_ns();
+        poll_engine(agent);
+    }
+    step(agent, (struct member_input){.type = MEMBER_INPUT_TIMER});
+    if (node->fails) {
+        trial.is_armed = node->fails = node->loses_rest = false;
+        node->acked_ns = NEVER;
         apply_fault(agent, draw(2) == 0 ? KILL : DISCONNECT);
     }
 }
@@ -374,12 +532,40 @@ static void check_once(int first)
     memset(last, -1, sizeof last);
     for (int i = 0; i < trial.message_count; i++) {
         const struct topic_message *message = &trial.messages[i];
-        bool is_checked = i >= first && message->member >= trial.agents;
+        bool is_checked = i >= first && (message->member >= trial.agents || trial.kind == EXACT);
         ck_assert_msg(!is_checked || last[message->member] != message->is_join,
                       "seed %" PRIu64 ": a change of %c has two identifiers at %.3f s", trial.seed,
                       'a' + message->member, (double)message->at_ns / 1e9);
         last[message->member] = message->is_join;
     }
+}
+
+// Returns a node whose last event is not its true state, or -1.
+static int find_untrue(void)
+{
+    bool is_joined[NODES_MAX] = {0};
+    for (int i = 0; i < trial.message_count; i++) {
+        is_joined[trial.messages[i].member] = trial.messages[i].is_join;
+    }
+    for (int i = 0; i < trial.count; i++) {
+        if (is_joined[i] != world_is_running(trial.world, i)) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+// The topic must become true, and then stay so without further events.
+static void check_true(void)
+{
+    const int64_t end_ns = now_ns() + SETTLE_NS;
+    int before;
+    do {
+        ck_assert_msg(now_ns() < end_ns, "seed %" PRIu64 ": the last event of %c is not true",
+                      trial.seed, 'a' + find_untrue());
+        before = trial.message_count;
+        run_for(2 * TIMEOUT_NS);
+    } while (find_untrue() >= 0 || before != trial.message_count);
 }
 
 // --- Worlds --------------------------------------------------------------------------------------
@@ -407,6 +593,54 @@ static void inject(void)
     }
 }
 
+// The nodes reconnect one by one, and one may die meanwhile.
+static void restart_broker(void)
+{
+    bool is_waiting[NODES_MAX] = {0};
+    int first = draw(trial.count), victim = draw(2 * trial.count);
+    for (int i = 0; i < trial.count; i++) {
+        is_waiting[i] = is_healthy(i);
+    }
+    trace(0, "sees the broker restart", NULL);
+    world_restart_broker(trial.world, draw(2) == 0, draw(2) == 0);
+    if (victim < trial.count && is_waiting[victim] &&
+        (victim >= trial.agents || trial.kind != EXACT)) {
+        apply_fault(victim, KILL);
+        is_waiting[victim] = false;
+    }
+    run_for(prng_between(&trial.prng, GAP_NS, draw(3) == 0 ? 60 * GAP_NS : 3 * GAP_NS));
+    for (int i = 0; i < trial.count; i++) {
+        if (is_waiting[(first + i) % trial.count]) {
+            world_link(trial.world, (first + i) % trial.count, true);
+        }
+        run_for(prng_between(&trial.prng, 0, RETRY_NS / trial.count));
+    }
+}
+
+static void kill_site(void)
+{
+    for (int i = 1; i < trial.count; i += 2) {
+        if (world_is_running(trial.world, i)) {
+            trace(i, "dies with its site", NULL);
+            trial.has_failed[i] = true;
+            world_kill_behind_bridge(trial.world, i);
+        }
+    }
+}
+
+static void inject_orderly(void)
+{
+    int node = draw(trial.count);
+    if (draw(3) == 0) {
+        restart_broker();
+    } else if (!is_healthy(node)) {
+        repair(node);
+    } else if (node > 0 || trial.agents == 1) { // some agent has seen every event
+        apply_fault(node, node >= trial.agents && draw(2) == 0 ? KILL : STOP);
+    }
+    run_for(2 * TIMEOUT_NS);
+}
+
 static void open_world(enum kind kind, uint64_t seed)
 {
     bool has_broker = kind != EVENTS_TO;
@@ -425,6 +659,11 @@ static void open_world(enum kind kind, uint64_t seed)
         config.latency.min_ns = config.latency.max_ns = GAP_NS / 64 * (int64_t)(1 + seed % 20);
         config.hints.latency = config.latency;
     }
+    if (kind >= RESTARTS) {
+        config.records = kind == UNRETAINED ? RECORDS_UNRETAINED : RECORDS_RETAINED;
+    }
+    trial.latency_ns = config.latency.max_ns;
+    trial.leave_after_ns = kind >= RESTARTS && seed % 3 == 0 ? 8 * GAP_NS : 0;
     trial.kind = kind;
     trial.seed = seed;
     trial.prng.state = ~seed;
@@ -435,7 +674,10 @@ static void open_world(enum kind kind, uint64_t seed)
     trial.world = world_new(&config);
     for (int i = 0; i < trial.count; i++) {
         world_add(trial.world, (char[]){(char)('a' + i), '\0'}, i);
+        trial.has_failed[i] = false;
+        reset_host(i, false);
     }
+    world_run(trial.world, GAP_NS); // the register's times are positive
 }
 
 static void play(enum kind kind, uint64_t seed)
@@ -468,6 +710,36 @@ static void play(enum kind kind, uint64_t seed)
     world_free(trial.world);
 }
 
+// In the end all agents return, and some programs stay dead.
+static void play_with_registers(enum kind kind, uint64_t seed)
+{
+    open_world(kind, seed);
+    repair_all(trial.count);
+    run_for(30 * GAP_NS);
+    for (int i = 0; i < FAULTS / 2; i++) {
+        if (kind == EXACT) {
+            inject_orderly();
+        } else if (draw(4) > 0) {
+            inject();
+        } else if (kind == BRIDGE) {
+            kill_site();
+        } else {
+            restart_broker();
+        }
+    }
+    trial.is_armed = false;
+    for (int i = 0; i < trial.count; i++) {
+        if (!is_healthy(i) && (i < trial.agents || world_is_running(trial.world, i))) {
+            repair(i);
+        }
+    }
+    check_true();
+    if (kind == EXACT) {
+        check_once(0);
+    }
+    world_free(trial.world);
+}
+
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
     const char *text = getenv(name);
@@ -480,7 +752,7 @@ START_TEST(every_change_reaches_the_topic)
 {
     uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 100);
     for (uint64_t seed = first; seed < first + seeds; seed++) {
-        play((enum kind)_i, seed);
+        (_i >= RESTARTS ? play_with_registers : play)((enum kind)_i, seed);
     }
 }
 END_TEST
@@ -500,6 +772,10 @@ int main(void)
     add_case(suite, "S8: takeover", TAKEOVER);
     add_case(suite, "S8: broker", BROKER);
     add_case(suite, "S8: events-to", EVENTS_TO);
+    add_case(suite, "S8: restarts", RESTARTS);
+    add_case(suite, "S8: unretained", UNRETAINED);
+    add_case(suite, "S8: bridge", BRIDGE);
+    add_case(suite, "S8: exact", EXACT);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -55,4 +55,12 @@ bool agent_group_must_stop_first(const struct agent_group *group);
 bool agent_group_has_turn(const struct agent_group *group);
 bool agent_group_is_steady(const struct agent_group *group);
 
+// Whether readers of this agent's events get this one from the register instead of the engine.
+static inline bool agent_group_delays(const struct agent_group *group,
+                                      const struct actor_event *event)
+{
+    bool is_change = event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE;
+    return is_change && group->settings->leave_after_ns > 0;
+}
+
 #endif

@@ -34,9 +34,10 @@ struct agent_group {
     unsigned disable_reasons; // a bit mask of enum disable_reason
     int optional_failures;    // optional health checks that fail; -1: one has no result yet
     int failing_check; // the number of a failing check, from 1, preferably a required one; 0: none
-    struct directory *directory; // members and their addresses; NULL while not joined
-    struct orders *orders;       // placement/orders.h; NULL while not joined, or without the API
-    struct group_state state;    // all zero while not joined
+    struct directory *directory;  // members and their addresses; NULL while not joined
+    struct orders *orders;        // placement/orders.h; NULL while not joined, or without the API
+    struct group_register *names; // register/register_query.h; NULL while not joined
+    struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
     bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
@@ -67,6 +68,9 @@ struct agent {
     void (*directory_changed)(struct agent_group *group);
     // Passes a `verdict` event to all modules.
     void (*verdict_changed)(struct agent_group *group, const char *json);
+    // Passes a join or leave of the register to all modules.
+    void (*register_changed)(struct agent_group *group, const struct actor_event *event,
+                             const char *json, bool is_station);
     // With `drained`, leaves the group and gives up this node's member index; otherwise rejoins the
     // group. Returns false if the rejoin fails.
     bool (*set_drained)(struct agent_group *group, bool drained);
@@ -113,6 +117,10 @@ struct module {
     // Delivers an event of a group; `json` is the encoded event.
     void (*event)(void *self, struct agent_group *group, const struct actor_event *event,
                   const char *json);
+    // Delivers a join or leave of the register. Unlike those of event(), it has waited for
+    // `leave-after` and for the proof that this node can hear, and may be a station's.
+    void (*register_changed)(void *self, struct agent_group *group, const struct actor_event *event,
+                             const char *json, bool is_station);
     // Called when this node is no longer the steady leader, but keeps the lease while its service
     // stops. No other node becomes the leader before `until_ns`.
     void (*retained)(void *self, struct agent_group *group, int64_t until_ns);
@@ -161,7 +169,7 @@ extern const struct module legacy_sync_module;     // polling of nodes without a
 extern const struct module legacy_listener_module; // accepts requests from nodes without actord
 extern const struct module stdout_module;          // prints events on standard output
 extern const struct module topics_module;          // publishes events to MQTT topics
-extern const struct module group_topic_module;     // publishes the events of a whole group
+extern const struct module register_module;        // who is online, and the group's event topic
 extern const struct module homeassistant_module;   // Home Assistant's discovery topics
 extern const struct module systemd_module;         // sends notifications to systemd
 extern const struct module holds_module;           // orders addresses, runners and hooks

@@ -24,7 +24,7 @@ bool stored_record_path(const struct agent *agent, const char *group, const char
 }
 
 // The next write would destroy a file that an operator or a later release may be able to read.
-static void set_aside(const char *path, const char *cause)
+void stored_record_set_aside(const char *path, const char *cause)
 {
     char aside[PATH_MAX + sizeof ".unread"];
     snprintf(aside, sizeof aside, "%s.unread", path);
@@ -38,7 +38,7 @@ static json_t *load(const char *path, int format)
     FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
     if (file == NULL) {
         if (errno != ENOENT) {
-            set_aside(path, strerror(errno));
+            stored_record_set_aside(path, strerror(errno));
         }
         if (fd >= 0) {
             close(fd);
@@ -51,9 +51,9 @@ static json_t *load(const char *path, int format)
     fclose(file);
     if (content == NULL ||
         json_unpack_ex(content, &error, 0, "{sI so}", "format", &found, "record", &value) != 0) {
-        set_aside(path, error.text);
+        stored_record_set_aside(path, error.text);
     } else if (found > format) {
-        set_aside(path, "a later release has written it");
+        stored_record_set_aside(path, "a later release has written it");
         value = NULL;
     }
     json_incref(value);

@@ -29,6 +29,9 @@ enum stored_record_state {
 bool stored_record_path(const struct agent *agent, const char *group, const char *kind,
                         char path[PATH_MAX]);
 
+// Logs that a file cannot be read, and renames it to *.unread.
+void stored_record_set_aside(const char *path, const char *cause);
+
 // Call this from a module's join(). Returns the stored value, which the caller owns, or NULL. A
 // file that is damaged or has a format above `format` is logged and renamed to *.unread.
 struct json_t *stored_record_open(struct stored_record *record, const struct agent_group *group,

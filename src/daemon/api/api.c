@@ -6,6 +6,7 @@
 #include "event_stream.h"
 #include "metrics.h"
 #include "page_route.h"
+#include "register_routes.h"
 #include "registration.h"
 #include "reload_route.h"
 #include "serve_route.h"
@@ -426,6 +427,13 @@ static void get_lock(void *context, const struct request *request, struct respon
     }
 }
 
+static void get_stations(void *context, const struct request *request, struct response *response)
+{
+    register_routes_stations(find_group(context, request->part, response), request, response);
+}
+
+CONTROL_ROUTE(post_forget, register_routes_forget)
+
 CONTROL_ROUTE(put_runner, registration_report)
 
 CONTROL_ROUTE(put_resources, registration_resources)
@@ -473,6 +481,8 @@ static const struct route routes[] = {
     {"GET", "/v1/groups", get_groups},
     {"GET", "/v1/groups/*", get_group},
     {"GET", "/v1/groups/*/peers", get_peers},
+    {"GET", "/v1/groups/*/stations", get_stations},
+    {"POST", "/v1/groups/*/forget", post_forget},
     {"GET", "/v1/groups/*/why", get_why},
     {"GET", "/v1/groups/*/history", get_history},
     {"POST", "/v1/groups/*/notify", put_notify},
@@ -550,9 +560,17 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     metrics_event(&api->metrics[group->number], &group->state, event);
     if (is_renewal) {
         event_stream_publish_transient(api->events, event->group, json);
-    } else {
+    } else if (!agent_group_delays(group, event)) {
         (event->shard != NULL ? event_stream_publish_in_burst
                               : event_stream_publish)(api->events, event->group, json);
+    }
+}
+
+static void on_register_changed(void *self, struct agent_group *group,
+                                const struct actor_event *event, const char *json, bool is_station)
+{
+    if (is_station || agent_group_delays(group, event)) {
+        event_stream_publish_in_burst(((const struct api *)self)->events, event->group, json);
     }
 }
 
@@ -779,6 +797,7 @@ static void free_api(void *self)
 const struct module api_module = {.open = open_api,
                                   .join = on_join,
                                   .event = on_event,
+                                  .register_changed = on_register_changed,
                                   .message = on_message,
                                   .verdict = on_verdict,
                                   .announced = on_announced,

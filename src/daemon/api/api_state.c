@@ -5,6 +5,7 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/failover/runners.h"
 #include "daemon/incidents/incidents.h"
+#include "daemon/register/register_query.h"
 #include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
 #include "daemon/verdict/verdict_facts.h"
@@ -263,6 +264,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     json_object_set_new(object, "standbys", runners_of_members(group));
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
     json_object_set_new(object, "shards", shard_holder_json(group));
+    json_object_set_new(object, "stations", register_count_stations(group));
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
     json_object_set_new(object, "voting", describe_voting(group));

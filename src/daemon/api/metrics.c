@@ -4,6 +4,7 @@
 #include "api_state.h"
 #include "daemon/agent/agent.h"
 #include "daemon/incidents/incidents.h"
+#include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 
@@ -160,6 +161,30 @@ static void print_incidents(FILE *out, struct agent *agent)
     while ((group = agent_next_group(agent, group)) != NULL) {
         print_label(out, "incidents_unsent", group);
         fprintf(out, "} %d\n", incidents_unsent(group));
+    }
+}
+
+static void print_stations(FILE *out, struct agent *agent)
+{
+    struct agent_group *group = NULL;
+    print_header(out, "stations", "gauge", "Stations in the register, by state.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        json_t *counts = register_count_stations(group), *count;
+        const char *state;
+        json_object_foreach(counts, state, count)
+        {
+            print_label(out, "stations", group);
+            fprintf(out, ",state=\"%s\"} %d\n", state, (int)json_integer_value(count));
+        }
+        json_decref(counts);
+    }
+    print_header(out, "invalid_reports_total", "counter",
+                 "Messages about stations that were ignored as invalid.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        if (register_has_stations(group)) {
+            print_label(out, "invalid_reports_total", group);
+            fprintf(out, "} %" PRIu64 "\n", register_invalid_reports(group));
+        }
     }
 }
 
@@ -382,6 +407,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     print_verdicts(out, agent);
     print_incidents(out, agent);
     print_groups(out, agent, metrics);
+    print_stations(out, agent);
     print_events(out, agent, metrics);
     print_drops(out, agent);
     print_takeovers(out, agent, metrics);

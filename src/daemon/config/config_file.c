@@ -263,7 +263,7 @@ static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
 }
 
 // Returns an error message, or NULL.
-static const char *add_item(json_t *object, cfg_opt_t *item)
+static const char *add_item(const struct option_def *setting, json_t *object, cfg_opt_t *item)
 {
     const char *key = cfg_opt_name(item);
     json_t *value = strcmp(key, "exec") == 0 || cfg_opt_size(item) > 1
@@ -272,7 +272,7 @@ static const char *add_item(json_t *object, cfg_opt_t *item)
     if (json_object_set_new(object, key, value) < 0) {
         return strcmp(key, "exec") == 0 ? "exec must be UTF-8" : "the value must be UTF-8";
     }
-    return hook_action_key_error(object, key);
+    return setting->section == watch_keys ? NULL : hook_action_key_error(object, key);
 }
 
 static int on_section(cfg_t *cfg, cfg_opt_t *opt)
@@ -283,7 +283,7 @@ static int on_section(cfg_t *cfg, cfg_opt_t *opt)
     int before = parser->diagnostics->count;
     for (int i = 0; setting->section[i] != NULL; i++) {
         cfg_opt_t *item = cfg_getopt(section, setting->section[i]);
-        const char *error = cfg_opt_size(item) > 0 ? add_item(object, item) : NULL;
+        const char *error = cfg_opt_size(item) > 0 ? add_item(setting, object, item) : NULL;
         if (error != NULL) {
             report_error(parser->key_lines[i], "%s: %s", opt->name, error);
         }

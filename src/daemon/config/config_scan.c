@@ -36,7 +36,7 @@ struct scan {
     struct brace {      // a { that is not closed yet
         int line;
         bool is_in_service;
-        bool has_unique_keys; // in a section "on", "check" or "service"
+        bool has_unique_keys; // in a section "on", "check", "watch" or "service"
         char keys[128];
     } opened[DEPTH_MAX + 1]; // entry 0 stands for the top level
     int depth;
@@ -423,11 +423,11 @@ static void open_brace(struct scan *scan)
         report_error(scan, scan->line, "%s takes no list; " OTHER_HOSTS_ADVICE, scan->key);
     }
     scan->depth++;
-    *innermost(scan) =
-        (struct brace){.line = scan->line,
-                       .is_in_service = is_in_service,
-                       .has_unique_keys = is_in_service || strcmp(scan->key, "on") == 0 ||
-                                          strcmp(scan->key, "check") == 0};
+    *innermost(scan) = (struct brace){
+        .line = scan->line,
+        .is_in_service = is_in_service,
+        .has_unique_keys = is_in_service || strcmp(scan->key, "on") == 0 ||
+                           strcmp(scan->key, "check") == 0 || strcmp(scan->key, "watch") == 0};
     if (is_list) {
         scan->position = ELEMENT;
         return;

@@ -378,6 +378,12 @@ static void check_groups(struct settings *settings, struct diagnostics *diagnost
                             "--voters and --strict exclude each other; a strict group has "
                             "--strict-voters");
         }
+        const char *error =
+            register_settings_complete(settings, raw_values_text(settings->raw_values, "transport"),
+                                       raw_values_text(settings->raw_values, "prefix"), group);
+        if (error != NULL) {
+            diagnostics_add(diagnostics, where, "%s", error);
+        }
         if (shares_output_file(settings, group)) {
             diagnostics_add(diagnostics, where,
                             "--peers and --hosts must name a different file for each group (set "

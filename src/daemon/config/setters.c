@@ -39,6 +39,8 @@ const char *option_set_group(const struct option_value *value)
                                      .strict = actor_strict_config_new(),
                                      .value = "0",
                                      .election_ns = NS_PER_S,
+                                     .leave_after_ns = -1,
+                                     .stations_max = STATIONS_MAX_DEFAULT,
                                      .takeover = ACTOR_TAKEOVER_AT_ONCE};
     if (group->config == NULL || group->strict == NULL) {
         return "out of memory";

@@ -205,6 +205,7 @@ static void free_group(struct group_settings *group)
     }
     free(group->hooks);
     free(group->checks);
+    free(group->watches);
     actor_config_free(group->config);
     actor_strict_config_free(group->strict);
 }

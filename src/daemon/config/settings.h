@@ -6,6 +6,7 @@
 #include "hook_spec.h"
 
 #include "diagnostics.h"
+#include "register_settings.h"
 
 #include "asyncactor/actor.h"
 #include "asyncactor/strict.h"
@@ -71,6 +72,11 @@ struct group_settings {
     struct health_check *checks; // all must pass
     int check_count;
     const char *peers_file, *hosts_file; // files that list the nodes' addresses; NULL: none
+    int64_t leave_after_ns;              // -1: the defaults of members and of stations
+    bool has_states, has_stations;
+    uint32_t stations_max;
+    struct watch *watches;
+    int watch_count;
 };
 
 #define SETTINGS_FILE "/etc/actord/actord.conf"

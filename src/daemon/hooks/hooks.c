@@ -123,7 +123,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         }
     }
     bool must_reassert = role_state_must_reassert(&group_hooks->roles, event);
-    if (role_state_event(&group_hooks->roles, event, json)) {
+    bool is_from_register = event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE;
+    if (role_state_event(&group_hooks->roles, event, json) && !is_from_register) {
         enqueue(group_hooks, event->type, json, false);
     }
     if (must_reassert) {
@@ -137,6 +138,14 @@ void hooks_send(const struct agent_group *group, enum actor_event_type type, con
     if (group_hooks != NULL) {
         enqueue(group_hooks, type, json, false);
     }
+}
+
+static void on_register_changed(void *self, struct agent_group *group,
+                                const struct actor_event *event, const char *json, bool is_station)
+{
+    (void)self;
+    (void)is_station;
+    hooks_send(group, event->type, json);
 }
 
 static void on_verdict(void *self, struct agent_group *group, const char *json)
@@ -379,6 +388,7 @@ static void stop(void *self)
 const struct module hooks_module = {.open = open_hooks,
                                     .join = join,
                                     .event = on_event,
+                                    .register_changed = on_register_changed,
                                     .verdict = on_verdict,
                                     .is_stopping = is_stopping,
                                     .reload = on_reload,

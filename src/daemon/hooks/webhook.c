@@ -97,6 +97,13 @@ static void send_next(struct receiver *receiver)
         uv_timer_start(&receiver->retry, on_retry, FILE_WAIT_POLL_MS, 0);
         return;
     }
+    if (first == NULL && receiver->queue.dropped > 0) {
+        char text[80];
+        snprintf(text, sizeof text, "was too slow: %llu events were dropped",
+                 (unsigned long long)receiver->queue.dropped);
+        log_receiver(receiver, ACTOR_LOG_WARNING, text);
+        receiver->queue.dropped = 0;
+    }
     receiver->event = hook_queue_pop(&receiver->queue);
     if (receiver->event == NULL) {
         return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Prints events on standard output, one JSON line each. A slow reader never blocks the agent: the
 // oldest lines are dropped, and a `lost` event gives their number.
-#include "daemon/agent/module.h"
+#include "daemon/agent/agent.h"
 
 #include "daemon/base/async_writer.h"
 #include "daemon/base/log.h"
@@ -83,7 +83,19 @@ static void print_stamped(struct printer *printer, struct line_stamp stamp, cons
 static void print(void *self, struct agent_group *group, const struct actor_event *event,
                   const char *json)
 {
-    print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns}, json);
+    if (!agent_group_delays(group, event)) {
+        print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns},
+                      json);
+    }
+}
+
+static void on_register_changed(void *self, struct agent_group *group,
+                                const struct actor_event *event, const char *json, bool is_station)
+{
+    if (is_station || agent_group_delays(group, event)) {
+        print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns},
+                      json);
+    }
 }
 
 static void print_verdict(void *self, struct agent_group *group, const char *json)
@@ -105,5 +117,6 @@ static void finish(void *self)
 const struct module stdout_module = {.open = open_printer,
                                      .join = name_group,
                                      .event = print,
+                                     .register_changed = on_register_changed,
                                      .verdict = print_verdict,
                                      .free = finish};

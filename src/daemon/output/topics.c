@@ -128,7 +128,7 @@ static bool skips_repeat(struct publisher *publisher, const struct actor_event *
     return false;
 }
 
-// Whether the event belongs on this node's topic. group_topic.c publishes those of the whole group,
+// Whether the event belongs on this node's topic. The register publishes those of the whole group,
 // and subscribers can read the protocol messages behind `raw` and `peer` themselves.
 static bool is_own_event(const struct actor_event *event)
 {

@@ -112,6 +112,14 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                            "compare that link's URL on all hosts, and check the firewalls"},
     [CAUSE_LOCAL_BROKER] = {"local-broker", LEVEL_DEGRADED, false,
                             "move the broker to another host, or add a second `link`"},
+    [CAUSE_STATIONS_UNHEARD] = {"stations-unheard", LEVEL_DEGRADED, false,
+                                "let the broker accept a second connection of this agent, with the "
+                                "topics of doc/acl/stations.acl"},
+    [CAUSE_REGISTER_FULL] =
+        {"register-full", LEVEL_DEGRADED, true,
+         "raise `stations-max` on all agents, or stop the client that invents names"},
+    [CAUSE_STATION_DUPLICATE] = {"station-duplicate", LEVEL_DEGRADED, true,
+                                 "give each device its own `node` name, as after cloning a disk"},
 };
 // NOLINTEND(bugprone-suspicious-missing-comma)
 

@@ -6,6 +6,7 @@
 #include "daemon/directory/directory.h"
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
+#include "daemon/register/register_query.h"
 #include "daemon/shards/shard_holder.h"
 #include "format/shard_layout.h"
 #include "os/clock.h"
@@ -389,6 +390,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_voting(collected, group);
     collect_others(collected, group);
     collect_shards(collected, group);
+    register_add_causes(group, &facts->reported);
     if (group->strict != NULL) {
         actor_strict_members(group->strict, add_member, collected, facts->waits_for,
                              sizeof facts->waits_for);
