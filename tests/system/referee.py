@@ -183,7 +183,7 @@ def check_members(node: Node, group: str) -> None:
         while left and event.mono > left[0]:
             left.pop(0)
             here.clear()
-        if event.group == group and event.kind in ("join", "leave"):
+        if event.group == group and event.kind in ("join", "leave") and "station" not in event.data:
             member, joins = event["member"], event.kind == "join"
             check(here.get(member, False) != joins, f"not so before: {event.data}")
             check(not joins or (event["reason"] == "new") == (member not in here),

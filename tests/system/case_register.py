@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+"""The members in the register: what a subscriber sees through restarts of the broker and of agents."""
+
+import json
+
+import api
+from cases import case
+from clock import check, now
+from subscriber import Subscriber, read_state, stored_agent
+from world import TOLERANT, World
+
+
+def program(world, name, *options):
+    """A member that publishes no events."""
+    return world.node(name, "--topics", "none", *options)
+
+
+def await_timeout(world):
+    """Waits for longer than an agent waits for a missing member."""
+    for _ in range(4):
+        world.await_turns(3, now())
+
+
+@case(seconds=45, timing=TOLERANT, long_lease=True, partitioned=True)
+def register_outlasts_the_broker(world: World) -> None:
+    """Restarts of the broker cause no event and run no hook. A member that dies meanwhile leaves once."""
+    world.start_broker()
+    topic, hooked = Subscriber(world), world.dir / "hooked"
+    agents = [stored_agent(world, "a", "--states", "--on", f"leave=echo $ACTOR_MEMBER >>{hooked}"),
+              stored_agent(world, "b", "--states")]
+    program(world, "x")
+    victim = program(world, "y")
+    topic.expect("join", "abxy")
+    world.await_turns(2, now())
+    for dies in False, True:
+        with topic.broker_restart(agents):
+            if dies:
+                victim.kill()
+        world.await_turns(3, now())
+    topic.expect("leave", "y", 30)
+    await_timeout(world)
+    topic.expect_nothing()
+    check(hooked.read_text() == "y\n", f"the hook has run for {hooked.read_text()!r}")
+    check(read_state(world, "y", "offline")["reason"] == "expired", "the state has another reason")
+    read_state(world, "x", "online")
+
+
+@case(seconds=40, timing=TOLERANT, long_lease=True)
+def register_outlasts_the_agent(world: World) -> None:
+    """A restarted agent publishes what has changed and nothing else, and then leaves its disk alone."""
+    world.start_broker()
+    topic, file = Subscriber(world), world.dir / "a" / "g+a.register"
+    agent, victim = stored_agent(world, "a"), program(world, "x")
+    program(world, "y")
+    topic.expect("join", "axy")
+    world.wait("the stored rows", 5, lambda: file.exists() and file.read_text().count('"online"') == 3)
+    agent.kill()
+    victim.kill()
+    program(world, "z")
+    stored_agent(world, "a")
+    topic.expect("join", "z")
+    topic.expect("leave", "x", 30)
+    world.wait("the stored leave", 5, lambda: '"offline"' in file.read_text())
+    written = file.stat().st_mtime_ns
+    await_timeout(world)
+    topic.expect_nothing()
+    check(file.stat().st_mtime_ns == written, "an idle agent has written its register")
+
+
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def register_delays_and_forgets(world: World) -> None:
+    """`leave-after` hides a restart, `away` shows as asleep, and `forget` clears a name on all agents."""
+    world.start_broker()
+    topic = Subscriber(world)
+    a, b = (stored_agent(world, name, "--states", "--leave-after", "8") for name in "ab")
+    member, sleeper = program(world, "x"), program(world, "y", "--away", "600")
+    topic.expect("join", "abxy")
+    member.kill()
+    world.wait("the engine's leave", 5, lambda: len(api.ask(a.socket, "/v1/groups/g")[1]["members"]) == 2)
+    member = program(world, "x")
+    world.wait("its return", 5, lambda: len(api.ask(a.socket, "/v1/groups/g")[1]["members"]) == 3)
+    sleeper.terminate()
+    check("until" in read_state(world, "y", "asleep"), "the state has no time of return")
+    check(api.ask(a.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 409, "a living member is forgotten")
+    killed = member.kill()
+    topic.expect("leave", "x", 15)
+    check(world.await_event("leave", 5, node=a).mono >= killed + 8, "the agent's own event is early")
+    check(read_state(world, "x", "offline")["reason"] == "lost", "the state has another reason")
+    states = world.tap("actor/g/state/x")
+    world.wait("forget", 5, lambda: api.ask(b.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 200)
+    world.wait("the cleared topic", 5, lambda: states.heard and not states.heard[-1].payload)
+    check(api.ask(a.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 404, "one agent keeps the name")
+    program(world, "y")
+    read_state(world, "y", "online")
+    topic.expect_nothing()
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def register_survives_its_disk(world: World) -> None:
+    """A damaged and an unwritable register each get a warning, and the agent goes on from memory."""
+    world.start_broker()
+    topic, directory = Subscriber(world), world.dir / "a"
+    (directory / ".g+a.register.new").mkdir(parents=True)  # blocks each write, also for root
+    (directory / "g+a.register").write_text('{"format":1}\n["x",1,"onl')
+    agent, member = stored_agent(world, "a"), program(world, "x")
+    world.await_word(agent, r"cannot read .*g\+a.register: a line is damaged")
+    topic.expect("join", "ax")
+    world.await_word(agent, r"g\+a.register cannot be written")
+    member.kill()
+    topic.expect("leave", "x")
+    check((directory / "g+a.register.unread").exists(), "the damaged file is lost")
+    (directory / ".g+a.register.new").rmdir()
+    world.wait("a stored register", 15, (directory / "g+a.register").exists)
+
+
+FORMAT_1 = {
+    "g+a.register": ['["x",3,"offline","lost",0,0,4102444800000,4102444790000,4102444800000,0,{}]'],
+    "g+a.stations": ['["s",7,"online","new",5,110,4102444700000,4102444700000,4102444700000,0,{}]'],
+    "g+a.stations-recent": ['["s",8,"asleep","new",5,3600,4102444800000,4102444800000,4102444700000,0,{"ip":"::1"}]'],
+}
+
+
+@case(seconds=6, timing=TOLERANT, long_lease=True)
+def register_reads_format_1(world: World) -> None:
+    """The files of format 1 open whole."""
+    world.start_broker()
+    (world.dir / "a").mkdir()
+    for name, rows in FORMAT_1.items():
+        (world.dir / "a" / name).write_text("\n".join([json.dumps({"format": 1, "serial": 6}), *rows, "end\n"]))
+    agent = stored_agent(world, "a", "--stations")
+    state = read_state(world, "x", "offline")
+    check((state["reason"], state["seen"]) == ("lost", "2099-12-31T23:59:50.000Z"), f"the member has {state}")
+    (station,) = api.ask(agent.socket, "/v1/groups/g/stations")[1]["stations"]
+    check((station["until"], station["ip"]) == ("2100-01-01T01:00:00.000Z", "::1"), f"the station has {station}")

@@ -1,0 +1,179 @@
+# SPDX-License-Identifier: MIT
+"""Agents that keep emulated stations. FLEET_STATIONS sets the size of the fleet (300)."""
+
+import json
+import os
+import pathlib
+import re
+
+import api
+from cases import case
+from clock import check, now
+from fleet_emulator import Fleet
+from mqtt import packet, text
+from subscriber import Subscriber, read_state, stored_agent
+from world import STEADY, TOLERANT, World
+
+COUNT = int(os.environ.get("FLEET_STATIONS", "300"))
+
+
+def start_keeper(world, *options, name="a"):
+    """Returns an agent once it publishes."""
+    tap = world.tap("actor/g/register")
+    agent = stored_agent(world, name, "--stations", *options)
+    world.wait("a publisher", 15, lambda: any(b'"publishes":true' in heard.payload for heard in list(tap.heard)))
+    return agent
+
+
+def report(tap, name, **fields):
+    tap.publish(f"actor/g/station/{name}", json.dumps(fields).encode())
+
+
+def stations(agent, query=""):
+    return api.ask(agent.socket, "/v1/groups/g/stations" + query)[1]
+
+
+def await_cause(world, agent, code):
+    world.wait(f"the cause {code}", 20, lambda: code in json.dumps(api.ask(agent.socket, "/v1/groups/g")[1]["verdict"]))
+
+
+@case(seconds=60, timing=TOLERANT, long_lease=True, partitioned=True)
+def emulated_fleet_under_faults(world: World) -> None:
+    """Each change of a fleet appears once, through crashes, sleep, and restarts of the broker and the agents."""
+    every, options = max(3, COUNT // 700), ("--stations", "--leave-after", "2")
+    world.start_broker()
+    topic = Subscriber(world, stations=True)
+    agents = [start_keeper(world, *options), stored_agent(world, "b", *options)]
+    fleet = Fleet([world.broker.port], COUNT, every)
+    world.stack.callback(fleet.close)
+    crashed, frozen, asleep, *lost = (fleet.stations[start::20] for start in range(6))
+    topic.expect("join", fleet.apply("start"), 30)
+    fleet.apply("sleep", asleep, 3600)
+    check({event["reason"] for event in topic.expect("leave", fleet.apply("crash", crashed))} == {"lost"}, "no will")
+    topic.expect("leave", fleet.apply("freeze", frozen), 4 * every)
+    with topic.broker_restart(agents):
+        names = fleet.apply("crash", lost[0])
+    topic.expect("leave", names, 6 * every)
+    read_state(world, asleep[0].name, "asleep")
+    agents[0].kill()
+    topic.expect("leave", fleet.apply("crash", lost[1]))
+    agents[1].kill()
+    names = fleet.apply("crash", lost[2])
+    agents = [stored_agent(world, name, *options) for name in "ab"]
+    topic.expect("leave", names, 6 * every)
+    fleet.apply("start", asleep)
+    topic.expect("join", fleet.apply("start", crashed + frozen + lost[0] + lost[1] + lost[2]))
+    world.wait("all online", 10, lambda: all(stations(agent)["counts"]["online"] == COUNT for agent in agents))
+    listed, after = [], ""
+    while after is not None:
+        page = stations(agents[1], f"?limit=70&after={after}")
+        listed, after = listed + [station["name"] for station in page["stations"]], page["next"]
+    check(listed == [station.name for station in fleet.stations], "the pages do not list each station once")
+    check(len(api.ask(agents[0].socket, "/v1/groups/g")[1]["members"]) == 1, "stations count as members")
+    topic.expect_nothing()
+
+
+BAD_REPORTS = [b"", b"online", b"[]", b"\xff", b'{"for": 0}', b'{"for": 604801}', b'{"for": "9"}', b'{"gone": "x"}',
+               b'{"session": 5}', b'{"asleep": 1}', b'{"tags": {"a": 1}}', b"[" * 1000, b" " * 2000 + b"{}", b"x" * 17000]
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def bad_reports_change_nothing(world: World) -> None:
+    """Invalid reports are counted and logged once, and a name stays text in a hook."""
+    world.start_broker()
+    topic, hooked, name = Subscriber(world, stations=True), world.dir / "hooked", '$(echo x) "ü"'
+    agent = start_keeper(world, "--leave-after", "0", "--on", f'join=echo "$ACTOR_STATION $ACTOR_MEMBER" >>{hooked}')
+    topic.tap.publish("actor/g/station/bad", *BAD_REPORTS)
+    topic.tap.publish("actor/g/register", b"{}\n")
+    report(topic.tap, "n" * 65)
+    report(topic.tap, "a")
+    report(topic.tap, name, tags={"site": "Harbour"})
+    topic.expect("join", [name])
+    metrics = api.ask(agent.socket, "/metrics")[1]
+    check(f'actord_invalid_reports_total{{group="g"}} {len(BAD_REPORTS) + 3}\n' in metrics, metrics)
+    check('actord_stations{group="g",state="online"} 1\n' in metrics, metrics)
+    check([stations(agent, f"?search={word}")["matches"] for word in ("harb", "dock")] == [1, 0], "the search is wrong")
+    world.wait("the hook", 5, lambda: hooked.exists() and hooked.read_text() == f"true {name}\n")
+    check(sum("ignored a message" in line for line in agent.log) == 1, "the log is not limited")
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def register_limits_and_duplicates(world: World) -> None:
+    """A full register drops its oldest offline name, and then refuses. That and a cloned name reach the verdict."""
+    world.start_broker()
+    topic = Subscriber(world, stations=True)
+    agent = start_keeper(world, "--leave-after", "0", "--stations-max", "3")
+    for name in "xyz":
+        report(topic.tap, name, session="1")
+    topic.expect("join", "xyz")
+    report(topic.tap, "z", session="0", gone="lost")
+    for name in "yx":
+        report(topic.tap, name, session="1", gone="left")
+        topic.expect("leave", name)
+    states = world.tap("actor/g/state/+")
+    report(topic.tap, "u")
+    topic.expect("join", "u")
+    check([station["name"] for station in stations(agent)["stations"]] == list("uxz"), "another name was dropped")
+    check(api.ask(agent.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 200, "forget has failed")
+    world.wait("cleared topics", 5, lambda: [heard.topic[-1] for heard in states.heard if not heard.payload] == list("yx"))
+    for name in "yw":
+        report(topic.tap, name, session="1")
+    topic.expect("join", "y")
+    await_cause(world, agent, "register-full")
+    for session in "21":
+        report(topic.tap, "z", session=session)
+    await_cause(world, agent, "several devices report as z")
+    topic.expect_nothing()
+
+
+@case(seconds=30, timing=STEADY)
+def flood_of_reports_costs_no_lease(world: World) -> None:
+    """A flood of new names costs no lease, and a slow hook says how many events it has lost."""
+    world.start_broker()
+    gate = world.dir / "gate"
+    hook = f"join=while [ ! -e {gate} ]; do sleep 0.2; done"
+    agent = start_keeper(world, "--stations-max", "1500", "--on", hook)
+    world.await_event("steady", 15)
+    sender, begin = world.tap("nothing"), now()
+    for burst in range(30):
+        sender.socket.sendall(b"".join(packet(0x30, text(f"actor/g/station/{burst}-{i}") + b"{}") for i in range(1000)))
+        sender.publish("nothing", b"")
+    world.wait("a full register", 20, lambda: stations(agent)["counts"]["online"] == 1500)
+    world.check_unless_stalled(not world.events(("unsteady", "link-down"), begin), "the flood has cost the lease", begin)
+    gate.touch()
+    world.wait("the count of lost events", 60, lambda: agent.said(r"\d+ events were dropped because the hooks"))
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def denied_reports_reach_the_verdict(world: World) -> None:
+    """Under the manual's ACL an agent publishes. One that may not read the reports does not, and says so."""
+    rules = (pathlib.Path(__file__).parents[2] / "doc/acl/stations.acl").read_text().replace("actor/fleet", "actor/g")
+    agent_rules = re.search(r"^user agent\n(topic .*\n|#.*\n)+", rules, re.MULTILINE).group()
+    denied = agent_rules.replace("user agent", "user blind").replace("readwrite actor/g/station/", "write actor/g/station/")
+    (world.dir / "acl").write_text("topic readwrite #\n" + rules + denied)
+    world.start_broker("allow_anonymous true", f"acl_file {world.dir}/acl")
+    topic = Subscriber(world, stations=True)
+    await_cause(world, stored_agent(world, "a", "--stations", "--user", "blind"), "stations-unheard")
+    agent = start_keeper(world, "--user", "agent", name="b")
+    report(topic.tap, "x")
+    check(topic.expect("join", "x")[0]["node"] == "b", "the agent without the reports has published")
+    read_state(world, "x", "online")
+    check(not agent.said("denie|not authorized"), "the ACL lacks a topic")
+
+
+@case(seconds=3)
+def station_settings_are_checked(world: World) -> None:
+    """Settings that cannot work are refused with the reason."""
+    mqtt = ("-t", "mqtt://127.0.0.1:1")
+    for options, reason in (
+        (("-t", "local:", "--stations"), "need MQTT"),
+        (("-t", "local:", "--states"), "needs a broker"),
+        ((*mqtt, "--stations", "--topics", "none"), "topics = none"),
+        ((*mqtt, "--watch", "+/#"), "own topics"),
+        ((*mqtt, "--watch", "actor/+/event"), "own topics"),
+        ((*mqtt, "--watch", "tele/#"), "needs a +"),
+        ((*mqtt, "--watch", "tele/a+"), "whole level"),
+        ((*mqtt, "--watch", '{"topic": "t/+", "every": 0}'), "`every` must"),
+    ):
+        done = world.run("--check", *options)
+        check(done.returncode == 2 and reason in done.stderr, f"{options}: {done.stderr}")
