@@ -198,9 +198,23 @@ def from_consensual(world: World) -> None:
     play(world, setup, session, CONSENSUAL_EXAMPLE)
 
 
+@case(seconds=65)
+def demo_beacons(world: World) -> None:
+    """What ./demo shows: beacons, turns, and exactly the true changes, with none at the broker's restart."""
+    require_ctl()
+    del world
+    done = subprocess.run(["timeout", str(deadline(70)), sys.executable, ROOT / "examples/demo_beacons.py"], text=True,
+                          capture_output=True, check=False)
+    changes = re.findall(r" topic +(\w+ \w+)", done.stdout)
+    check(done.returncode == 0 and changes[3:] == ["join delta", "leave gamma", "leave beta", "join beta"],
+          done.stdout + done.stderr)
+    for line in (r"beacon +from (\w+), \d+ bytes, history: \1 \w+ \w+", "turn +alpha", "program +leave: gamma"):
+        check(re.search(line, done.stdout), f"no line matches {line}:\n{done.stdout}")
+
+
 @case(seconds=12)
 def demo_service(world: World) -> None:
-    """What ./demo shows."""
+    """What ./demo service shows."""
     require_ctl()
     del world
     done = subprocess.run([sys.executable, ROOT / "examples/demo_service.py"], text=True, capture_output=True,
