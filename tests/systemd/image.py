@@ -117,10 +117,21 @@ def extended_system(keep: pathlib.Path, package: pathlib.Path, name: str, packag
     return root
 
 
+def library_packages(package: pathlib.Path) -> list[pathlib.Path]:
+    """The library and its development files, from the same build as the agent's package."""
+    suffix = package.name.removeprefix("actord")
+    return [package.with_name(name + suffix) for name in ("libasyncactor0", "libasyncactor-dev")]
+
+
+def library_dependencies(package: pathlib.Path) -> str:
+    fields = [shell('dpkg-deb --field "$1" Depends', each) for each in library_packages(package)]
+    return ", ".join(name for name in ", ".join(fields).split(", ") if not name.startswith("libasyncactor"))
+
+
 def source_system(keep: pathlib.Path) -> pathlib.Path:
     """The same system, with the packages that ./demo and ./check install downloaded into apt's cache."""
     root = minimal_system(keep)
     satisfy(root, GUEST_PACKAGES)
-    sections = re.findall(r"^\[(?:build|demo|test)\].*\n((?:\w.*\n)*)", (ROOT / "packages").read_text(), re.MULTILINE)
+    sections = re.findall(r"^\[(?:build|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", (ROOT / "packages").read_text(), re.MULTILINE)
     satisfy(root, ", ".join(re.findall(r"^[a-z]\S*", "".join(sections), re.MULTILINE)), "--download-only")
     return root

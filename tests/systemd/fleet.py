@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: MIT
+"""The steps of the part `fleet`: doc/fleet.md. Two guests are the agents, and the third has everything else."""
+
+import json
+from collections.abc import Callable
+
+import manual
+from clock import check
+from guest import Guest, wait
+from services import Pair
+from tutorial import LISTENER
+
+PACKAGES = "gcc, libc6-dev, prometheus"
+LEAVE_SECONDS = 90  # three times the default of leave-after
+JOINS = [("join", f"pump{number}", "new") for number in (1, 2, 3)]
+
+
+def start_in_background(guest: Guest, name: str, script: str) -> None:
+    guest.write(f"/root/{name}.sh", script)
+    output = f"/shared/{name}"
+    guest.run(f"touch {output}; systemd-run --unit={name} --same-dir -p StandardOutput=append:{output} sh {name}.sh")
+
+
+def events(pair: Pair) -> list[dict]:
+    lines = (pair.witness.shared / "subscriber").read_text().split("\n")[:-1]
+    return list({event["id"]: event for event in map(json.loads, lines)}.values())
+
+
+def await_changes(pair: Pair, seconds: float, expected: list[tuple[str, str, str]]) -> None:
+    """Waits until the subscriber has had exactly these events about stations, in any order."""
+
+    def changes() -> list[tuple[str, str, str]]:
+        return sorted((each["event"], each["member"], each["reason"]) for each in events(pair) if each.get("station"))
+
+    wait(str(expected), seconds, lambda: len(changes()) >= len(expected))
+    check(changes() == sorted(expected), f"the subscriber has {changes()}")
+
+
+def await_list(pair: Pair, beginning: str) -> None:
+    command = manual.block("fleet-missing")
+    wait(beginning, 15, lambda: all(guest.run(command).startswith(beginning) for guest in pair.guests))
+
+
+def has_alert(pair: Pair) -> bool:
+    """A pending alert counts, since the rule's five minutes are tested with promtool."""
+    return "StationsMissing" in pair.witness.run("curl -fsS --retry 6 --retry-all-errors 127.0.0.1:9090/api/v1/alerts")
+
+
+def set_up(pair: Pair) -> None:
+    """doc/fleet.md, typed literally: two agents publish the joins of a unit, a C program and a script"""
+    device = pair.witness
+    device.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
+    device.run("systemctl restart mosquitto")
+    for guest in (*pair.guests, device):
+        guest.run("printf '192.0.2.%s %s\\n' 1 agent1 2 agent2 3 broker.example >>/etc/hosts")
+        guest.run(f"apt-get install -y {pair.package} /shared/libasyncactor*.deb")
+    pair.everywhere(manual.block("fleet-agent"))
+    start_in_background(device, "subscriber", manual.block("fleet-subscribe"))
+    await_list(pair, "0 online")
+    device.run(manual.block("fleet-station"))
+    source, command = manual.blocks("fleet-c")
+    device.write("/root/station.c", source)
+    start_in_background(device, "program", command)
+    start_in_background(device, "script", manual.block("fleet-shell"))
+    await_changes(pair, 30, JOINS)
+    await_list(pair, "3 online, 0 asleep, 0 offline")
+
+
+def missing(pair: Pair) -> None:
+    """a stopped station is in the list, the retained state and the alert, until it is forgotten"""
+    device = pair.witness
+    device.run(manual.block("fleet-alert"))
+    device.run("systemctl stop actord")
+    await_changes(pair, LEAVE_SECONDS, [*JOINS, ("leave", "pump1", "left")])
+    await_list(pair, "2 online, 0 asleep, 1 offline\npump1\toffline\tleft\t")
+    state = json.loads(device.run(manual.block("fleet-state"), 10))
+    check((state["state"], state["reason"]) == ("offline", "left"), state)
+    device.run("curl -fsS http://agent1:8080/v1/groups/field/stations | grep pump1")
+    pair.everywhere("actorctl check")
+    wait("the alert", 90, lambda: has_alert(pair))
+    pair.guests[1].run(manual.block("fleet-forget"))
+    await_list(pair, "2 online, 0 asleep, 0 offline")
+    wait("the end of the alert", 90, lambda: not has_alert(pair))
+
+
+def second_agent(pair: Pair) -> None:
+    """the publishing agent loses power, and the other reports the crashes of the program and the script"""
+    publisher = next(event["node"] for event in reversed(events(pair)) if event.get("station"))
+    next(guest for guest in pair.guests if guest.name == publisher).cut_power()
+    pair.witness.run("systemctl kill --signal=KILL program script")
+    leaves = [("leave", "pump1", "left"), ("leave", "pump2", "lost"), ("leave", "pump3", "lost")]
+    await_changes(pair, LEAVE_SECONDS, JOINS + leaves)
+
+
+STEPS: tuple[Callable[[Pair], None], ...] = (set_up, missing, second_agent)
