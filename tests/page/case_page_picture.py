@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The page of a group with a service. Copy BUILD/pictures/page.png to doc/pictures to update the README's picture."""
+"""The page of a group with a service. Copy BUILD/pictures/page.png to doc/pictures to update that of recipes.md."""
 
 import shutil
 

@@ -49,13 +49,13 @@ def member_of_readme(world: World) -> None:
     """The README's program builds with the README's command, and reports an agent's join and leave."""
     world.timing = DEFAULTS
     world.start_broker()
-    source, command = manual.blocks("readme-station")
-    (world.dir / "station.c").write_text(source.replace("mqtt://broker.example", world.url))
+    source, command = manual.blocks("readme-member")
+    (world.dir / "member.c").write_text(source.replace("mqtt://broker.example", world.url))
     library = ACTORD.parent / ".libs"
     paths = (f"CPATH={ROOT}/include", f"LIBRARY_PATH={library}", f"LD_LIBRARY_PATH={library}")
-    script = command.replace("./station", "exec ./station")
+    script = command.replace("./member", "exec ./member")
     program = world.spawn("program", ["env", "-C", str(world.dir), *paths, "sh", "-c", script])
-    agent = world.node("a", groups=("stations",))
+    agent = world.node("a", groups=("office",))
     await_lines(world, program, "join: a")
     agent.terminate()
     await_lines(world, program, "join: a", "leave: a")

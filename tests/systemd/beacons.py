@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `beacons`: doc/beacons.md, with two stations and a broker."""
+"""The steps of the part `beacons`: doc/beacons.md, with two members and a broker."""
 
 import json
 from collections.abc import Callable
@@ -11,7 +11,7 @@ from tutorial import LISTENER
 
 
 def await_change(pair: Pair, script: str, *expected: str) -> None:
-    """Runs the script on the second station, and waits until the subscriber has these events about it."""
+    """Runs the script on the second member, and waits until the subscriber has these events about it."""
 
     def changes() -> list[str]:
         events = map(json.loads, (pair.witness.shared / "events").read_text().split("\n")[:-1])
@@ -31,7 +31,7 @@ def await_members(pair: Pair, count: int) -> None:
 
 
 def start_and_subscribe(pair: Pair) -> None:
-    """doc/beacons.md, typed literally: the subscriber sees a station start, stop and crash"""
+    """doc/beacons.md, typed literally: the subscriber sees a member start, stop and crash"""
     pair.witness.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
     pair.witness.run("systemctl restart mosquitto")
     for guest in (*pair.guests, pair.witness):
@@ -57,4 +57,13 @@ def minimal(pair: Pair) -> None:
     await_members(pair, 2)
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (start_and_subscribe, minimal)
+def readme(pair: Pair) -> None:
+    """README.md, typed literally: the subscriber sees an agent start and stop"""
+    pair.everywhere("systemctl disable --now actord; rm -r /etc/actord/actord.conf /var/lib/actord")
+    pair.guests[0].run(manual.block("readme-start"))
+    await_members(pair, 1)
+    await_change(pair, manual.block("readme-start"), "join")
+    await_change(pair, "systemctl stop actord", "leave")
+
+
+STEPS: tuple[Callable[[Pair], None], ...] = (start_and_subscribe, minimal, readme)

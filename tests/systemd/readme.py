@@ -3,7 +3,7 @@
 
 import manual
 from clock import check
-from guest import Guest
+from guest import Guest, wait
 
 BUILD_SECONDS = 3600
 
@@ -23,3 +23,12 @@ def install_from_source(guest: Guest) -> None:
     type_in_clone(guest, manual.block("install-source"))
     guest.run("mkdir -p $XDG_RUNTIME_DIR; systemd-run --setenv=XDG_RUNTIME_DIR actord")
     check(guest.run("actorctl run -- echo leading").endswith("leading"), "the command has not run")
+
+
+def configure_and_install(guest: Guest) -> None:
+    """Needs a guest without a build. Ends with the README's agent, on a broker of that guest."""
+    guest.run("cp -a /shared/actord .")
+    type_in_clone(guest, manual.block("readme-source"))
+    guest.run("apt-get install -y --no-install-recommends mosquitto; echo 127.0.0.1 broker.example >>/etc/hosts")
+    guest.run(manual.block("readme-start"))
+    wait("a working agent", 60, lambda: guest.succeeds("actorctl is-leader --turn"))

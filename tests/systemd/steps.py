@@ -12,6 +12,7 @@ import textwrap
 
 import beacons
 import database
+import fleet
 import image
 import manual
 import members
@@ -408,6 +409,11 @@ def from_source(site: Site) -> None:
     readme.install_from_source(site.guests[0])
 
 
+def configure_and_make(site: Site) -> None:
+    """README.md, typed literally: ./configure, make and make install, and then the unit"""
+    readme.configure_and_install(site.guests[1])
+
+
 PACKAGE_STEPS = (
     earlier_tutorial,
     rolling_upgrade,
@@ -435,8 +441,9 @@ PARTS = {
     "database": database.STEPS,
     "notification": notification.STEPS,
     "beacons": beacons.STEPS,
+    "fleet": fleet.STEPS,
     "members": members.STEPS,
-    "readme": (quick_start, from_source),
+    "readme": (quick_start, from_source, configure_and_make),
 }
 
 
@@ -454,6 +461,12 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
     elif part == "notification":
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, "python3-aiosmtpd")
+    elif part == "fleet":
+        packages = {"new": image.current_package(keep)}
+        dependencies = f"{fleet.PACKAGES}, {image.library_dependencies(packages['new'])}"
+        system = image.extended_system(keep, packages["new"], part, dependencies)
+        for library in image.library_packages(packages["new"]):
+            shutil.copy(library, directory / "shared")
     elif part == "database":
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, database.PACKAGES)
@@ -478,7 +491,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part in ("services", "notification", "tutorial", "beacons", "database", "operating")
+            is_pair = part in ("services", "notification", "tutorial", "beacons", "fleet", "database", "operating")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()
