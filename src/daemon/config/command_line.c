@@ -149,20 +149,22 @@ static void print_setting(const struct option_def *setting)
 static const struct {
     const char *title, *names;
 } headings[] = {
-    {"Common options",
-     "group transport link name config profile on health listen check print-services help version"},
-    {"Connection and security", "user password-file ca cert key key-file prefix client-id "
-                                "keepalive status-listen token-file read-token-file allow-host"},
-    {"Steady leader", "lease prefer preempt preempt-delay never disabled takeover"},
-    {"Turns and indexes",
-     "cycle gap nodes splits hosts value settle drain away locked params-version force-in"},
+    {"Common options", "transport group name profile config check"},
+    {"Membership and stations", "stations watch leave-after states stations-max forget away tag"},
+    {"Events, hooks and log", "on health events topics events-to homeassistant raw log"},
+    {"Connection and security",
+     "link user password-file ca cert key key-file prefix client-id keepalive"},
+    {"API and status page", "listen status-listen token-file read-token-file allow-host"},
+    {"Turns, indexes and shards",
+     "cycle gap nodes splits hosts value settle drain locked params-version force-in shards"},
+    {"Steady leader",
+     "lease prefer preempt preempt-delay never disabled takeover voters witness print-services"},
     {"Strict groups",
      "strict strict-expect strict-key strict-listen strict-address strict-voters "
      "strict-observes strict-replace strict-memory strict-changes strict-renamed-from election"},
-    {"Directory of members", "address tag uuid peers hosts-file forget redis redis-password-file "
+    {"Directory of members", "address uuid peers hosts-file redis redis-password-file "
                              "redis-interval notify sync sync-listen"},
     {"bloc clients", "bloc bloc-timeout bloc-settle"},
-    {"Events and log", "log events raw topics events-to homeassistant"},
 };
 
 void command_line_print_help(void)
@@ -172,7 +174,7 @@ void command_line_print_help(void)
     char name[48];
     int len;
     printf("Usage: actord [OPTION]...\n"
-           "Leader election, membership and failover for a small group of hosts.\n"
+           "Beacons, membership, leader election and failover for a group of hosts.\n"
            "Defaults are in parentheses. A time S is in seconds, or has a unit: 500ms, 20s, 5m, "
            "1h.\n");
     for (size_t i = 0; i < sizeof headings / sizeof *headings; i++) {
