@@ -35,6 +35,12 @@ static bool rests_on_record(const struct node *node)
     return node->member && node->present && !node->gone;
 }
 
+// Whether the node is a member that would take turns if it were alive.
+static bool owes_turns(const struct node *node)
+{
+    return node->member && !node->gone && node->is_actord && node->ready != READY_NO;
+}
+
 static bool may_be_asked(const struct engine *e, const struct node *node)
 {
     if (node == nodes_get(&e->nodes, SELF) || node->has_left || node->is_away) {
@@ -72,6 +78,7 @@ static void raise_doubt(struct engine *e, struct node *node, enum doubt doubt, i
     if (is_open(e, node)) {
         return;
     }
+    node->is_passive &= node->last_message_ns <= node->doubted_alive_ns;
     node->doubt = doubt;
     node->doubted_alive_ns = alive_ns(node);
     node->questions = node->undelivered = 0;
@@ -108,6 +115,7 @@ static void on_link_down(struct engine *e)
 {
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         node_at(e, i)->lacks_record = true;
+        node_at(e, i)->is_passive = false;
         node_at(e, i)->doubt = DOUBT_NONE;
     }
 }
@@ -348,7 +356,7 @@ static void close_unanswered(struct engine *e, node_id id, struct effects *fx)
     }
     // A node without a record may be unable to answer, so only its missed turns remove it.
     if (!rests_on_record(node)) {
-        if (node->missed >= MISSES_MAX) {
+        if (node->missed >= MISSES_MAX || (node->is_passive && owes_turns(node))) {
             failure_detector_silent(e, id, fx);
         }
         return;
@@ -374,14 +382,15 @@ static int64_t check_silence(struct engine *e)
     }
     for (uint32_t i = 0; i < e->nodes.count; i++) {
         struct node *node = node_at(e, i);
-        if (!rests_on_record(node)) {
+        if (!rests_on_record(node) && !owes_turns(node)) {
             continue;
         }
         node->is_passive &= node->last_message_ns <= node->doubted_alive_ns;
-        int64_t end_ns = alive_ns(node) + silence_max_ns(e, node, members);
+        int64_t since_ns = later(alive_ns(node), e->doubts.connected_ns);
+        int64_t end_ns = since_ns + silence_max_ns(e, node, members);
         if (e->now_ns < end_ns) {
             next_ns = earlier(next_ns, end_ns);
-        } else if (!is_open(e, node)) {
+        } else {
             raise_doubt(e, node, DOUBT_SILENT, 0);
             node->is_passive = true;
         }
