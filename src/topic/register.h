@@ -45,6 +45,7 @@ struct register_row {
     enum name_reason reason;
     bool is_doubted; // the topic may say something else
     bool owes_event; // a station's join or leave, which the broker has yet to acknowledge
+    bool is_repeat;  // a subscriber may have dropped the member's event
     bool is_agent;   // a member that may publish
 };
 

@@ -12,7 +12,7 @@
 #include <strings.h>
 
 enum { SESSION_MAX_BYTES = 64 };
-enum { ROW_DOUBTED = 1, ROW_OWES_EVENT = 2, ROW_AGENT = 4 };
+enum { ROW_DOUBTED = 1, ROW_OWES_EVENT = 2, ROW_AGENT = 4, ROW_REPEAT = 8 };
 
 // Brokers close the connection of a client that has these characters in a topic.
 static bool is_forbidden_in_name(uint32_t code)
@@ -166,7 +166,7 @@ size_t register_write_row(const struct register_entry *entry, char line[ROW_MAX_
     size_t name_len = json_dumpb(name, quoted, sizeof quoted - 1, JSON_ENCODE_ANY);
     json_decref(name);
     int flags = row->is_doubted * ROW_DOUBTED + row->owes_event * ROW_OWES_EVENT +
-                row->is_agent * ROW_AGENT;
+                row->is_agent * ROW_AGENT + row->is_repeat * ROW_REPEAT;
     int len =
         snprintf(line, ROW_MAX_BYTES,
                  "[%s,%" PRId64 ",\"%s\",\"%s\",%" PRIu32 ",%" PRIu32 ",%" PRId64 ",%" PRId64
@@ -216,6 +216,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
                                         .reason = (enum name_reason)reason,
                                         .is_doubted = (flags & ROW_DOUBTED) != 0,
                                         .owes_event = (flags & ROW_OWES_EVENT) != 0,
+                                        .is_repeat = (flags & ROW_REPEAT) != 0,
                                         .is_agent = (flags & ROW_AGENT) != 0};
     return parse_details(details, parsed->details) == NULL;
 }
