@@ -624,6 +624,7 @@ static void kill_site(void)
             trace(i, "dies with its site", NULL);
             trial.has_failed[i] = true;
             world_kill_behind_bridge(trial.world, i);
+            world_cut(trial.world, i, false);
         }
     }
 }
