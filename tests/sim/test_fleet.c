@@ -525,16 +525,20 @@ START_TEST(the_topic_is_true)
 }
 END_TEST
 
+static void add_case(Suite *suite, const char *name, enum kind kind)
+{
+    TCase *worlds = tcase_create(name);
+    tcase_set_timeout(worlds, 0);
+    tcase_add_loop_test(worlds, the_topic_is_true, (int)kind, (int)kind + 1);
+    suite_add_tcase(suite, worlds);
+}
+
 int main(void)
 {
-    static const char *const titles[] = {"S8: steady agents", "S8: stored", "S8: volatile"};
     Suite *suite = suite_create("fleet");
-    for (int kind = STEADY; kind <= VOLATILE; kind++) {
-        TCase *worlds = tcase_create(titles[kind]);
-        tcase_set_timeout(worlds, 0);
-        tcase_add_loop_test(worlds, the_topic_is_true, kind, kind + 1);
-        suite_add_tcase(suite, worlds);
-    }
+    add_case(suite, "S8: steady agents", STEADY);
+    add_case(suite, "S8: stored", STORED);
+    add_case(suite, "S8: volatile", VOLATILE);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -166,6 +166,9 @@ def reference_topics(world: World) -> None:
     texts = ["".join(macros.get(token, token).strip('" \n') for token in TOKEN.findall(expression))
              for expression in (*formats, '"%s/%s" VIEWS_SUFFIX')]
     topics = {re.sub("(%s)+", "*", text) for text in texts if "/" in text}
+    for _, level, name in calls(code("src/daemon/register/*.c"), "register_topic"):
+        if level.strip().startswith('"'):
+            topics.add("*/*/" + level.strip('" \n') + ("" if name.strip() == "NULL" else "/*"))
     titles = ("MQTT topics", "Retained state", "Presence", "Home Assistant")
     compare("topics", {re.sub("[A-Z]+", "*", topic) for title in titles for topic in table(title)}, topics)
 
