@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
-// A client: a plain MQTT connection beside a link, for traffic that must not delay the link's
+// Connections to a broker: further ones beside a link, and the pace of the link's own.
+//
+// A client is a plain MQTT connection beside a link, for traffic that must not delay the link's
 // groups. It runs on the link's loop, and uses the address, login and TLS settings of the link's
 // first broker. It has no will and no presence record. It connects and reconnects by itself, but
 // only while the link's own connection to that broker is up.
@@ -68,6 +70,9 @@ int64_t actor_client_proven(const struct actor_client *client);
 // second, for which actor_link_free() waits. Free every client before its link.
 void actor_client_free(struct actor_client *client);
 
+// --- The link's own connection
+// ----------------------------------------------------------------------
+
 // Requests an acknowledgement now, if the link is up; see actor_link_proven().
 void actor_link_prove(struct actor_link *link);
 
@@ -75,9 +80,13 @@ void actor_link_prove(struct actor_link *link);
 // and to about a quarter of an hour after a refused login or certificate. A change of the network
 // or of a credential file ends the wait. Default: off, unless the link is minimal.
 int actor_link_config_set_metered(struct actor_link_config *config, bool metered);
-// An urgent link, on which a service depends, slows down only after refusals. Default: false.
+// An urgent link, on which a service depends, slows down only after refusals. It also sends the
+// first message of each topic over a brief second connection, because a broker may deny it by
+// disconnecting. On any link, actor_link_publish() returns ACTOR_EIO for a topic that has ended two
+// connections. Default: false.
 void actor_link_set_urgent(struct actor_link *link, bool is_urgent);
 // Makes the next connection attempt at once, if the link or one of its clients waits for one.
+// Denied topics are tried again too.
 void actor_link_retry(struct actor_link *link);
 // Reports the longest delays between attempts to reach a broker, after a failure and a refusal.
 void actor_link_config_retry_delays(const struct actor_link_config *config, bool is_urgent,
