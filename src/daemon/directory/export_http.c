@@ -6,7 +6,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
-#include "daemon/http/client.h"
+#include "daemon/http/http_client.h"
 #include "directory.h"
 #include "os/backoff.h"
 

@@ -5,7 +5,7 @@
 #include "daemon/agent/module.h"
 
 #include "daemon/agent/agent.h"
-#include "daemon/http/client.h"
+#include "daemon/http/http_client.h"
 #include "directory.h"
 #include "format/url.h"
 #include "os/clock.h"

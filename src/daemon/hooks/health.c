@@ -10,7 +10,7 @@
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/failover/runners.h"
-#include "daemon/http/client.h"
+#include "daemon/http/http_client.h"
 #include "format/exact_json.h"
 #include "util/time_units.h"
 

@@ -9,7 +9,7 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
-#include "daemon/http/client.h"
+#include "daemon/http/http_client.h"
 #include "os/clock.h"
 
 #include <stdlib.h>

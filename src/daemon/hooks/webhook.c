@@ -8,7 +8,7 @@
 
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
-#include "daemon/http/client.h"
+#include "daemon/http/http_client.h"
 #include "os/backoff.h"
 #include "util/time_units.h"
 

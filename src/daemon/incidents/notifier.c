@@ -5,7 +5,7 @@
 #include "daemon/hooks/child.h"
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/hook_exec.h"
-#include "daemon/http/client.h"
+#include "daemon/http/http_client.h"
 #include "daemon/output/events_link.h"
 #include "daemon/output/retained.h"
 #include "format/exact_json.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Stub of the HTTP client for builds without libcurl. Such builds reject HTTP URLs in the settings.
-#include "client.h"
+#include "http_client.h"
 
 #include <stddef.h>
 
