@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: MIT
+// Decides when a station reports, when it misses the beacons, and when it steps in as the turn
+// holder of last resort (AGENT-PROTOCOL.md, "A station"). Pure: it reads no clock and does no I/O.
+#ifndef STATION_STATION_RULES_H
+#define STATION_STATION_RULES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum station_input_type {
+    STATION_TIMER,
+    STATION_TIMING, // the group's `cycle_ns` and `gap_ns`; must be the first input
+    STATION_UP,     // connected, with the keepalive `span_ns`
+    STATION_DOWN,
+    STATION_ACK,     // the broker has answered a request that was sent at `sent_ns`
+    STATION_BEACON,  // any node's, including the stand-in's
+    STATION_PACKET,  // another packet on the group's channel
+    STATION_HEALTHY, // `is_set`
+    STATION_WILLING, // `is_set`: the node is enabled, and has a value
+    STATION_AWAY,    // a planned absence of `span_ns`; 0 cancels it
+    STATION_STOP,
+    // The stand-in is the membership with which a station steps in.
+    STATION_STAND_IN_UP,
+    STATION_STAND_IN_FAILED,  // it cannot connect, or has lost its connection or its name
+    STATION_STAND_IN_RELIEVED // it has seen another node's turn
+};
+
+struct station_input {
+    enum station_input_type type;
+    int64_t now_ns;
+    uint32_t random; // uniform, and new for each input
+    bool is_set;
+    int64_t span_ns, sent_ns, cycle_ns, gap_ns;
+};
+
+enum station_report { REPORT_NONE, REPORT_HERE, REPORT_ASLEEP, REPORT_LEFT, REPORT_UNHEALTHY };
+
+struct station_actions {
+    enum station_report report;
+    int64_t for_s; // of REPORT_HERE and REPORT_ASLEEP
+    bool beacons_lost, beacons_back;
+    bool request_ack;
+    bool reconnect;
+    bool step_in;
+    const char *step_back; // the reason, as in an `untag` event; NULL: no change
+};
+
+enum resort_phase {
+    RESORT_LISTENING,  // beacons arrive, or the station is not connected
+    RESORT_TESTING,    // it waits for the broker's acknowledgement
+    RESORT_WAITING,    // the silence is real, and the random delay runs
+    RESORT_CONNECTING, // the stand-in connects
+    RESORT_MEMBER      // the stand-in is a member
+};
+
+// Zero-initialize before use.
+struct station_rules {
+    int64_t cycle_ns, gap_ns;
+    bool is_up, is_unhealthy, is_willing, is_stopped;
+    // Reports
+    enum station_report said; // the last one on this connection
+    int64_t for_s, report_ns;
+    int64_t back_by_ns; // the end of a planned absence
+    // Beacons
+    int64_t beacon_ns; // the last one, or the start
+    bool misses_beacons;
+    // The last resort
+    enum resort_phase phase;
+    int64_t phase_ns;   // when the phase began, or was last renewed
+    int64_t packet_ns;  // the last packet on the channel
+    int64_t delay_ns;   // the random delay
+    int64_t backoff_ns; // grows with each stand-in that no beacon has followed
+};
+
+struct station_actions station_rules_step(struct station_rules *rules,
+                                          const struct station_input *input);
+
+// Returns when STATION_TIMER is due, or INT64_MAX.
+int64_t station_rules_deadline_ns(const struct station_rules *rules);
+
+#endif
