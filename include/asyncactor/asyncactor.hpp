@@ -11,6 +11,7 @@
 
 #include <asyncactor/actor.h>
 #include <asyncactor/sharding.h>
+#include <asyncactor/station.h>
 #include <asyncactor/strict.h>
 #include <asyncactor/voting.h>
 
@@ -100,6 +101,11 @@ class link_config
     link_config &minimal(bool is_minimal = true)
     {
         actor_link_config_set_minimal(get(), is_minimal);
+        return *this;
+    }
+    link_config &station(bool is_station = true)
+    {
+        actor_link_config_set_station(get(), is_station);
         return *this;
     }
     link_config &keepalive(nanoseconds time)

@@ -28,6 +28,15 @@ struct actor_callbacks {
     actor_log_fn *log;
     // As actor_link_config_set_minimal(). This node then leads only if `leader` is set.
     bool minimal;
+    // The turn holder has changed. `name` is "" while none is known. This pointer must follow
+    // `minimal`, because programs for release 0.5.0 leave the padding after that undefined.
+    void (*turn)(void *context, const char *name, bool is_self);
+    // A station's beacons have stopped, or arrive again.
+    void (*beacons)(void *context, bool arrive);
+    // Makes this node a station (station.h), which gets no call of `leader`, `join` or `leave`.
+    bool station;
+    // The group's cycle in seconds, which every station must be given. 0: the default of 10 s.
+    double cycle;
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:

@@ -2,6 +2,7 @@
 // actor_join() and actor_leave(): a link with one group and its own thread.
 #include "asyncactor/member.h"
 
+#include "asyncactor/station.h"
 #include "lib/group/group.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 
 struct membership {
     struct actor_callbacks callbacks;
-    char leader[NAME_MAX_BYTES + 1]; // as last reported
+    char leader[NAME_MAX_BYTES + 1], holder[NAME_MAX_BYTES + 1]; // as last reported
 };
 
 static void log_to_stderr(void *context, enum actor_log_level level, const char *line)
@@ -28,6 +29,10 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
         callbacks->join(callbacks->context, event->member);
     } else if (event->type == ACTOR_EVENT_LEAVE && callbacks->leave != NULL) {
         callbacks->leave(callbacks->context, event->member);
+    } else if (event->type == ACTOR_EVENT_BEACONS_LOST && callbacks->beacons != NULL) {
+        callbacks->beacons(callbacks->context, false);
+    } else if (event->type == ACTOR_EVENT_BEACONS_BACK && callbacks->beacons != NULL) {
+        callbacks->beacons(callbacks->context, true);
     } else if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         link_log(actor->link, ACTOR_LOG_ERROR,
                  "%s: another process already uses the node name %s, so this one has left the "
@@ -40,6 +45,17 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
         memcpy(membership->leader, leader, sizeof leader);
         callbacks->leader(callbacks->context, leader, strcmp(leader, event->node) == 0);
     }
+    actor_leader(actor, leader, sizeof leader);
+    if (callbacks->turn != NULL && strcmp(leader, membership->holder) != 0) {
+        memcpy(membership->holder, leader, sizeof leader);
+        callbacks->turn(callbacks->context, leader, strcmp(leader, event->node) == 0);
+    }
+}
+
+// A time that is out of range, or not a number, becomes one that the setters refuse.
+static int64_t nanoseconds(double seconds)
+{
+    return seconds > 0 && seconds < INT32_MAX ? (int64_t)(seconds * NS_PER_S + 0.5) : -1;
 }
 
 // Returns NULL after logging the cause.
@@ -87,6 +103,10 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_config_set_group(config, group != NULL ? group : "default");
         actor_link_config_set_minimal(node, known.minimal);
         actor_config_set_never(config, known.minimal && known.leader == NULL);
+        actor_link_config_set_station(node, known.station);
+        if (known.cycle != 0) {
+            actor_config_set_cycle(config, nanoseconds(known.cycle));
+        }
         if (name != NULL) {
             actor_link_config_set_name(node, name);
         }

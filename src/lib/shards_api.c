@@ -33,6 +33,9 @@ static const char *find_obstacle(const struct actor *actor, uint32_t count)
             return "Serf cannot carry shards; use MQTT or UDP";
         }
     }
+    if (actor->station != NULL) {
+        return "a station has no shards, because it knows no members";
+    }
     if (actor->election_ops != NULL) {
         return "a strict group has no shards; use its locks, or another group";
     }

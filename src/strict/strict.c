@@ -194,6 +194,11 @@ int actor_strict_new(struct actor_strict **result, struct actor *actor,
                      struct actor_strict_config *config)
 {
     LINK_LOCK_SCOPE(actor->link);
+    if (actor->station != NULL) {
+        snprintf(config->errmsg, sizeof config->errmsg,
+                 "a station cannot be in a strict group, because it knows no members");
+        return ACTOR_EUNSUPPORTED;
+    }
     struct actor_strict *s = calloc(1, sizeof *s);
     bool is_taken = actor->election_ops != NULL || actor->shards != NULL || actor->voting != NULL;
     if (s == NULL || is_taken) {

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #ifndef LAST_EVENT // case_library.py finds it in the header
-#define LAST_EVENT ACTOR_EVENT_SHARDS
+#define LAST_EVENT ACTOR_EVENT_BEACONS_BACK
 #endif
 
 int main(void)

@@ -249,10 +249,10 @@ static const struct {
 
 START_TEST(each_event_has_a_name)
 {
-    for (int type = 0; type <= ACTOR_EVENT_SHARDS; type++) {
+    for (int type = 0; type <= ACTOR_EVENT_BEACONS_BACK; type++) {
         ck_assert_str_ne(actor_event_name((enum actor_event_type)type), "?");
     }
-    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_SHARDS + 1)), "?");
+    ck_assert_str_eq(actor_event_name((enum actor_event_type)(ACTOR_EVENT_BEACONS_BACK + 1)), "?");
 }
 END_TEST
 

@@ -66,6 +66,8 @@ enum event_subject event_subject_of(enum actor_event_type type)
     case ACTOR_EVENT_STOPPING:
     case ACTOR_EVENT_TRANSPORT_UP:
     case ACTOR_EVENT_TRANSPORT_DOWN:
+    case ACTOR_EVENT_BEACONS_LOST:
+    case ACTOR_EVENT_BEACONS_BACK:
         break;
     }
     return SUBJECT_NONE;

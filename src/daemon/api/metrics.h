@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-enum { METRIC_EVENTS = ACTOR_EVENT_SHARDS + 1, TAKEOVER_BUCKETS = 7 };
+enum { METRIC_EVENTS = ACTOR_EVENT_BEACONS_BACK + 1, TAKEOVER_BUCKETS = 7 };
 
 // The counters of a group. Zero-initialize before use.
 struct metrics {

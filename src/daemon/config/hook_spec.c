@@ -16,7 +16,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_SHARDS < HOOK_EVENT_INCIDENT,
+_Static_assert(ACTOR_EVENT_BEACONS_BACK < HOOK_EVENT_INCIDENT,
                "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};

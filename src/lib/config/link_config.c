@@ -325,9 +325,11 @@ int actor_link_config_set_minimal(struct actor_link_config *config, bool minimal
     if (config == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    config->is_minimal = minimal;
+    config->wants_minimal = minimal;
+    config->is_minimal = minimal || config->station != NULL;
     if (!config->is_keepalive_set) {
-        config->keepalive_ns = minimal ? KEEPALIVE_MINIMAL_PROFILE_NS : KEEPALIVE_DEFAULT_NS;
+        config->keepalive_ns =
+            config->is_minimal ? KEEPALIVE_MINIMAL_PROFILE_NS : KEEPALIVE_DEFAULT_NS;
     }
     return ACTOR_OK;
 }
@@ -504,6 +506,10 @@ int actor_link_config_check(struct actor_link_config *config)
         return config_error_null(NULL, __func__);
     }
     int error = config_error_check(&config->errors);
+    const char *problem = config->station != NULL ? config->station->check_link(config) : NULL;
+    if (error == ACTOR_OK && problem != NULL) {
+        error = config_error(&config->errors, NULL, "%s", problem);
+    }
     for (unsigned i = 0; i < config->transport_count && error == ACTOR_OK; i++) {
         error = check_transport(config, i);
     }

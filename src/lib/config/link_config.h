@@ -10,6 +10,7 @@
 #include "core/base/params.h"
 #include "error.h"
 #include "link_url.h"
+#include "station_ops.h"
 
 enum {
     PREFIX_MAX = 128,
@@ -49,6 +50,8 @@ struct actor_link_config {
     char uuid[NAME_MAX_BYTES + 1];      // "": the node's name
     int64_t keepalive_ns;
     bool is_keepalive_set, is_minimal, is_metered;
+    bool wants_minimal;                // as set; a station is minimal too
+    const struct station_ops *station; // NULL: the node is a member
     int tag_count;
     struct tag tags[TAGS_MAX];
     const struct actor_transport_ops *ops; // NULL: the built-in transport for the scheme

@@ -219,6 +219,14 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
         // Do not send this request to replace the leader: actor_suspend_preempt() is in effect.
         return;
     }
+    // A station's parameters must never replace a member's, so it sends them only as a probe, which
+    // every release ignores (PROTOCOL.md V1).
+    struct message probe;
+    if (actor->is_stand_in && message->type == MESSAGE_VERS) {
+        probe = *message;
+        probe.asks = true;
+        message = &probe;
+    }
     size_t len = packet_encode(link, message, packet);
     if (len == 0) {
         link_log(link, ACTOR_LOG_ERROR, "%s: a message is too long to send", actor->group);
@@ -305,8 +313,9 @@ static uint32_t next_random(void *context)
 
 void driver_publish_roles(struct actor *actor)
 {
+    const struct station_ops *station = actor->link->config.station;
     const int64_t until_ns[ROLE_COUNT] = {
-        engine_tagged_until_ns(actor->engine),
+        station != NULL ? station->turn_until_ns(actor) : engine_tagged_until_ns(actor->engine),
         engine_steady_until_ns(actor->engine),
         engine_settled_until_ns(actor->engine),
     };
@@ -377,11 +386,24 @@ static void step_once(struct actor *actor, const struct input *input,
     apply_effects(actor, input->now_ns);
 }
 
+// A station's engine only stores the application's settings, and never learns of the network.
+static void step_station(struct actor *actor, const struct input *input)
+{
+    if (input->type != INPUT_LINK_UP && input->type != INPUT_MESSAGE) {
+        step_once(actor, input, NULL);
+    }
+    actor->link->config.station->step(actor, input);
+}
+
 // Like step_once(), but also reports a claim or heartbeat that a transport without acknowledgements
 // has accepted (PROTOCOL.md L3).
 static void step_with(struct actor *actor, const struct input *input,
                       const struct received_packet *received)
 {
+    if (actor->station != NULL) {
+        step_station(actor, input);
+        return;
+    }
     step_once(actor, input, received);
     while (actor->accepted_ns != 0) {
         const struct input ack = {
@@ -504,6 +526,9 @@ enum { MANY_GROUPS = 16 };
 int64_t driver_deadline_ns(const struct link_group *handle)
 {
     const struct actor *actor = (const struct actor *)handle;
+    if (actor->station != NULL) {
+        return actor->link->config.station->deadline_ns(actor);
+    }
     int64_t at_ns = engine_deadline_ns(actor->engine);
     if (actor->link->group_table.count < MANY_GROUPS || at_ns == NEVER || at_ns <= 0) {
         return at_ns;

@@ -122,6 +122,8 @@ static const char *const event_names[] = {
     [ACTOR_EVENT_SHARD] = "shard",
     [ACTOR_EVENT_UNSHARD] = "unshard",
     [ACTOR_EVENT_SHARDS] = "shards",
+    [ACTOR_EVENT_BEACONS_LOST] = "beacons-lost",
+    [ACTOR_EVENT_BEACONS_BACK] = "beacons-back",
 };
 _Static_assert(sizeof event_names / sizeof *event_names <= 64,
                "every event type must fit into the 64 bits of event_field.events");

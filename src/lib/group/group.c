@@ -256,6 +256,7 @@ static void leave_channels(struct actor *actor)
 static void free_memory(struct actor *actor)
 {
     free(actor->engine);
+    free(actor->station);
     free(actor->shards);
     voting_close(actor->voting);
     guard_free(actor->guard);
@@ -268,6 +269,11 @@ static void free_memory(struct actor *actor)
 
 int group_open(struct actor *actor, struct actor_link *link, struct actor_config *config)
 {
+    const struct station_ops *station = link->config.station;
+    const char *problem = station != NULL ? station->check_group(link, config) : NULL;
+    if (problem != NULL) {
+        return config_error(&config->errors, NULL, "%s", problem);
+    }
     memcpy(actor->group, config->group, sizeof actor->group);
     actor->link = link;
     actor->wanted = config->params;
@@ -283,11 +289,14 @@ int group_open(struct actor *actor, struct actor_link *link, struct actor_config
         return config_error(&config->errors, NULL, "the transport cannot join group %s: %s",
                             actor->group, strerror(-joined));
     }
-    join_views(actor);
+    if (station == NULL) {
+        join_views(actor);
+    }
     actor->engine = driver_new_engine(actor, config);
     actor->recorder = config->recorded ? recorder_new() : NULL;
     if (actor->engine == NULL || (config->recorded && actor->recorder == NULL) ||
-        !sealed_open(actor) || !link_add_group(link, &actor->handle)) {
+        (station != NULL && !station->open(actor, config)) || !sealed_open(actor) ||
+        !link_add_group(link, &actor->handle)) {
         leave_channels(actor);
         free_memory(actor);
         return ACTOR_ENOMEM;

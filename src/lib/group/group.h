@@ -87,6 +87,8 @@ struct actor {
     struct recorder *recorder;  // the flight recorder; NULL if recording is off
     struct replay_guard *guard; // replay protection; NULL if the link is not encrypted
     struct voting *voting;      // NULL if the group has no voters
+    struct station *station;    // NULL unless this node is a station
+    bool is_stand_in;           // this is the membership with which a station has stepped in
     // When this node last sent a handshake, and when it last sent its metadata to a new node.
     int64_t handshake_ns, welcome_ns;
     // Four times the delay with which the server acknowledged the last handshake. Used as the

@@ -154,6 +154,8 @@ static struct transition transition_of(const struct queued_event *item)
     case ACTOR_EVENT_STOPPING:
     case ACTOR_EVENT_TRANSPORT_UP:
     case ACTOR_EVENT_TRANSPORT_DOWN:
+    case ACTOR_EVENT_BEACONS_LOST:
+    case ACTOR_EVENT_BEACONS_BACK:
         break;
     }
     return (struct transition){ROLE_NONE, CONTINUES};

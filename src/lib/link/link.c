@@ -539,6 +539,10 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
     for (unsigned i = 0; i < config->transport_count; i++) {
         transport_slot_init(&link->slots[i], config, i);
     }
+    if (config->station != NULL) {
+        link->slots[0].info = config->station->transport;
+        link->slots[0].ops = config->station->transport->ops;
+    }
     if (config->transport_count > 1) {
         link->bond = bond_new(link->slots, config->transport_count, &common, on_transport_changed);
         if (link->bond == NULL) {
