@@ -6,6 +6,7 @@ binding = FFI()
 # setup.py adds the flags that find the C library.
 binding.set_source("libasyncactor._binding", """
 #include <asyncactor/sharding.h>
+#include <asyncactor/station.h>
 #include <asyncactor/strict.h>
 #include <asyncactor/voting.h>
 #include <string.h>
@@ -78,6 +79,7 @@ int actor_link_config_set_client_id(struct actor_link_config *, const char *);
 int actor_link_config_set_address(struct actor_link_config *, const char *);
 int actor_link_config_set_keys(struct actor_link_config *, const char *);
 int actor_link_config_set_minimal(struct actor_link_config *, bool);
+int actor_link_config_set_station(struct actor_link_config *, bool);
 int actor_link_config_set_keepalive(struct actor_link_config *, int64_t);
 int actor_link_config_set_tag(struct actor_link_config *, const char *, const char *);
 enum actor_log_level { ACTOR_LOG_WARNING, ACTOR_LOG_NOTICE, ... };

@@ -67,6 +67,21 @@ def first_use_in_threads(world: World) -> None:
         names == {socket.gethostname().split(".")[0]}""", True)
 
 
+@case(seconds=10)
+def station(world: World) -> None:
+    """A station reports, misses the beacons, and takes the turn. It has one group, and needs a broker."""
+    world.start_broker()
+    tap = world.tap("actor/default/station/s")
+    one = program(world, "one")
+    one.do("actor = Actor(URL, name='s', profile='station', cycle=1.2, gap=0.3).start()")
+    for kind in ("BeaconsLostEvent", "BeaconsBackEvent", "TagEvent"):
+        one.do(f"next(event for event in actor if isinstance(event, {kind})).mono")
+    one.expect_error("Actor(actor.link, 'second').start()", "a station has only one group")
+    one.do("actor.link.close()")
+    world.wait("the last report", 5, lambda: b'"left"' in tap.heard[-1].payload)
+    one.expect_error("Actor('local:', profile='station')", "a station needs an MQTT broker")
+
+
 @case(seconds=5)
 def profiles(world: World) -> None:
     """A profile sets what `actord --profile` sets, also for the actors of a shared link. Keywords override it."""
@@ -88,7 +103,7 @@ def profiles(world: World) -> None:
         one.do("until(lambda: link.is_up); link.close()")
         check(f"k{keepalive}" in broker.connections(name)[0], f"the keepalive is wrong: {broker.connections(name)}")
     one.expect_error("Actor(URL, profile='wan')",
-                     "ValueError: there is no profile 'wan'; use 'lan', 'metered' or 'minimal'")
+                     "ValueError: there is no profile 'wan'; use 'lan', 'metered', 'minimal' or 'station'")
     one.expect_error("Actor(Link(URL), profile='lan')", "TypeError: profile is a setting of the shared link")
 
 

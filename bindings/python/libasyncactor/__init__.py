@@ -8,6 +8,7 @@ from ._binding import lib
 from ._native import Error
 from .actor import Actor, Params, Role
 from .events import (
+    BeaconsBackEvent, BeaconsLostEvent,
     DeafEvent, DetagEvent, Event, GoodNodeEvent, JoinEvent, LeaveEvent, LinkDownEvent, LinkUpEvent, NameTakenEvent,
     OtherEvent, PeerEvent, PingEvent, RecoverEvent, RenewEvent, RosterEvent, SettledEvent, SettlingEvent,
     SetupEvent, ShardEvent, ShardsEvent, SlotEvent, SteadyEvent, SteadyPingEvent, StoppingEvent, TagEvent,
@@ -24,6 +25,7 @@ __all__ = [
     "SteadyEvent", "SteadyPingEvent", "StoppingEvent", "TagEvent", "TransportDownEvent", "TransportUpEvent",
     "UnsteadyEvent", "UntagEvent", "Value", "version",
     "Shard", "ShardEvent", "ShardsEvent", "UnshardEvent", "shard_of",
+    "BeaconsBackEvent", "BeaconsLostEvent",
 ]
 
 version: str = _native.text(lib.actor_version())

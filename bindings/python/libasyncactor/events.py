@@ -232,6 +232,16 @@ class ShardsEvent(Event):
 
 
 @dataclasses.dataclass(frozen=True)
+class BeaconsLostEvent(Event):
+    """A station has received no beacon for two cycles and five gaps."""
+
+
+@dataclasses.dataclass(frozen=True)
+class BeaconsBackEvent(Event):
+    """A station receives beacons again."""
+
+
+@dataclasses.dataclass(frozen=True)
 class NameTakenEvent(Event):
     """Another process has my name and stays; this actor is silent for good."""
 

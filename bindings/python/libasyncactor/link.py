@@ -48,7 +48,7 @@ class Link:
         URLs uses them all at once, and needs `keys`; the login and TLS settings then apply to the first.
     name: the node's name. The default is the host name; further processes on the host get HOST-2, HOST-3, ...
     log: a logger for the library's messages. By default, warnings and errors go to the logger "libasyncactor".
-    profile: "lan", "metered" or "minimal", the defaults of `actord --profile` for this link and its actors.
+    profile: "lan", "metered", "minimal" or "station", as `actord --profile` for this link and its actors.
     The other settings are those of actor_link_config_set_...() in actor.h.
 
     Nothing is opened before start(), `with` or the first use, so the object may be created before a fork.
@@ -63,8 +63,8 @@ class Link:
         self._urls = [encode(one) for one in ([url] if isinstance(url, (str, bytes)) else url)]
         if not self._urls:
             raise ValueError("the list of URLs is empty")
-        if profile not in (None, "lan", "metered", "minimal"):
-            raise ValueError(f"there is no profile {profile!r}; use 'lan', 'metered' or 'minimal'")
+        if profile not in (None, "lan", "metered", "minimal", "station"):
+            raise ValueError(f"there is no profile {profile!r}; use 'lan', 'metered', 'minimal' or 'station'")
         self._profile = profile
         if profile == "metered" and keepalive is None:
             keepalive = 30
@@ -74,6 +74,7 @@ class Link:
             "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
             "keepalive": keepalive})
         lib.actor_link_config_set_minimal(config, profile == "minimal")
+        lib.actor_link_config_set_station(config, profile == "station")
         for added in self._urls[1:]:
             lib.actor_link_config_add_url(config, added)
         if user is not None or password is not None:
