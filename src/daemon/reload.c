@@ -53,7 +53,8 @@ static const char *find_restart_cause(const struct settings *old, const struct s
     if (changed != NULL) {
         return changed->name;
     }
-    if (old->is_minimal != next->is_minimal || old->is_metered != next->is_metered) {
+    if (old->is_minimal != next->is_minimal || old->is_station != next->is_station ||
+        old->is_metered != next->is_metered) {
         return "profile";
     }
     if (next->bloc.endpoint != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {

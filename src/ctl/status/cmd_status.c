@@ -41,7 +41,7 @@ static void add_index_columns(struct columns *table, const json_t *group)
     snprintf(cell, sizeof cell, "%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT, index, total);
     columns_add(table, index > 0 ? cell : NULL);
     snprintf(cell, sizeof cell, "%zu", 1 + json_array_size(json_object_get(group, "members")));
-    columns_add(table, cell);
+    columns_add(table, json_is_true(json_object_get(group, "station")) ? NULL : cell);
 }
 
 static void add_status(struct columns *table, const json_t *group)
@@ -129,6 +129,9 @@ static void print_state(const json_t *state, const char *only_group)
         const char *name = string_of(group, "group");
         if (only_group == NULL || (name != NULL && strcmp(name, only_group) == 0)) {
             overview_print(group);
+            if (json_is_true(json_object_get(group, "station"))) {
+                continue;
+            }
             if (!overview_has_role(group, "turn") && !overview_has_role(group, "index")) {
                 continue;
             }

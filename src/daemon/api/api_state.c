@@ -260,6 +260,9 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     copy_keys(object, state->settled, settled_keys);
     uint64_t epoch = agent_group_is_steady(group) ? state->own_epoch : actor_epoch(actor);
     json_object_set_new(object, "epoch", json_integer((json_int_t)epoch));
+    if (group->agent->settings->is_station) {
+        json_object_set_new(object, "station", json_true());
+    }
     json_object_set_new(object, "runners", json_integer(runners_count(group)));
     json_object_set_new(object, "standbys", runners_of_members(group));
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));

@@ -18,7 +18,7 @@ static const char *const topics[] = {[TOPICS_ALL] = "all",
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug", NULL};
 static const char *const leases[] = {"shortest", "longest", NULL};
 static const char *const none[] = {"none", NULL};
-static const char *const profiles[] = {"lan", "metered", "minimal", "none", NULL};
+static const char *const profiles[] = {"lan", "metered", "minimal", "station", "none", NULL};
 
 const struct option_def options_table[] = {
     {.name = "name",
@@ -103,7 +103,8 @@ const struct option_def options_table[] = {
      .argument = "NAME",
      .words = profiles,
      .help = "defaults for a kind of network: lan for fast failover, metered for few packets, "
-             "minimal for only beacons, joins and leaves",
+             "minimal for only beacons, joins and leaves, station to only receive beacons and "
+             "report to agents",
      .set_value = option_set_profile},
     {.name = "cycle",
      .type = SECONDS,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "setters.h"
 #include "asyncactor/client.h"
+#include "asyncactor/station.h"
 
 #include "format/shard_layout.h"
 #include "redis_url.h"
@@ -124,6 +125,8 @@ const char *option_set_profile(const struct option_value *value)
 {
     value->settings->is_minimal = strcmp(value->text, "minimal") == 0;
     actor_link_config_set_minimal(value->settings->link, value->settings->is_minimal);
+    value->settings->is_station = strcmp(value->text, "station") == 0;
+    actor_link_config_set_station(value->settings->link, value->settings->is_station);
     value->settings->is_metered = strcmp(value->text, "lan") != 0;
     actor_link_config_set_metered(value->settings->link, value->settings->is_metered);
     return NULL;

@@ -29,6 +29,9 @@ static const struct {
     {"minimal", "lease", "longest", NULL},
     {"minimal", "keepalive", "120", NULL},
     {"minimal", "topics", "members", NULL},
+    {"station", "keepalive", "120", NULL},
+    {"station", "topics", "none", NULL},
+    {"station", "never", "true", NULL},
 };
 
 static bool is_tcp_url(const char *url)
@@ -78,6 +81,64 @@ static bool expand_profile(struct raw_values *raw_values)
     return profile == NULL || strcmp(profile, "minimal") != 0 ||
            raw_values_add(raw_values, option_by_name("never"), FROM_PROFILE, NULL, "--profile",
                           has_service(raw_values) ? "false" : "true");
+}
+
+#define NO_ROLE "a station has no steady role"
+#define NO_MEMBERS "a station knows no members"
+#define NO_TOPICS "a station publishes only its reports"
+
+// The settings that the profile `station` excludes. The library checks those of the link.
+static const struct {
+    const char *setting, *reason;
+    const char *harmless; // a value that is allowed, or NULL
+} excluded[] = {
+    {"service", NO_ROLE, NULL},
+    {"never", NO_ROLE, "true"},
+    {"voters", NO_ROLE, NULL},
+    {"witness", NO_ROLE, NULL},
+    {"strict", NO_MEMBERS, NULL},
+    {"shards", NO_MEMBERS, NULL},
+    {"bloc", NO_MEMBERS, NULL},
+    {"peers", NO_MEMBERS, NULL},
+    {"hosts-file", NO_MEMBERS, NULL},
+    {"redis", NO_MEMBERS, NULL},
+    {"topics", NO_TOPICS, "none"},
+    {"events-to", NO_TOPICS, NULL},
+    {"homeassistant", NO_TOPICS, "false"},
+    {"stations", NO_TOPICS, "false"},
+    {"states", NO_TOPICS, "false"},
+    {"watch", NO_TOPICS, NULL},
+};
+
+static const char *find_objection(const struct raw_value *raw)
+{
+    for (size_t i = 0; i < sizeof excluded / sizeof *excluded; i++) {
+        if (strcmp(raw->setting->name, excluded[i].setting) == 0) {
+            bool is_harmless =
+                excluded[i].harmless != NULL && strcmp(raw->text, excluded[i].harmless) == 0;
+            return is_harmless ? NULL : excluded[i].reason;
+        }
+    }
+    return NULL;
+}
+
+static void check_station(const struct settings *settings, struct diagnostics *errors)
+{
+    const struct raw_values *raw_values = settings->raw_values;
+    if (settings->group_count > 1) {
+        diagnostics_add(errors, "profile",
+                        "a station has only one group, because its connection has one will; run "
+                        "one actord for each group");
+    }
+    for (int i = 0; i < raw_values->count; i++) {
+        const struct raw_value *raw = &raw_values->all[i];
+        const char *objection = find_objection(raw);
+        const char *group = raw->setting->is_per_group ? settings->groups[0].name : NULL;
+        if (objection != NULL && raw_values_is_effective(raw_values, raw, group)) {
+            diagnostics_add(errors, raw->where, "%s; remove this, or use the profile minimal",
+                            objection);
+        }
+    }
 }
 
 // Returns the last file named on the command line, else the default file if that exists, else NULL.
@@ -152,6 +213,9 @@ bool settings_read(struct settings *settings, int argc, char **argv,
                                 raw_values_text(settings->raw_values, "group") == NULL &&
                                 raw_values_text(settings->raw_values, "transport") == NULL;
     raw_values_apply(settings->raw_values, settings, diagnostics);
+    if (settings->is_station) {
+        check_station(settings, diagnostics);
+    }
     if (diagnostics->count > 0) {
         diagnostics_add_all(diagnostics, &settings->raw_values->warnings); // may be the cause
     }

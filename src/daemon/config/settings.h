@@ -103,6 +103,7 @@ struct settings {
     bool events;
     bool is_minimal;            // --profile minimal
     bool is_metered;            // any profile that saves traffic
+    bool is_station;            // --profile station
     bool is_encrypted;          // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died
     enum topics topics;

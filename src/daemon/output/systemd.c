@@ -150,7 +150,10 @@ static void notify_status(struct service *service)
     leader = leader != NULL ? leader : "";
     int members = group->state.others + 1;
     write_verdict(service->agent, group, verdict, sizeof verdict);
-    if (!actor_link_is_up(link)) {
+    if (service->agent->settings->is_station) {
+        snprintf(status, sizeof status, "%s: station; link %s; %s", group_name,
+                 actor_link_is_up(link) ? "up" : "down", verdict);
+    } else if (!actor_link_is_up(link)) {
         snprintf(status, sizeof status, "%s: steady leader unknown; link down; %s", group_name,
                  verdict);
     } else {

@@ -162,6 +162,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 
 static enum status open_topics(struct agent *agent, void **self)
 {
+    if (agent->settings->is_station) {
+        return STATUS_OK; // it publishes only its reports
+    }
     struct publishers *publishers = calloc(1, sizeof *publishers);
     *self = publishers;
     return publishers != NULL ? events_link_open(&publishers->events_link, agent) : STATUS_ERROR;

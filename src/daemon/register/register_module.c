@@ -189,7 +189,7 @@ static void on_part(void *module, struct agent_group *group)
 
 static enum status open_module(struct agent *agent, void **module)
 {
-    *module = agent;
+    *module = agent->settings->is_station ? NULL : agent; // a station knows no other node
     return STATUS_OK;
 }
 

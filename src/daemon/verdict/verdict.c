@@ -78,6 +78,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                              "check the network, and `systemctl status actord` on that host; if it "
                              "is gone for good, run "
                              "`actorctl reload` (strict groups: `actorctl strict remove`)"},
+    [CAUSE_NO_BEACONS] =
+        {"no-beacons", LEVEL_DEGRADED, true,
+         "start an agent of this group, and give this station the group's `cycle`"},
     [CAUSE_NODE_DISABLED] = {"node-disabled", LEVEL_DEGRADED, false,
                              "run `actorctl enable` after the maintenance"},
     [CAUSE_CHECK_FAILING] = {"check-failing", LEVEL_DEGRADED, false,

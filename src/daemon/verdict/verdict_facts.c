@@ -58,6 +58,9 @@ static bool was_observer(const struct recollection *past, const char *name)
 void recollection_event(struct recollection *past, const struct actor_event *event)
 {
     enum actor_event_type type = event->type;
+    if (type == ACTOR_EVENT_BEACONS_LOST || type == ACTOR_EVENT_BEACONS_BACK) {
+        past->misses_beacons = type == ACTOR_EVENT_BEACONS_LOST;
+    }
     if (type != ACTOR_EVENT_JOIN && type != ACTOR_EVENT_LEAVE && type != ACTOR_EVENT_DEAF) {
         return;
     }
@@ -384,6 +387,9 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
                             .silent_peers = findings->silent_peers,
                             .has_local_broker = findings->has_local_broker};
     facts->has_remote_members = facts->has_local_broker && has_remote_members(group->directory);
+    facts->is_station = group->agent->settings->is_station;
+    facts->misses_beacons = past->misses_beacons;
+    facts->stands_in = facts->is_station && agent_group_has_turn(group);
     collect_links(collected, group, past);
     collect_drops(facts, past);
     collect_self(collected, group);

@@ -13,6 +13,7 @@ enum { ABSENT_MAX = 32, OBSERVERS_MAX = 128, DROP_REASONS_MAX = 32, HOSTS_MAX = 
 struct recollection {
     int64_t joined_ns;
     bool has_service; // at the last assessment
+    bool misses_beacons;
     int absent_count;
     struct absent_member {
         char name[65];

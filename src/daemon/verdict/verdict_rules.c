@@ -440,6 +440,7 @@ static void assess_self(const struct facts *facts, struct causes *causes)
         causes_add(causes, CAUSE_CHECK_FAILING, "%shealth check number %d fails, so %s",
                    facts->is_check_optional ? "optional " : "", facts->failing_check,
                    facts->is_check_optional ? "other nodes are preferred"
+                   : facts->is_station      ? "this station counts as gone"
                                             : "this node cannot lead");
     }
 }
@@ -479,6 +480,17 @@ static bool assess_links(const struct facts *facts, struct causes *causes)
     return is_up;
 }
 
+// A station knows only the beacons.
+static void assess_station(const struct facts *facts, struct causes *causes)
+{
+    if (facts->misses_beacons) {
+        causes_add(causes, CAUSE_NO_BEACONS, "no beacons arrive");
+    } else if (facts->stands_in) {
+        causes_add(causes, CAUSE_NO_BEACONS,
+                   "no agent sends beacons, so this station holds the turn");
+    }
+}
+
 void verdict_assess(const struct facts *facts, struct causes *causes)
 {
     const struct service_facts service = verdict_service(facts);
@@ -486,6 +498,10 @@ void verdict_assess(const struct facts *facts, struct causes *causes)
     assess_self(facts, causes);
     if (!assess_links(facts, causes)) {
         return; // this node knows nothing about the others
+    }
+    if (facts->is_station) {
+        assess_station(facts, causes);
+        return;
     }
     assess_hosts(facts, causes);
     assess_watchdogs(facts, causes);
@@ -503,6 +519,11 @@ void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
     const struct service_facts service = verdict_service(facts);
     char list[SENTENCE_BYTES] = "";
     sentence[0] = '\0';
+    if (facts->is_station) {
+        sentence_add(sentence, "", "this station %s",
+                     facts->has_turn_holder ? "receives the beacons" : "waits for a beacon");
+        return;
+    }
     if (facts->shard_members > 0 && service.runners == 0) {
         sentence_add(sentence, "", "%d %s ready for the %d shards", facts->shard_members,
                      facts->shard_members > 1 ? "hosts are" : "host is", facts->shards);
