@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: MIT
+// Fuzzes what any client may publish to an agent that keeps stations. Each line of the input is
+// taken as a report, a watched device's message, and another agent's header and row. Whatever the
+// register then holds must be a row that it can read again.
+#include "daemon/register/register_text.h"
+#include "util/time_units.h"
+
+#include <assert.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+enum { CAPACITY = 3 };
+
+static bool check_entry(void *context, const struct register_entry *entry)
+{
+    char line[ROW_MAX_BYTES];
+    struct parsed_row parsed;
+    (void)context;
+    bool is_read = register_parse_row(line, register_write_row(entry, line), &parsed);
+    assert(is_read && strcmp(parsed.name, entry->name) == 0);
+    assert(parsed.row.serial == entry->row.serial && parsed.row.state == entry->row.state);
+    return true;
+}
+
+static void announce(void *context, const struct register_entry *entry)
+{
+    check_entry(context, entry);
+}
+
+static void drop(void *context, struct register_entry *entry)
+{
+    (void)context;
+    assert(!name_is_joined(entry->row.state));
+}
+
+static bool send_rows(void *context, const struct station_header *header,
+                      struct register_entry *const *entries, int count)
+{
+    assert(register_is_serial(header->first_serial));
+    for (int i = 0; i < count; i++) {
+        check_entry(context, entries[i]);
+    }
+    return true;
+}
+
+static void probe(void *context, int64_t now_ns)
+{
+    *(int64_t *)context = now_ns;
+}
+
+static void feed(struct station_publisher *publisher, const char *line, size_t len)
+{
+    char name[REGISTER_NAME_BYTES] = {(char)('a' + len % (CAPACITY + 2))};
+    struct parsed_report report;
+    struct parsed_row parsed;
+    struct station_header header;
+    if (register_parse_report(line, len, &report) == NULL) {
+        assert(report.message.for_s >= 1 && report.message.for_s <= STATION_FOR_MAX_S);
+        station_register_receive(&publisher->stations, name, &report.message);
+    }
+    if (register_is_device_will(line, len)) {
+        const struct station_message will = {NAME_OFFLINE, NAME_LOST, .is_last_word = true};
+        station_register_receive(&publisher->stations, name, &will);
+    }
+    if (register_parse_header(line, len, &header, name)) {
+        station_publisher_receive(publisher, &header);
+    }
+    if (register_parse_row(line, len, &parsed)) {
+        station_publisher_merge(publisher, parsed.name, &parsed.row);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const struct register_ops register_ops = {check_entry, drop};
+    static const struct station_publisher_ops ops = {send_rows, check_entry, announce, probe};
+    struct register_entry memory[CAPACITY + 1] = {0};
+    struct station_publisher publisher = {
+        .ops = &ops, .self = "m", .gap_ns = NS_PER_S, .forget_ns = 9 * NS_PER_S, .is_acked = true};
+    int64_t probe_ns = 0;
+    register_init(&publisher.stations.names, memory, CAPACITY, 0, &register_ops, &probe_ns);
+    station_publisher_connect(&publisher, true);
+    for (size_t at = 0; at < size;) {
+        const uint8_t *end = memchr(data + at, '\n', size - at);
+        size_t len = end != NULL ? (size_t)(end - data) - at : size - at;
+        feed(&publisher, (const char *)data + at, len);
+        at += len + 1;
+        publisher.stations.now.ns += 3 * NS_PER_S;
+        publisher.stations.now.ms += 3 * MS_PER_S;
+        station_publisher_run(&publisher);
+        station_publisher_echo(&publisher, probe_ns);
+    }
+    return 0;
+}
