@@ -14,8 +14,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-// The last device is a clone of the first, with the same name.
-enum { AGENTS_MAX = 3, NAMES = 6, CLONE = NAMES, DEVICES = NAMES + 1 };
+// The last device is a clone of the first, with the same name. A script has no session.
+enum { AGENTS_MAX = 3, NAMES = 6, SCRIPT = 2, CLONE = NAMES, DEVICES = NAMES + 1 };
 enum { FAULTS = 24, QUEUE_MAX = 256, EVENTS_MAX = 1024, FOR_S = 11, SLEEP_S = 60 };
 #define GAP_NS (1500 * NS_PER_MS)
 #define RETRY_NS (12 * NS_PER_S)
@@ -315,7 +315,7 @@ static void step_device(int index)
         return;
     }
     if (device->phase != CONNECTED) {
-        device->session = 1 + (uint32_t)draw(INT32_MAX);
+        device->session = index == SCRIPT ? 0 : 1 + (uint32_t)draw(INT32_MAX);
     }
     device->phase = CONNECTED;
     device->next_ns = trial.now_ns + FOR_S * NS_PER_S;

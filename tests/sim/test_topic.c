@@ -71,7 +71,8 @@ static struct {
     struct host nodes[NODES_MAX];
     int64_t latency_ns, leave_after_ns;
     bool has_failed[NODES_MAX]; // the node has had a fault of its own
-    bool is_armed;              // the next agent that publishes fails
+    bool is_broker_stopping;
+    bool is_armed; // the next agent that publishes fails
     struct sighting sightings[SIGHTINGS_MAX];
     struct topic_message messages[MESSAGES_MAX];
     int sighting_count, message_count, repeats;
@@ -285,6 +286,9 @@ static void pass_change(int agent, const struct event *event)
          (struct member_input){.type = change.is_join ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE,
                                .name = change.member,
                                .reason = change.reason});
+    if (trial.is_broker_stopping) {
+        step(agent, (struct member_input){.type = MEMBER_INPUT_TIMER}); // before the link is down
+    }
 }
 
 static void watch(void *context, const struct world_event *event)
@@ -602,7 +606,9 @@ static void restart_broker(void)
         is_waiting[i] = is_healthy(i);
     }
     trace(0, "sees the broker restart", NULL);
+    trial.is_broker_stopping = true;
     world_restart_broker(trial.world, draw(2) == 0, draw(2) == 0);
+    trial.is_broker_stopping = false;
     if (victim < trial.count && is_waiting[victim] &&
         (victim >= trial.agents || trial.kind != EXACT)) {
         apply_fault(victim, KILL);
@@ -711,6 +717,25 @@ static void play(enum kind kind, uint64_t seed)
     world_free(trial.world);
 }
 
+// An agent of release 0.5.0 may publish the opposite of what is true.
+static void publish_falsehood(void)
+{
+    const int member = draw(trial.count), sender = trial.count - 1;
+    const struct change change = {.member = {(char)('a' + member)},
+                                  .is_join = !world_is_running(trial.world, member),
+                                  .id = 2};
+    uint8_t receipt[24] = "changes!";
+    if (!is_healthy(sender)) {
+        return;
+    }
+    be_store(receipt + 8, register_key(change.member) | change.is_join, 8);
+    be_store(receipt + 16, change.id, 8);
+    trial.has_failed[member] = true;
+    deliver(&change);
+    tell(&trial.nodes[sender], receipt, sizeof receipt);
+    check_true();
+}
+
 // In the end all agents return, and some programs stay dead.
 static void play_with_registers(enum kind kind, uint64_t seed)
 {
@@ -737,6 +762,7 @@ static void play_with_registers(enum kind kind, uint64_t seed)
     check_true();
     if (kind == EXACT) {
         check_once(0);
+        publish_falsehood();
     }
     world_free(trial.world);
 }

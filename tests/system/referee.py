@@ -38,7 +38,7 @@ REASONS = {
     "untag": "end handover disabled lease suspend link stop".split(),
     "unsteady": "end handover disabled lease suspend link stop".split(),
     "join": "new returned".split(),
-    "leave": "left lost expired deaf".split(),
+    "leave": "left lost expired deaf unhealthy".split(),
 }
 RFC_3339 = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
 
