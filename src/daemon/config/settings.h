@@ -62,21 +62,20 @@ struct group_settings {
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     bool never_leads;                 // --never
     bool preempts;
+    bool has_states, has_stations;
     bool waits_for_all;        // from the `service` section
     bool declares_shards;      // its `service` has shards
     const char *shard_warning; // why shards would be less safe than the steady role; or NULL
     const char *shards;        // a count or names; NULL: none
     int64_t preempt_delay_ns;
     struct hook *hooks;
-    int hook_count;
     struct health_check *checks; // all must pass
-    int check_count;
+    int hook_count, check_count;
     const char *peers_file, *hosts_file; // files that list the nodes' addresses; NULL: none
     int64_t leave_after_ns;              // -1: the defaults of members and of stations
-    bool has_states, has_stations;
-    uint32_t stations_max;
     struct watch *watches;
     int watch_count;
+    uint32_t stations_max;
 };
 
 #define SETTINGS_FILE "/etc/actord/actord.conf"
