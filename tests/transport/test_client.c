@@ -40,7 +40,7 @@ static void on_event(void *context, const struct actor_client_event *event)
     user->len = event->len;
     user->has_payload = event->payload != NULL;
     user->is_retained = event->is_retained;
-    if (strcmp(event->topic, "t/numbered") == 0) {
+    if (event->payload != NULL && strcmp(event->topic, "t/numbered") == 0) {
         ck_assert_mem_eq(event->payload, &user->numbered, sizeof user->numbered);
         user->numbered++;
     }

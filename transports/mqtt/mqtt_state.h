@@ -81,10 +81,10 @@ struct actor_transport {
     uv_timer_t timer;      // timeout of the current state
     uv_timer_t echo_timer; // runs while the broker has yet to send back a published packet
     uv_timer_t pause;      // runs between two batches of a plain connection
+    int handles;           // open handles
     int batch_fd;          // timerfd for event batching; -1 until needed
     uv_poll_t batch_poll;  // watches batch_fd
     uv_idle_t requests;    // wakes the worker once per loop iteration
-    int handles;           // open handles
     enum state state;
     unsigned generation;
     struct mqtt_negotiation negotiation;
@@ -103,10 +103,11 @@ struct actor_transport {
     int flap_count;              // short-lived connections in a row
     int probe_fd;                // socket of the TCP test in state PROBING; otherwise -1
     uint64_t restart_end_ms;     // uv_now() time at which fast retries end; see RESTART_MS
-    int early_packets;       // received from other nodes since the subscription began; saturates
-    int arrivals;            // new presence messages in that time, up to ARRIVALS_MAX
-    uint64_t ms_per_arrival; // how long each of them delays this node; random
-    uint64_t connected_ms;   // uv_now() time of the last successful connect
+    int early_packets;         // received from other nodes since the subscription began; saturates
+    int arrivals;              // new presence messages in that time, up to ARRIVALS_MAX
+    uint64_t ms_per_arrival;   // how long each of them delays this node; random
+    uint64_t connected_ms;     // uv_now() time of the last successful connect
+    unsigned unverified_count; // topics not yet known to deliver messages
     int broker_port;
     char broker_address[64]; // the broker's IP address; "" before the first connection
     int64_t confirmed_ns;    // send time of the newest acknowledged request
@@ -118,13 +119,12 @@ struct actor_transport {
     struct host_status reported;
     struct channel_entry *groups;
     struct channel_table topics;   // `groups`, indexed by name
-    unsigned unverified_count;     // topics not yet known to deliver messages
     struct mqtt_echo_list missing; // packets of all topics that the broker has not yet echoed back
     struct mqtt_echoes abandoned;  // the same for topics that were left
     struct mqtt_presence *presence;
     struct mqtt_guard guard;
-    bool is_plain; // see transports/plain.h
     struct plain_config plain;
+    bool is_plain;    // see transports/plain.h
     unsigned unacked; // QoS 1 publishes of a plain connection that await their answer
     struct ratelimit unsent, retained, refused, unanswered, too_large;
     char client_id[CLIENT_ID_MAX];

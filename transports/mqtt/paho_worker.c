@@ -26,7 +26,7 @@ enum {
     MESSAGE_BYTES_MAX = 4096 * 1024, // total size of those messages
     PLAIN_PUBLISHES_MAX = 1024,
     PLAIN_MESSAGES_MAX = 12288, // the wills of 10,000 stations may arrive at once
-    PLAIN_BATCH_MAX = 512,      // items that the loop handles in one iteration
+    PLAIN_BATCH_MAX = 1024,     // items that the loop handles in one iteration
     WINDOW = 16,                // maximum requests awaiting a response; the broker may allow fewer
     WINDOW_QOS0 = 128,          // maximum QoS 0 publishes that are not yet written to the socket
     UNANSWERED_MAX = 256,       // timed-out requests after which the connection is closed
@@ -764,7 +764,8 @@ bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, u
     }
     *overrun = worker->overrun;
     worker->overrun = 0;
-    worker->results_since_ns = TAILQ_EMPTY(&worker->results) ? 0 : clock_monotonic_ns();
+    bool will_return = worker->broker.is_plain && !TAILQ_EMPTY(items);
+    worker->results_since_ns = will_return ? clock_monotonic_ns() : 0;
     if (worker->is_in_grace) {
         pthread_cond_signal(&worker->changed);
     }

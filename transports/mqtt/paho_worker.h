@@ -117,7 +117,8 @@ void mqtt_worker_disconnect(struct mqtt_worker *worker);
 
 // Moves all queued results and events to `items`; the caller must free() each. Sets *overrun to the
 // number of messages dropped since the last call. Returns false if the thread has ended and nothing
-// more will follow. A plain connection gets a limited batch, and is not woken for the rest.
+// more will follow. A plain connection gets a limited batch, and is not woken again until it
+// has collected an empty one.
 bool mqtt_worker_collect(struct mqtt_worker *worker, struct mqtt_items *items, uint64_t *overrun);
 
 // Asks the thread to end once pending requests are complete, or after `timeout_ns` at the latest.
