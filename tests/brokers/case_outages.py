@@ -8,8 +8,10 @@ import json
 from case_brokers import DEFAULT, Foreign, mosquitto_command, nats_command, rabbitmq4_command
 from cases import case
 from clock import Failure, Inconclusive, check, now, wait_until
+from fleet_emulator import Fleet
 from member_program import start_member
 from processes import free_port
+from subscriber import stored_agent
 from world import World
 
 GROUP = "default"  # that of the C program
@@ -35,18 +37,13 @@ class Subscriber:
         return collections.Counter(event["member"] for event in events if event["event"] == kind)
 
 
-def start_agent(world, name, *options, **how):
-    (world.dir / name).mkdir()
-    return world.node(name, *options, groups=[GROUP], prefix=("env", f"STATE_DIRECTORY={world.dir / name}"), **how)
-
-
 def survive_restarts(world, broker, *options, site=None):
     """Stops and kills the broker in turns, after short and long pauses. All but two agents connect to `site`, if there is one."""
     world.broker, world.url = broker, (site or broker).url
     for server in filter(None, (broker, site)):
         server.start()
     subscriber = Subscriber(world)
-    agents = [start_agent(world, name, *options, url=broker.url) for name in "ab"]
+    agents = [stored_agent(world, name, *options, groups=[GROUP], url=broker.url) for name in "ab"]
     world.node("quiet", *options, "--topics", "none", groups=[GROUP])
     start_member(world, "program")
     victim = start_member(world, "victim")
@@ -114,18 +111,18 @@ def restarts_bridge(world: World) -> None:
 
 
 def cluster_command(routes, own, server):
+    """By default the streams of MQTT get one replica for each listed route, and two survive no loss."""
     urls = ", ".join(f'"nats://127.0.0.1:{port}"' for port in routes if port != own)
     return [f"{server.folder}/nats-server", "-c", server.write(f"nats{own}.conf", f"""
 server_name: s{own}
 listen: 127.0.0.1:{free_port()}
 jetstream {{ store_dir: "{server.dir}/jetstream{own}" }}
 cluster {{ name: test, listen: 127.0.0.1:{own}, routes: [{urls}] }}
-mqtt {{ listen: 127.0.0.1:{server.port} }}
+mqtt {{ listen: 127.0.0.1:{server.port}, stream_replicas: 3 }}
 """)]
 
 
 def lose_a_server(world, takes_publisher):
-    from fleet_emulator import Fleet
     routes = [free_port() for _ in range(3)]
     servers = [Foreign(world, "nats", functools.partial(cluster_command, routes, own)) for own in routes]
     for server in servers:
@@ -134,7 +131,7 @@ def lose_a_server(world, takes_publisher):
     subscriber = Subscriber(world)
     lost = servers[2]
     for name, server in ("a", lost if takes_publisher else servers[0]), ("b", servers[1]):
-        start_agent(world, name, "--stations", url=server.url)
+        stored_agent(world, name, "--stations", groups=[GROUP], url=server.url)
         world.wait(f"join of {name}", 60, lambda name=name: name in subscriber.count("join"))
     fleet = Fleet([server.port for server in servers], 1000, 15, GROUP)
     world.stack.callback(fleet.close)
