@@ -7,6 +7,7 @@ import pathlib
 import sys
 
 import api
+from bridge import reasons, start_site
 from cases import case
 from clock import check, now
 from ctl import Runner, ask, ctl, start_agent
@@ -119,6 +120,23 @@ def mixed_orders(world: World) -> None:
     check(ask(group.agents["a"], "-g", "g", "status")["verdict"]["mode"]["reason"] == "upgrade", "the mode is lost")
 
 
+def mixed_bridge(world: World) -> None:
+    """A member of the previous release expires when its site dies, and a silent one that lives answers and stays."""
+    world.start_broker()
+    site = start_site(world)
+    new = start_agent(world, "new")
+    silent = world.node("silent", "--value", "null", program=previous_actord())
+    dead = world.node("dead", program=previous_actord(), url=site.url)
+    world.wait("join of the silent member", 20, lambda: reasons(world, new, "silent", 0))
+    world.await_all_tagged([new, dead])
+    cut = site.kill()
+    dead.kill()
+    world.wait("leave of the dead member", 45, lambda: reasons(world, new, "dead", cut))
+    world.await_turns(7, after=now())
+    check(reasons(world, new, "dead", cut) == ["expired"], "the dead member has not expired exactly once")
+    check(not reasons(world, new, "silent", cut), "the silent member has left")
+
+
 if os.environ.get("MIXED") == "yes":
-    for function in (mixed_mqtt, mixed_unicast, mixed_strict, mixed_orders, mixed_without_orders):
+    for function in (mixed_mqtt, mixed_bridge, mixed_unicast, mixed_strict, mixed_orders, mixed_without_orders):
         case(seconds=40, timing=STEADY)(function)

@@ -4,15 +4,17 @@ import contextlib
 import re
 import socket
 
-from case_presence import ASKED, TOPIC, await_said, check_said
+from bridge import start_site
+from case_presence import TOPIC, await_said, check_said
 from cases import case
 from clock import check, now, wait_until
-from processes import Broker, Node
+from processes import Node
 from proxy import Pair, Proxy
 from world import STEADY, TOLERANT, World
 
 MINIMAL = ("--profile", "minimal", "--keepalive", "5")
 ASKING = 1.5 * 5 + 7 * TOLERANT.gap  # s from a doubt to the `leave`
+ASKED = 15 + 2 + 1  # s after connecting: a minimal node has queried the records that it does not trust
 NO_RETAINED = 0x20  # an option of an MQTT 5 subscription
 
 
@@ -38,13 +40,8 @@ def await_members(world: World, nodes: list[Node]) -> None:
 
 
 def lose_site(world: World, *options: str) -> None:
-    centre = world.start_broker()
-    (world.dir / "site").mkdir()
-    site = Broker(world.dir / "site", "allow_anonymous true", "connection up",
-                  f"address 127.0.0.1:{centre.port}", "topic actor/# both 1", "cleansession true")
-    world.stack.callback(site.remove)
-    site.start()
-    world.wait("the bridge", 5, lambda: "New bridge connected" in centre.log.read_text())
+    world.start_broker()
+    site = start_site(world)
     living = world.group("ab", *options)
     dead = [world.node(name, *options, url=site.url) for name in ("c", 'd"\\e')]  # a query escapes this name
     world.await_all_tagged(living + dead)
@@ -71,6 +68,15 @@ def bridged_site_dies(world: World) -> None:
 def bridged_site_dies_minimal(world: World) -> None:
     """The same under the minimal profile."""
     lose_site(world, *MINIMAL)
+
+
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def bridged_site_dies_encrypted(world: World) -> None:
+    """The same with a key, where records never count and missed turns decide."""
+    key = world.dir / "key"
+    key.touch(mode=0o600)
+    key.write_text("5a" * 32 + "\n")
+    lose_site(world, "--key-file", str(key))
 
 
 @case(seconds=40, timing=STEADY, long_lease=True)
