@@ -19,6 +19,8 @@ enum {
     QUERY_JITTER_MS = 2000,   // maximum jitter of that delay
     RESPONSE_JITTER_MS = 500, // maximum jitter before responding to a query
     DEFER_MS = 3000,          // another node's query postpones this node's query by this time
+    // The delay under the minimal profile. It outlasts a turn, whose member list saves the query.
+    MINIMAL_DELAY_MS = 15000,
     // If the broker takes longer than this to answer a ping, this node may have missed responses to
     // its query, and repeats the query.
     PROMPT_MS = 500,
@@ -511,7 +513,7 @@ void mqtt_presence_up(struct mqtt_presence *p, bool has_retain, int keepalive_s)
         uv_timer_start(&p->refresh, on_refresh, REFRESH_S * UINT64_C(1000),
                        REFRESH_S * UINT64_C(1000));
     }
-    schedule_query(p, QUERY_DELAY_MS);
+    schedule_query(p, p->config->is_minimal ? MINIMAL_DELAY_MS : QUERY_DELAY_MS);
 }
 
 void mqtt_presence_down(struct mqtt_presence *p)

@@ -130,6 +130,10 @@ void failure_detector_receives_again(struct engine *e, node_id id, struct effect
 // (rule H3).
 static void send_ring_to_returned(struct engine *e, const struct node *node, struct effects *fx)
 {
+    // A node that returns to a broker sends `init`, which brings the ring anyway (rule S9).
+    if (CORE_HAS_PRESENCE && e->config.is_minimal && e->config.lingers) {
+        return;
+    }
     bool was_away = node->gone && e->now_ns - node->gone_ns > 2 * e->params.gap_ns;
     if (was_away && e->turn_lease.state != TURN_LEASE_NONE) {
         history_send_now(e, fx);
