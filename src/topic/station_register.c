@@ -187,6 +187,12 @@ void station_register_expire(struct station_register *s, int64_t heard_ns)
             end_observation(&entry->observed);
         }
         note_observation(s, entry);
+        // A name that a full publisher has refused never gets a row, and must not fill this table.
+        bool is_unpublished = entry->row.state == NAME_UNKNOWN && !s->names.is_writer;
+        bool was_full = s->names.used == s->names.capacity;
+        if (is_unpublished && was_full && entry->observed.state == NAME_OFFLINE) {
+            register_remove(&s->names, entry);
+        }
     }
 }
 

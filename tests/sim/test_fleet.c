@@ -43,7 +43,7 @@ struct packet {
 
 struct agent {
     struct station_publisher publisher;
-    struct register_entry memory[NAMES + 1]; // with room for the register's tables
+    struct register_entry memory[NAMES + 2]; // with room for the register's tables
     bool is_running, is_frozen;
     bool is_cut;  // its connection carries nothing, and it has not noticed
     bool is_deaf; // it lacks the subscription to the reports
@@ -222,7 +222,7 @@ static void start_agent(struct agent *agent, bool has_rows)
                                                   .gap_ns = GAP_NS,
                                                   .forget_ns = 604800 * NS_PER_S,
                                                   .stations.leave_after_ns = trial.leave_after_ns};
-    register_init(table, agent->memory, NAMES, 0, &register_ops, agent);
+    register_init(table, agent->memory, NAMES + 1, 0, &register_ops, agent);
     for (int i = 0; has_rows && i < NAMES; i++) {
         if (stored[i].row.serial != 0) {
             table->first_serial = first_serial;

@@ -73,8 +73,22 @@ def emulated_fleet_under_faults(world: World) -> None:
     topic.expect_nothing()
 
 
-BAD_REPORTS = [b"", b"online", b"[]", b"\xff", b'{"for": 0}', b'{"for": 604801}', b'{"for": "9"}', b'{"gone": "x"}',
-               b'{"session": 5}', b'{"asleep": 1}', b'{"tags": {"a": 1}}', b"[" * 1000, b" " * 2000 + b"{}", b"x" * 17000]
+BAD_REPORTS = [
+    b"",
+    b"online",
+    b"[]",
+    b"\xff",
+    b'{"for": 0}',
+    b'{"for": 604801}',
+    b'{"for": "9"}',
+    b'{"gone": "x"}',
+    b'{"session": 5}',
+    b'{"asleep": 1}',
+    b'{"tags": {"a": 1}}',
+    b"[" * 1000,
+    b" " * 2000 + b"{}",
+    b"x" * 17000,
+]
 
 
 @case(seconds=10, timing=TOLERANT, long_lease=True)
@@ -115,7 +129,9 @@ def register_limits_and_duplicates(world: World) -> None:
     topic.expect("join", "u")
     check([station["name"] for station in stations(agent)["stations"]] == list("uxz"), "another name was dropped")
     check(api.ask(agent.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 200, "forget has failed")
-    world.wait("cleared topics", 5, lambda: [heard.topic[-1] for heard in states.heard if not heard.payload] == list("yx"))
+    world.wait(
+        "cleared topics", 5, lambda: [heard.topic[-1] for heard in states.heard if not heard.payload] == list("yx")
+    )
     for name in "yw":
         report(topic.tap, name, session="1")
     topic.expect("join", "y")
@@ -139,7 +155,9 @@ def flood_of_reports_costs_no_lease(world: World) -> None:
         sender.socket.sendall(b"".join(packet(0x30, text(f"actor/g/station/{burst}-{i}") + b"{}") for i in range(1000)))
         sender.publish("nothing", b"")
     world.wait("a full register", 20, lambda: stations(agent)["counts"]["online"] == 1500)
-    world.check_unless_stalled(not world.events(("unsteady", "link-down"), begin), "the flood has cost the lease", begin)
+    world.check_unless_stalled(
+        not world.events(("unsteady", "link-down"), begin), "the flood has cost the lease", begin
+    )
     gate.touch()
     world.wait("the count of lost events", 60, lambda: agent.said(r"\d+ events were dropped because the hooks"))
 
@@ -149,7 +167,9 @@ def denied_reports_reach_the_verdict(world: World) -> None:
     """Under the manual's ACL an agent publishes. One that may not read the reports does not, and says so."""
     rules = (pathlib.Path(__file__).parents[2] / "doc/acl/stations.acl").read_text().replace("actor/fleet", "actor/g")
     agent_rules = re.search(r"^user agent\n(topic .*\n|#.*\n)+", rules, re.MULTILINE).group()
-    denied = agent_rules.replace("user agent", "user blind").replace("readwrite actor/g/station/", "write actor/g/station/")
+    denied = agent_rules.replace("user agent", "user blind").replace(
+        "readwrite actor/g/station/", "write actor/g/station/"
+    )
     (world.dir / "acl").write_text("topic readwrite #\n" + rules + denied)
     world.start_broker("allow_anonymous true", f"acl_file {world.dir}/acl")
     topic = Subscriber(world, stations=True)

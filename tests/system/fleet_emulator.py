@@ -33,7 +33,9 @@ class Station:
         reader, self.writer = await asyncio.open_connection("127.0.0.1", port)
         self.session = f"{random.getrandbits(32):08x}"
         will = text(self.topic) + text(json.dumps({"session": self.session, "gone": "lost"}))
-        self.writer.write(packet(0x10, text("MQTT") + b"\4\6" + struct.pack(">H", 600) + text("s" + self.session) + will))
+        self.writer.write(
+            packet(0x10, text("MQTT") + b"\4\6" + struct.pack(">H", 600) + text("s" + self.session) + will)
+        )
         if (await reader.readexactly(4))[3] != 0:
             return
         self.port, details = port, self.details

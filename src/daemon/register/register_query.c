@@ -78,7 +78,7 @@ json_t *register_list_stations(const struct agent_group *group, const struct sta
     }
     // Sorting all names would hold up the loop, so only the lowest ones so far are kept.
     const struct name_register *names = &group->names->stations.stations.names;
-    const char *kept[2 * STATION_PAGE_MAX], *bound = NULL;
+    const char *kept[2 * STATION_PAGE_MAX] = {0}, *bound = NULL;
     size_t count = 0, matching = 0, remaining = 0;
     FOR_ENTRIES (entry, names) {
         if (!matches(entry, filter)) {

@@ -212,7 +212,8 @@ static bool add_rows(struct register_store *store, uint32_t count, uint64_t vers
     for (; count > 0 && store->position < store->names->used; count--) {
         const struct register_entry *entry = &store->names->entries[store->position++];
         if (entry->row.serial != 0 && entry->version > version) {
-            fwrite(line, 1, register_write_row(entry, line), store->draft);
+            size_t len = register_write_row(entry, line);
+            fwrite(line, 1, len, store->draft);
         }
     }
     return store->position < store->names->used;

@@ -156,12 +156,13 @@ static const char *on_watched(struct group_register *self, const struct watch *w
     if (!register_parse_name(level, strcspn(level, "/"), name)) {
         return bad_name;
     }
+    if (event->len == 0) {
+        return NULL; // this only clears a retained message
+    }
     if (register_is_device_will(event->payload, event->len)) {
         message.state = NAME_OFFLINE;
         message.reason = NAME_LOST;
         message.is_last_word = true;
-    } else if (event->len == 0) {
-        return NULL; // this only clears a retained message
     } else if (event->is_retained && watch->every_s != 0) {
         return NULL; // it may be of any age
     }
