@@ -175,7 +175,7 @@ enum status groups_join(struct agent *agent, const struct group_settings *settin
 void groups_announce_leave(struct agent_group *group)
 {
     if (group->settings->away_ns > 0) {
-        actor_away(group->actor, group->settings->away_ns);
+        agent_group_away(group, group->settings->away_ns);
     }
     modules_leave(group);
 }
@@ -211,7 +211,7 @@ bool groups_set_drained(struct agent_group *group, bool drained)
         return true;
     }
     if (drained) {
-        actor_away(group->actor, 0); // do not let the group reserve this node's member index
+        agent_group_away(group, 0); // do not let the group reserve this node's member index
         modules_leave(group);
         groups_leave(group);
     } else {

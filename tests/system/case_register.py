@@ -92,6 +92,9 @@ def register_delays_and_forgets(world: World) -> None:
     check(api.ask(a.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 404, "one agent keeps the name")
     program(world, "y")
     read_state(world, "y", "online")
+    api.ask(b.socket, "/v1/groups/g/away", "PUT", 600)
+    b.terminate()
+    read_state(world, "b", "asleep")
     topic.expect_nothing()
 
 

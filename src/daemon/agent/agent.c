@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Iteration over the agent's groups, and the state of this node in each group.
 #include "agent.h"
+
 #include "asyncactor/client.h"
+#include "os/clock.h"
 
 #include "asyncactor/voting.h"
 
@@ -39,6 +41,12 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 bool agent_group_is_enabled(const struct agent_group *group)
 {
     return (group->disable_reasons & ~(unsigned)DISABLED_BY_ORDER) == 0;
+}
+
+int agent_group_away(struct agent_group *group, int64_t away_ns)
+{
+    group->back_by_ns = clock_boottime_ns() + away_ns;
+    return actor_away(group->actor, away_ns);
 }
 
 bool agent_group_never_leads(const struct agent_group *group)

@@ -26,6 +26,9 @@ struct agent_group *agent_find_group(struct agent *agent, const char *group_name
 void agent_group_set_disabled(struct agent_group *group, enum disable_reason reason, bool is_set);
 bool agent_group_is_enabled(const struct agent_group *group);
 
+// Calls actor_away(), and remembers the absence for the register.
+int agent_group_away(struct agent_group *group, int64_t away_ns);
+
 // Whether this node has the setting `never`, or is missing from the voters.
 bool agent_group_never_leads(const struct agent_group *group);
 // Returns a health check that fails, preferably a required one, or NULL.

@@ -45,6 +45,7 @@ struct agent_group {
     bool is_stopping;   // the leadership has ended, but the lease is not released yet
     bool is_departing;  // the agent is stopping, and waits for a successor to confirm
     bool wants_drain;   // the operator's request to leave the group waits for the lease's release
+    int64_t back_by_ns; // the end of the absence that this node has announced
     int64_t hooks_stop_ns; // how long the hooks could take when the role last ended
     int held_shards;       // shards on which work runs here, or has yet to stop
 };

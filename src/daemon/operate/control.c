@@ -92,7 +92,7 @@ void control_away(struct agent_group *group, const json_t *body, struct response
     if (!json_is_number(body) || !(seconds >= 0 && seconds <= 604800)) {
         response_error(response, BAD_REQUEST, "the absence must be 0 to 604800 s");
     } else {
-        check(actor_away(group->actor, (int64_t)(seconds * 1e9)), response);
+        check(agent_group_away(group, (int64_t)(seconds * 1e9)), response);
     }
 }
 

@@ -332,8 +332,8 @@ int64_t member_driver_run(struct group_register *self)
 void member_driver_stop(struct group_register *self)
 {
     struct member_input input = {.type = MEMBER_INPUT_STOP};
-    if (self->group->settings->away_ns > 0) {
-        input.back_by_ns = clock_boottime_ns() + self->group->settings->away_ns;
+    if (self->group->back_by_ns > clock_boottime_ns()) {
+        input.back_by_ns = self->group->back_by_ns;
     }
     update_facts(self);
     step(self, input);
