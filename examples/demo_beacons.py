@@ -51,7 +51,7 @@ class Site:
         self.stack.callback(process.kill)
 
         def read() -> None:
-            for line in process.stdout:
+            for line in process.stdout or ():
                 self.lines.put((handler, line.decode(errors="replace").strip()))
 
         threading.Thread(target=read, daemon=True).start()
@@ -92,7 +92,7 @@ class Site:
             self.show_event(json.loads(bytes.fromhex(payload)))
 
     def show_beacon(self, packet: str) -> None:
-        command = [ACTORCTL, "--socket", self.directory / OBSERVER / "socket", "decode", packet]
+        command = [str(ACTORCTL), "--socket", str(self.directory / OBSERVER / "socket"), "decode", packet]
         message = json.loads(subprocess.run(command, capture_output=True, check=False).stdout or "{}")
         if message.get("t") == "ping":
             say(f"beacon   from {message['node']}, {len(packet) // 2} bytes, history: {' '.join(message['history'])}")

@@ -132,6 +132,7 @@ def source_system(keep: pathlib.Path) -> pathlib.Path:
     """The same system, with the packages that ./demo and ./check install downloaded into apt's cache."""
     root = minimal_system(keep)
     satisfy(root, GUEST_PACKAGES)
-    sections = re.findall(r"^\[(?:build|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", (ROOT / "packages").read_text(), re.MULTILINE)
+    listed = (ROOT / "packages").read_text()
+    sections = re.findall(r"^\[(?:build|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", listed, re.MULTILINE)
     satisfy(root, ", ".join(re.findall(r"^[a-z]\S*", "".join(sections), re.MULTILINE)), "--download-only")
     return root
