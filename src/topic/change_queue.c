@@ -11,11 +11,6 @@ bool row_says(const struct register_entry *entry, bool is_joined)
     return name_is_joined(entry->row.state) == is_joined;
 }
 
-bool row_may_be_lost(const struct publisher *p, const struct register_entry *entry)
-{
-    return entry->row.state == NAME_UNKNOWN && !p->is_stored;
-}
-
 void publisher_set_row(struct publisher *p, struct register_entry *entry, struct register_row row)
 {
     bool is_new_state = row.state != entry->row.state;

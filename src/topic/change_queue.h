@@ -20,9 +20,6 @@ static inline int64_t long_gap_ns(const struct publisher *p)
 
 bool row_says(const struct register_entry *entry, bool is_joined);
 
-// Whether an earlier process of this agent may have published the name without leaving a row.
-bool row_may_be_lost(const struct publisher *p, const struct register_entry *entry);
-
 void row_note_doubt(struct publisher *p, uint64_t key);
 
 // A subscriber drops a repeat. If its sender has missed notices, newer events may have followed the

@@ -194,7 +194,11 @@ static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int6
     if (has_flag(key, KEY_QUERY) && !is_own && entry->row.state != NAME_UNKNOWN) {
         return;
     }
-    if (known_ms != 0 && row_may_be_lost(p, entry)) {
+    if (known_ms != 0 && !p->is_stored) {
+        return;
+    }
+    // Two agents may query under one identifier, so the answer may be meant for an older row.
+    if (known_ms != 0 && known_ms <= entry->row.known_ms) {
         return;
     }
     // Without a common order, a receipt just after this agent's own may be for an earlier event.
@@ -313,7 +317,6 @@ static void claim(struct publisher *p)
 {
     struct notice notice;
     int64_t known_ms = 0;
-    bool is_dated = true;
     bool must_wait = !p->is_publisher; // for rivals and answers
     p->phase = PHASE_CLAIMED;
     p->batch = batch_size(p);
@@ -326,12 +329,11 @@ static void claim(struct publisher *p)
         if (is_query(p, change, entry)) {
             key |= KEY_QUERY;
             known_ms = MAX(known_ms, MAX(entry->row.known_ms, 1));
-            is_dated &= !row_may_be_lost(p, entry);
             must_wait = true;
         }
         add_item(&notice, key, change->id);
     }
-    if (known_ms != 0 && is_dated) {
+    if (known_ms != 0 && p->is_stored) {
         add_number(&notice, (uint64_t)known_ms);
     }
     p->pause_ns = p->facts.now.ns + (must_wait ? long_gap_ns(p) : 0);
