@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "register_query.h"
 
-#include "daemon/verdict/verdict.h"
 #include "group_register.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-
-enum { DUPLICATES_NAMED = 5 };
 
 bool register_has_stations(const struct agent_group *group)
 {
@@ -141,55 +137,4 @@ enum forget_result register_forget(struct agent_group *group, const char *name)
         member_driver_forget(self, name);
     }
     return FORGET_DONE;
-}
-
-// --- The verdict ---------------------------------------------------------------------------------
-
-static void add_duplicates(const struct name_register *names, int64_t now_ns, struct causes *causes)
-{
-    int count = 0;
-    FOR_ENTRIES (entry, names) {
-        if (now_ns < entry->station.duplicate_ns && ++count <= DUPLICATES_NAMED) {
-            causes_add(causes, CAUSE_STATION_DUPLICATE, "several devices report as %s",
-                       entry->name);
-        }
-    }
-    if (count > DUPLICATES_NAMED) {
-        causes_add(causes, CAUSE_STATION_DUPLICATE, "further names are shared too");
-    }
-}
-
-static void add_blindness(const struct group_register *self, struct causes *causes)
-{
-    const struct station_publisher *publisher = &self->stations;
-    if (!publisher->is_connected) {
-        causes_add(causes, CAUSE_STATIONS_UNHEARD, "the connection for the stations is down");
-    } else if (!publisher->is_hearing) {
-        causes_add(causes, CAUSE_STATIONS_UNHEARD,
-                   "this agent's test message on %s does not return",
-                   register_topic(self, "station", publisher->self).text);
-    } else if (self->echoed_ns < publisher->connected_ns) {
-        causes_add(causes, CAUSE_STATIONS_UNHEARD, "this agent's messages on %s do not return",
-                   register_topic(self, "register", NULL).text);
-    }
-}
-
-void register_add_causes(const struct agent_group *group, struct causes *causes)
-{
-    if (!register_has_stations(group)) {
-        return;
-    }
-    const struct station_register *stations = &group->names->stations.stations;
-    const int64_t now_ns = clock_boottime_ns();
-    if (actor_link_is_up(group->agent->link)) {
-        add_blindness(group->names, causes);
-    }
-    if (now_ns < stations->duplicate_ns) {
-        add_duplicates(&stations->names, now_ns, causes);
-    }
-    if (now_ns < stations->full_ns) {
-        causes_add(causes, CAUSE_REGISTER_FULL,
-                   "the register is full with %" PRIu32 " stations, and refuses new names",
-                   stations->names.capacity);
-    }
 }

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: MIT
-// What the API and the verdict ask of a group's register. All functions accept any group.
+// What the API asks of a group's register. All functions accept any group.
 #ifndef DAEMON_REGISTER_REGISTER_QUERY_H
 #define DAEMON_REGISTER_REGISTER_QUERY_H
 
 #include "daemon/agent/module.h"
 #include "topic/register.h"
-
-struct causes;
 
 bool register_has_stations(const struct agent_group *group);
 
@@ -31,8 +29,5 @@ enum forget_result { FORGET_DONE, FORGET_UNKNOWN, FORGET_NOT_OFFLINE, FORGET_DIS
 
 // Makes all agents drop an offline member or station, with its state topic.
 enum forget_result register_forget(struct agent_group *group, const char *name);
-
-// Adds the causes that keep the register from following every station.
-void register_add_causes(const struct agent_group *group, struct causes *causes);
 
 #endif

@@ -6,11 +6,11 @@
 #include "daemon/directory/directory.h"
 #include "daemon/failover/runners.h"
 #include "daemon/failover/service_state.h"
-#include "daemon/register/register_query.h"
 #include "daemon/shards/shard_holder.h"
 #include "format/shard_layout.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
+#include "register_causes.h"
 #include "util/hash.h"
 #include "voting_mistakes.h"
 

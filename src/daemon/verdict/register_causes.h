@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: MIT
+// The causes that keep the register from following every station.
+#ifndef DAEMON_VERDICT_REGISTER_CAUSES_H
+#define DAEMON_VERDICT_REGISTER_CAUSES_H
+
+#include "daemon/agent/module.h"
+#include "verdict.h"
+
+// Adds nothing for a group without stations.
+void register_add_causes(const struct agent_group *group, struct causes *causes);
+
+#endif
