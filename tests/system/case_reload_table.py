@@ -283,6 +283,11 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "events-to": client_row("mqtt"),
     "homeassistant": topic_row("true", "perhaps", "homeassistant/#"),
     "log": log_row,
+    "leave-after": plain("20", "-1"),
+    "states": topic_row("true", "perhaps", "actor/g/state/a"),
+    "stations": topic_row("true", "perhaps", "actor/g/register"),
+    "stations-max": plain("500", "many"),
+    "watch": topic_row('{ topic = "tele/+/LWT" }', '{ topic = "tele/LWT" }', "actor/g/register"),
 }
 
 

@@ -33,7 +33,7 @@ def line_of(name: str, value: str) -> str:
         return f"tls {{ {name} = {value} }}"
     if name == "group":
         return f"group {value} {{ }}"
-    return f"{KEYS.get(name, name)} {'' if name in ('on', 'health') else '= '}{value}"
+    return f"{KEYS.get(name, name)} {'' if name in ('on', 'health', 'watch') else '= '}{value}"
 
 
 class Agent:
