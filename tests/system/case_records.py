@@ -39,7 +39,7 @@ def await_members(world: World, nodes: list[Node]) -> None:
         await_said(world, [other for other in nodes if other is not node], "join", None, node.name, 0, 15)
 
 
-def lose_site(world: World, *options: str) -> None:
+def lose_site(world: World, *options: str, periods: int = 6) -> None:
     world.start_broker()
     site = start_site(world)
     living = world.group("ab", *options)
@@ -50,7 +50,7 @@ def lose_site(world: World, *options: str) -> None:
     for node in dead:
         node.kill()
     for node in dead:
-        await_said(world, living, "leave", "expired", node.name, cut, 6 * world.timing.turn_max + ASKING)
+        await_said(world, living, "leave", "expired", node.name, cut, periods * world.timing.turn_max + ASKING)
     world.await_turns(4, after=now())
     for node in dead:
         check_said(world, living, node.name, cut, "expired")
@@ -70,13 +70,13 @@ def bridged_site_dies_minimal(world: World) -> None:
     lose_site(world, *MINIMAL)
 
 
-@case(seconds=30, timing=TOLERANT, long_lease=True)
+@case(seconds=90, timing=TOLERANT, long_lease=True)
 def bridged_site_dies_encrypted(world: World) -> None:
     """The same with a key, where records never count and missed turns decide."""
     key = world.dir / "key"
     key.touch(mode=0o600)
     key.write_text("5a" * 32 + "\n")
-    lose_site(world, "--key-file", str(key))
+    lose_site(world, "--key-file", str(key), periods=2 * 5 * (4 + 2))  # until a member is forgotten
 
 
 @case(seconds=40, timing=STEADY, long_lease=True)

@@ -243,7 +243,8 @@ static int64_t rotation_ns(const struct engine *e, int64_t members)
 
 static int64_t silence_max_ns(const struct engine *e, const struct node *node, int64_t members)
 {
-    if (node->ready == READY_NO || node->is_passive) {
+    // A member of unknown readiness that has taken no turn is probably disabled.
+    if (node->ready == READY_NO || (node->ready == READY_UNKNOWN && node->is_passive)) {
         return later(entries_ns(e, members), PASSIVE_KEEPALIVES * e->config.lease_ns);
     }
     return rotation_ns(e, members);

@@ -50,6 +50,7 @@ struct member {
     // The broker has dropped the connection of this silent node. The node notices that when it
     // resumes (rule H1).
     bool dropped;
+    bool has_will;
     int64_t silent_ns;     // since when the node has been frozen or cut off
     void *memory;          // the memory that holds the engine
     struct engine *engine; // NULL while not running
@@ -70,7 +71,6 @@ struct member {
     int voters; // used at the next start
     struct member_witness witness;
     uint64_t record; // the nonce in the broker's record of this node, or 0
-    bool has_will;
     struct known_record known[RECORDS_MAX];
 };
 
