@@ -74,9 +74,10 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
 {
     entry->observed.state = NAME_OFFLINE;
     entry->observed.deadline_ns = REGISTER_NEVER;
-    if (entry->row.state == NAME_OFFLINE && entry->observed.reason != NAME_EXPIRED) {
+    bool may_be_new = entry->observed.reason != NAME_EXPIRED || !m->publisher.is_stored;
+    if (entry->row.state == NAME_OFFLINE && may_be_new) {
         struct register_row row = entry->row;
-        // A leave from before an interruption cannot be this one, so a join may have followed it.
+        // A leave from before an interruption may be an earlier one, which a join has followed.
         row.is_doubted |= !entry->member.is_confirmed;
         // A receipt has no reason, so add this agent's if the receipt came first.
         row.reason = entry->observed.reason;
@@ -207,16 +208,20 @@ static void excuse(const struct member_register *m, struct register_entry *entry
 // Silence counts only while this agent can hear.
 static void check_hearing(struct member_register *m)
 {
-    const int64_t now_ns = now_of(m).ns, outage_ns = now_ns - m->heard_ns;
+    const int64_t now_ns = now_of(m).ns, pause_ns = now_ns - m->stepped_ns;
     if (!m->facts.is_linked) {
         m->is_hearing = false;
         return;
     }
-    m->is_starting |= m->heard_ns == 0;
-    m->heard_ns = now_ns;
-    if (m->is_hearing && outage_ns <= REGISTER_STALL_GAPS * m->publisher.facts.gap_ns) {
+    m->is_starting |= m->stepped_ns == 0;
+    m->stepped_ns = now_ns;
+    if (m->is_hearing && pause_ns <= REGISTER_STALL_GAPS * m->publisher.facts.gap_ns) {
+        m->heard_ns = MAX(m->heard_ns, m->facts.proven_ns);
         return;
     }
+    // The outage has begun with the last answer, which may be long before the link went down.
+    const int64_t outage_ns = now_ns - m->heard_ns;
+    m->heard_ns = now_ns;
     m->is_hearing = true;
     m->settled_ns = now_ns + m->facts.timeout_ns;
     publisher_interrupt(&m->publisher);
@@ -275,6 +280,12 @@ static void end_start(struct member_register *m)
 static int64_t review_pending(struct member_register *m, struct register_entry *entry)
 {
     const int64_t now_ns = now_of(m).ns, deadline_ns = entry->observed.deadline_ns;
+    // Stop waiting for a silent member whose leave another agent has published.
+    bool is_published = entry->member.is_confirmed && entry->row.state == NAME_OFFLINE;
+    if (is_published && entry->member.is_missed) {
+        decide_leave(m, entry);
+        return REGISTER_NEVER;
+    }
     if (deadline_ns > now_ns) {
         return deadline_ns;
     }

@@ -181,6 +181,28 @@ static void on_claim(struct publisher *p, const char *sender, const uint8_t *ite
     }
 }
 
+// An answer must not rest on older knowledge than this agent has, or has lost in a restart.
+static bool accepts_answer(const struct publisher *p, const struct register_entry *entry,
+                           bool is_own, int64_t known_ms)
+{
+    // Accept an answer to another agent's query only about an unknown name.
+    if (!is_own && entry->row.state != NAME_UNKNOWN) {
+        return false;
+    }
+    if (known_ms == 0) {
+        return true;
+    }
+    // Compare the date, since two agents may query under one identifier.
+    return p->is_stored && known_ms > entry->row.known_ms;
+}
+
+// A receipt just after this agent's own may be for an earlier event. On the broker itself, its
+// claim has then put the row in doubt.
+static bool may_have_crossed(const struct publisher *p, const struct register_entry *entry)
+{
+    return p->facts.now.ns < p->unsure_ns && (!p->facts.is_ordered || entry->row.is_doubted);
+}
+
 static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int64_t known_ms)
 {
     const struct register_entry *entry = register_find_key(&p->names, key);
@@ -188,21 +210,12 @@ static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int6
     if (entry == NULL) {
         return;
     }
-    // Accept an answer to another agent's query only about an unknown name, since it may rest on
-    // older knowledge than this agent has, or has lost in a restart.
-    bool is_own = position >= 0 && position < p->batch && p->changes[position].id == id;
-    if (has_flag(key, KEY_QUERY) && !is_own && entry->row.state != NAME_UNKNOWN) {
+    bool has_same_id = position >= 0 && p->changes[position].id == id;
+    if (has_flag(key, KEY_QUERY) &&
+        !accepts_answer(p, entry, has_same_id && position < p->batch, known_ms)) {
         return;
     }
-    if (known_ms != 0 && !p->is_stored) {
-        return;
-    }
-    // Two agents may query under one identifier, so the answer may be meant for an older row.
-    if (known_ms != 0 && known_ms <= entry->row.known_ms) {
-        return;
-    }
-    // Without a common order, a receipt just after this agent's own may be for an earlier event.
-    bool is_sure = p->facts.is_ordered || p->facts.now.ns >= p->unsure_ns || is_own;
+    bool is_sure = has_same_id || !may_have_crossed(p, entry);
     if (position >= 0 && is_sure) {
         row_note_published(p, key, &p->changes[position], known_ms);
         changes_remove(p, position);
@@ -304,6 +317,10 @@ static bool is_query(const struct publisher *p, const struct change *change,
                      const struct register_entry *entry)
 {
     if (entry == NULL || entry->member.is_confirmed) {
+        return false;
+    }
+    // A late repeat may have overwritten what others know, so the next change is always published.
+    if (entry->row.is_repeat) {
         return false;
     }
     // The publisher does not delay the join of a new name.

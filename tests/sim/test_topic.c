@@ -208,7 +208,11 @@ static void note_sighting(int agent, int member, bool is_join)
 static void announce(void *host, const struct change *change)
 {
     trace(index_of(host), "sees", change);
-    note_sighting(index_of(host), change->member[0] - 'a', change->is_join);
+    const int agent = index_of(host), member = change->member[0] - 'a';
+    // The topic need not have the leave of a healthy member, seen by an agent that is cut off.
+    if (change->is_join || !is_healthy(member) || !world_is_cut(trial.world, agent)) {
+        note_sighting(agent, member, change->is_join);
+    }
 }
 
 static void prove(void *host)
@@ -616,8 +620,9 @@ static void restart_broker(void)
     }
     run_for(prng_between(&trial.prng, GAP_NS, draw(3) == 0 ? 60 * GAP_NS : 3 * GAP_NS));
     for (int i = 0; i < trial.count; i++) {
-        if (is_waiting[(first + i) % trial.count]) {
-            world_link(trial.world, (first + i) % trial.count, true);
+        int node = (first + i) % trial.count;
+        if (is_waiting[node] && world_is_running(trial.world, node)) {
+            world_link(trial.world, node, true);
         }
         run_for(prng_between(&trial.prng, 0, RETRY_NS / trial.count));
     }
