@@ -74,6 +74,12 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
 {
     entry->observed.state = NAME_OFFLINE;
     entry->observed.deadline_ns = REGISTER_NEVER;
+    // Where notices can be lost unnoticed, a receipt covers only a leave that is seen soon after
+    // it.
+    const struct publisher_facts *facts = &m->publisher.facts;
+    if (!facts->is_ordered && entry->row.state == NAME_OFFLINE) {
+        entry->member.is_confirmed &= facts->now.ns - entry->ended_ns < EARLY_GAPS * facts->gap_ns;
+    }
     bool may_be_new = entry->observed.reason != NAME_EXPIRED || !m->publisher.is_stored;
     if (entry->row.state == NAME_OFFLINE && may_be_new) {
         struct register_row row = entry->row;
