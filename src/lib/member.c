@@ -52,10 +52,18 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     }
 }
 
-// A time that is out of range, or not a number, becomes one that the setters refuse.
-static int64_t nanoseconds(double seconds)
+static void set_cycle(struct actor_config *config, double cycle_s)
 {
-    return seconds > 0 && seconds < INT32_MAX ? (int64_t)(seconds * NS_PER_S + 0.5) : -1;
+    enum { GAPS_IN_A_CYCLE_MIN = 3, GAP_PERCENT = 15 };
+    // A time that is out of range, or not a number, becomes one that actor_new() refuses.
+    // Others are rounded to the nearest nanosecond.
+    bool is_in_range = cycle_s > 0 && cycle_s < INT32_MAX;
+    int64_t cycle_ns = is_in_range ? ((int64_t)(2 * cycle_s * NS_PER_S) + 1) / 2 : -1;
+    actor_config_set_cycle(config, cycle_ns);
+    // A cycle that is too short for the default gap gets one in the default proportion.
+    if (is_in_range && cycle_ns < GAPS_IN_A_CYCLE_MIN * params_default.gap_ns) {
+        actor_config_set_gap(config, cycle_ns / 100 * GAP_PERCENT);
+    }
 }
 
 // Returns NULL after logging the cause.
@@ -105,7 +113,7 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_config_set_never(config, known.minimal && known.leader == NULL);
         actor_link_config_set_station(node, known.station);
         if (known.cycle != 0) {
-            actor_config_set_cycle(config, nanoseconds(known.cycle));
+            set_cycle(config, known.cycle);
         }
         if (name != NULL) {
             actor_link_config_set_name(node, name);

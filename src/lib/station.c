@@ -181,7 +181,9 @@ static void compare_timing(struct actor *actor, const struct message *vers)
     if (vers->use == USE_NONE && actor->leader[0] != '\0' && station->stand_in == NULL) {
         return;
     }
-    if (ratelimit_allow(&station->timing_log, clock_boottime_ns())) {
+    // Another gap alone is harmless, and actor_join() cannot set one.
+    if (params.cycle_ns != rules->cycle_ns &&
+        ratelimit_allow(&station->timing_log, clock_boottime_ns())) {
         link_log(actor->link, ACTOR_LOG_WARNING,
                  "%s: this station has cycle %g s and gap %g s, but %.*s uses %g s and %g s; "
                  "configure the group's values on every station",

@@ -79,6 +79,31 @@ START_TEST(members_beyond_the_size_are_ignored)
 }
 END_TEST
 
+START_TEST(padding_of_an_older_program_is_ignored)
+{
+    struct actor_callbacks callbacks;
+    memset(&callbacks, 0xff, sizeof callbacks);
+    memset(&callbacks, 0, offsetof(struct actor_callbacks, minimal) + sizeof(bool));
+    struct actor *actor = actor_join_sized(url, "g", "a", &callbacks, 6 * sizeof(void *));
+    ck_assert_ptr_nonnull(actor);
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+}
+END_TEST
+
+START_TEST(cycle_is_applied_or_refused)
+{
+    const double cycles[] = {300, 2, -1, 1e30};
+    const struct actor_callbacks callbacks = {
+        .context = logged, .log = note_log, .cycle = cycles[_i]};
+    struct actor *actor = actor_join(url, "g", "a", &callbacks);
+    struct actor_params params = {0};
+    actor_params(actor, &params);
+    ck_assert_int_eq(params.cycle_ns, _i < 2 ? (int64_t)(cycles[_i] * 1e9) : 0);
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+    ck_assert_msg(_i < 2 || strstr(logged, "cycle") != NULL, "%s", logged);
+}
+END_TEST
+
 START_TEST(leaving_in_a_callback_needs_a_second_call)
 {
     self = actor_join(url, "g", "a", &(struct actor_callbacks){.join = leave_in_callback});
@@ -110,6 +135,8 @@ int main(void)
     tcase_add_loop_test(tests, bad_argument_is_logged, 0, 3);
     tcase_add_test(tests, null_selects_defaults);
     tcase_add_loop_test(tests, members_beyond_the_size_are_ignored, 0, 2);
+    tcase_add_test(tests, padding_of_an_older_program_is_ignored);
+    tcase_add_loop_test(tests, cycle_is_applied_or_refused, 0, 4);
     tcase_add_test(tests, leaving_in_a_callback_needs_a_second_call);
     tcase_add_test(tests, other_actor_is_refused);
     suite_add_tcase(suite, tests);
