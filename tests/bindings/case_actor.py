@@ -75,6 +75,7 @@ def station(world: World) -> None:
     one = program(world, "one")
     one.do("actor = Actor(URL, name='s', profile='station', cycle=1.2, gap=0.3).start()")
     for kind in ("BeaconsLostEvent", "BeaconsBackEvent", "TagEvent"):
+        one.do(f"from libasyncactor import {kind}")
         one.do(f"next(event for event in actor if isinstance(event, {kind})).mono")
     one.expect_error("Actor(actor.link, 'second').start()", "a station has only one group")
     one.do("actor.link.close()")

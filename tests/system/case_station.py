@@ -123,7 +123,8 @@ def station_refusals(world: World) -> None:
     check(done.returncode == 0 and "station" in done.stdout and "failover" not in done.stdout, done)
     for options, reason in (("-g a -g b", "only one group"), (f"--key-file {world.dir}/key", "cannot have a key"),
                             (f"-c {world.dir}/conf", "no steady role"), ("--shards 4", "knows no members"),
-                            (f"-t local:{world.dir}/bus", "needs an MQTT broker"), ("--topics all", "only its reports")):
+                            (f"-t local:{world.dir}/bus", "needs an MQTT broker"),
+                            ("--topics all", "only its reports")):
         for mode in (["--check"], []):
             done = world.run(*mode, *STATION, "-t", broker.url, *options.split())
             check(done.returncode == 2 and reason in done.stderr, done)
@@ -142,6 +143,21 @@ def station_yields_its_parameters(world: World) -> None:
     world.await_event("renew", 15, node=agent)
     check({event["cycle"] for event in world.events("setup", node=agent)} == {3}, "the agent has adopted a cycle")
     check(world.events("setup", node=station)[-1]["cycle"] == 3, "the station has kept its cycle")
+
+
+@case(seconds=40, timing=TOLERANT, long_lease=True)
+def station_learns_a_longer_cycle(world: World) -> None:
+    """A station with too short a cycle for a running group takes no turn, and returns after a restart of the broker."""
+    broker = world.start_broker()
+    agent = world.node("a", "--cycle", "15")
+    world.await_event("tag", 5, node=agent)
+    station = world.node("s", *STATION)
+    world.await_word(station, "link is up")
+    world.wait("the warning", 20, lambda: station.said("but a uses 15 s"))
+    killed = broker.kill()
+    broker.start()
+    world.await_event("ping", 20, killed, station)
+    check(not world.events("tag", node=station), "the station has taken the turn")
 
 
 @case(seconds=20, timing=TOLERANT)

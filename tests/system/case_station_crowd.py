@@ -36,11 +36,11 @@ def stations_elect_one_without_agents(world: World) -> None:
     stopped = crowd.stop_agents()
     first = await_only_holder(world, stopped)
     second = await_only_holder(world, first.kill())
-    agent = crowd.start_agent("a")
+    agent = crowd.start_agent("b")  # the last to stop, whose register is complete
     relieved = world.await_event("tag", 3 * TIMING.cycle, node=agent).mono
     world.wait("leave of the dead station", 8 * TIMING.cycle, lambda: crowd.changes(stopped))
     world.await_turns(2, now())
     check({event.node for event in world.events(TURN, relieved)} == {agent}, "a station still takes turns")
     check(second.said("steps back"), second.log)
-    check(crowd.changes(stopped) == [("leave", first.name)], crowd.changes(stopped))
+    check(crowd.changes(stopped) == [("leave", first.name)], [heard.payload for heard in crowd.tap.heard[-20:]])
     world.note(f"{len(world.broker.connections('s')) - COUNT} of {COUNT} stepped in")

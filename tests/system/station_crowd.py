@@ -6,6 +6,7 @@ import os
 import resource
 
 from clock import check, now
+from subscriber import stored_agent
 from world import Timing, World
 
 COUNT = int(os.environ.get("STATIONS", "8"))
@@ -30,13 +31,12 @@ class Crowd:
         check(sorted(self.changes()) == sorted(("join", node.name) for node in self.stations), self.changes())
 
     def start_agent(self, name):
-        state = self.world.dir / name
-        state.mkdir(exist_ok=True)
-        return self.world.node(name, "--stations", "--leave-after", "1", *self.options,
-                               prefix=("env", f"STATE_DIRECTORY={state}"))
+        return stored_agent(self.world, name, "--stations", "--leave-after", "1", *self.options)
 
     def stop_agents(self):
+        """One by one, so that the second has stored the leave of the first."""
         for agent in self.agents:
+            self.world.await_turns(2, now())
             agent.terminate()
             agent.wait(5)
         return now()
