@@ -88,7 +88,6 @@ struct actor {
     struct replay_guard *guard; // replay protection; NULL if the link is not encrypted
     struct voting *voting;      // NULL if the group has no voters
     struct station *station;    // NULL unless this node is a station
-    bool is_stand_in;           // this is the membership with which a station has stepped in
     // When this node last sent a handshake, and when it last sent its metadata to a new node.
     int64_t handshake_ns, welcome_ns;
     // Four times the delay with which the server acknowledged the last handshake. Used as the
@@ -104,8 +103,9 @@ struct actor {
     struct explain_log explain;
     actor_told_fn *on_told;
     void *told_context;
-    bool silent;    // this node has stopped sending, because another node has its name
-    bool emits_raw; // the application wants raw events
+    bool silent;      // this node has stopped sending, because another node has its name
+    bool is_stand_in; // this is the membership with which a station has stepped in
+    bool emits_raw;   // the application wants raw events
     // True once the warning about missing acknowledgements (PROTOCOL.md J3) has been logged. Reset
     // when this node becomes the leader.
     bool is_unacked;
