@@ -65,9 +65,11 @@ def station_hooks(world: World) -> None:
     agent.kill()
     world.await_event("tag", 6 * world.timing.cycle, node=station)
     await_verdict(world, station, "this station holds the turn")
+    world.await_turns(1, now())
     ctl(station, "disable")
     world.wait("the last hook", 5, lambda: "untag disabled" in seen.read_text())
-    lines = [line.strip() for line in dict.fromkeys(seen.read_text().splitlines()) if "reassert" not in line]
+    routine = ("reassert", "untag end", "untag suspend")  # a late timer splits a renewal into two turns
+    lines = [line.strip() for line in dict.fromkeys(seen.read_text().splitlines()) if not line.endswith(routine)]
     world.check_unless_stalled(lines[:5] == ["ping a", "beacons-lost", "beacons-back", "tag", "untag disabled"], lines)
     ctl(station, "enable")
     world.await_event("tag", 6 * world.timing.cycle, now(), station)
