@@ -104,6 +104,15 @@ static int64_t proven_ns(const struct actor_link *link, int64_t now_ns)
     return needs_proof ? actor_link_proven(link) : now_ns;
 }
 
+// A member either is connected already and must be found, or reconnects and then shows itself. The
+// two times therefore overlap, and half of the shorter one is the margin.
+static int64_t timeout_ns(const struct agent_group *group, uint32_t members)
+{
+    int64_t retry_ns = actor_link_retry_max(group->agent->link);
+    int64_t discovery_ns = actor_discovery_time(group->actor, members);
+    return MAX(retry_ns, discovery_ns) + MIN(retry_ns, discovery_ns) / 2;
+}
+
 // Call this before step().
 static void update_facts(struct group_register *self)
 {
@@ -126,8 +135,7 @@ static void update_facts(struct group_register *self)
                                  .is_connected = brokers.is_up,
                                  .is_acked = acked_ns == 0 || acked_ns >= self->published_ns};
     facts->proven_ns = proven_ns(link, self->members.publisher.facts.now.ns);
-    facts->timeout_ns =
-        actor_link_retry_max(link) + actor_discovery_time(group->actor, counts[NAME_ONLINE]);
+    facts->timeout_ns = timeout_ns(group, counts[NAME_ONLINE]);
     facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);
     facts->forget_ns = group->agent->settings->forget_ns;
     if (brokers.outages != self->outages) {
