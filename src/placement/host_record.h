@@ -111,9 +111,8 @@ static inline bool host_reports(const struct host_record *host, int flags)
 // earlier runs, and below the host's own run of that epoch.
 static inline int64_t host_data_rank(const struct host_record *host)
 {
-    const struct host_report *report = &host->report;
-    return report->seen_epoch > report->run_epoch ? 2 * report->seen_epoch - 1
-                                                  : 2 * report->run_epoch;
+    const struct host_report *last = &host->report;
+    return last->seen_epoch > last->run_epoch ? 2 * last->seen_epoch - 1 : 2 * last->run_epoch;
 }
 
 // Returns 0 once the host's announcement has expired.
