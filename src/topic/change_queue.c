@@ -47,7 +47,9 @@ void row_note_published(struct publisher *p, uint64_t key, const struct change *
     }
     struct register_row row = entry->row;
     bool is_join = has_flag(key, KEY_JOIN);
-    if (row.state == NAME_UNKNOWN || name_is_joined(row.state) != is_join) {
+    // An event that repeats an unconfirmed row has followed one that this agent has missed.
+    bool is_new = row.state == NAME_UNKNOWN || name_is_joined(row.state) != is_join;
+    if (is_new || (!entry->member.is_confirmed && !has_flag(key, KEY_QUERY))) {
         row.state = is_join ? NAME_ONLINE : NAME_OFFLINE;
         row.reason = is_join ? NAME_RETURNED : NAME_EXPIRED;
         row.since_ms = change != NULL ? change->time.ms : p->facts.now.ms;
@@ -150,6 +152,17 @@ void publisher_submit(struct publisher *p, struct register_entry *entry, struct 
 void publisher_withdraw(struct publisher *p, const struct register_entry *entry)
 {
     for (int at = changes_find(p, entry->key); at >= 0; at = changes_find(p, entry->key)) {
+        changes_remove(p, at);
+    }
+}
+
+void publisher_refute(struct publisher *p, const struct register_entry *entry)
+{
+    int at = changes_find(p, entry->key);
+    if (at < 0 || !p->changes[at].is_presumed || has_flag(p->changes[at].key, KEY_REPEAT)) {
+        return;
+    }
+    if (at >= p->batch || p->phase != PHASE_PUBLISHED) {
         changes_remove(p, at);
     }
 }

@@ -50,6 +50,7 @@ static void submit(struct member_register *m, struct register_entry *entry, bool
 {
     struct change change = change_of(m, entry);
     change.is_witnessed = is_witnessed;
+    change.is_presumed = !entry->member.has_joined;
     entry->member.differs_ns = 0;
     if (m->facts.has_topic) {
         publisher_submit(&m->publisher, entry, change);
@@ -114,6 +115,8 @@ static void on_join(struct member_register *m, const struct member_input *in)
                                            .state = NAME_ONLINE,
                                            .reason = in->reason,
                                            .is_present = true};
+    entry->member.has_joined = true;
+    publisher_refute(&m->publisher, entry);
     if (!entry->member.is_announced) {
         announce(m, entry);
     }

@@ -196,13 +196,6 @@ static bool accepts_answer(const struct publisher *p, const struct register_entr
     return p->is_stored && known_ms > entry->row.known_ms;
 }
 
-// A receipt just after this agent's own may be for an earlier event. On the broker itself, its
-// claim has then put the row in doubt.
-static bool may_have_crossed(const struct publisher *p, const struct register_entry *entry)
-{
-    return p->facts.now.ns < p->unsure_ns && (!p->facts.is_ordered || entry->row.is_doubted);
-}
-
 static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int64_t known_ms)
 {
     const struct register_entry *entry = register_find_key(&p->names, key);
@@ -215,7 +208,7 @@ static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int6
         !accepts_answer(p, entry, has_same_id && position < p->batch, known_ms)) {
         return;
     }
-    bool is_sure = has_same_id || !may_have_crossed(p, entry);
+    bool is_sure = has_same_id || p->facts.now.ns >= p->unsure_ns;
     if (position >= 0 && is_sure) {
         row_note_published(p, key, &p->changes[position], known_ms);
         changes_remove(p, position);
@@ -402,8 +395,12 @@ static void send_receipt(struct publisher *p)
     begin_notice(&notice, receipt_prefix);
     // An empty receipt does not delay the next change.
     p->pause_ns = p->facts.now.ns + (p->batch > 0 ? p->facts.gap_ns / BATCHES_PER_GAP : 0);
-    p->unsure_ns = p->facts.now.ns + p->facts.gap_ns;
     while (p->batch > 0) {
+        // A receipt just after this one may be for an earlier event. On the broker itself, its
+        // claim has already arrived.
+        if (!p->facts.is_ordered || p->changes[0].is_crossed) {
+            p->unsure_ns = p->facts.now.ns + p->facts.gap_ns;
+        }
         add_item(&notice, p->changes[0].key, p->changes[0].id);
         row_note_published(p, p->changes[0].key, &p->changes[0], 0);
         check_vanished(p, &p->changes[0]);

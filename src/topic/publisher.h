@@ -15,6 +15,7 @@ struct change {
     enum name_reason reason;
     bool is_join;
     bool is_witnessed; // it has just happened, so no agent has published it unnoticed
+    bool is_presumed;  // the leave of a name that this process has never seen
     struct register_time time;
     // Set by the publisher:
     bool is_crossed;  // another agent has announced the opposite while this one was publishing
@@ -74,6 +75,9 @@ void publisher_submit(struct publisher *publisher, struct register_entry *entry,
 
 // Removes the changes of that entry from the queue.
 void publisher_withdraw(struct publisher *publisher, const struct register_entry *entry);
+
+// Cancels the presumed leave of a member that has shown itself, unless it may be on the topic.
+void publisher_refute(struct publisher *publisher, const struct register_entry *entry);
 
 // Handles an application message, and ignores one that is no notice.
 void publisher_receive(struct publisher *publisher, const char *sender, const uint8_t *notice,

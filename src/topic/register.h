@@ -75,6 +75,7 @@ struct register_entry {
             int64_t claimed_ns;
             bool is_confirmed; // `row` comes from a receipt since the last interruption
             bool is_announced; // this agent's last local event was a join
+            bool has_joined;   // the engine of this process
             bool is_missed;    // it has not been heard since the last interruption
         } member;
         struct {

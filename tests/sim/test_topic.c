@@ -653,6 +653,25 @@ static void inject_orderly(void)
     run_for(2 * TIMEOUT_NS);
 }
 
+// A dead program returns just when a restarted agent has given up waiting for it.
+static void return_at_the_timeout(void)
+{
+    const int agent = trial.agents - 1, program = trial.count - 1;
+    repair_all(trial.count);
+    run_for(2 * TIMEOUT_NS);
+    apply_fault(agent, STOP);
+    apply_fault(program, KILL);
+    run_for(2 * TIMEOUT_NS);
+    repair(agent);
+    run_for(TIMEOUT_NS + trial.leave_after_ns + GAP_NS);
+    const int first = trial.message_count;
+    repair(program);
+    run_for(TIMEOUT_NS);
+    ck_assert_msg(trial.message_count == first + 1,
+                  "seed %" PRIu64 ": a return has caused %d events", trial.seed,
+                  trial.message_count - first);
+}
+
 static void open_world(enum kind kind, uint64_t seed)
 {
     bool has_broker = kind != EVENTS_TO;
@@ -768,6 +787,9 @@ static void play_with_registers(enum kind kind, uint64_t seed)
     if (kind == EXACT) {
         check_once(0);
         publish_falsehood();
+        if (trial.agents > 1 && seed % 4 == 0) {
+            return_at_the_timeout();
+        }
     }
     world_free(trial.world);
 }
