@@ -90,6 +90,7 @@ def register_delays_and_forgets(world: World) -> None:
     world.wait("forget", 5, lambda: api.ask(b.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 200)
     world.wait("the cleared topic", 5, lambda: states.heard and not states.heard[-1].payload)
     check(api.ask(a.socket, "/v1/groups/g/forget", "POST", {"name": "x"})[0] == 404, "one agent keeps the name")
+    world.wait("a verdict without x", 10, lambda: "x is silent" not in json.dumps(api.ask(a.socket, "/v1/groups/g")[1]))
     program(world, "y")
     read_state(world, "y", "online")
     api.ask(b.socket, "/v1/groups/g/away", "PUT", 600)

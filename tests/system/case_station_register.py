@@ -181,6 +181,19 @@ def denied_reports_reach_the_verdict(world: World) -> None:
     check(not agent.said("denie|not authorized"), "the ACL lacks a topic")
 
 
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def retained_will_counts_at_the_start(world: World) -> None:
+    """A watched device that has died before the agent's start leaves. As a member, it is no longer missing."""
+    world.start_broker()
+    topic = Subscriber(world, stations=True)
+    topic.tap.publish("x/status", b"offline", retain=True)
+    agent = start_keeper(world, "--leave-after", "0", "--watch", "+/status", "--watch", "tele/+/LWT")
+    topic.expect("leave", "x")
+    world.node("x")
+    read_state(world, "x", "online")
+    check(stations(agent)["counts"]["offline"] == 0, "the member counts as a missing station")
+
+
 @case(seconds=3)
 def station_settings_are_checked(world: World) -> None:
     """Settings that cannot work are refused with the reason."""
@@ -189,6 +202,7 @@ def station_settings_are_checked(world: World) -> None:
         (("-t", "local:", "--stations"), "need MQTT"),
         (("-t", "local:", "--states"), "needs a broker"),
         ((*mqtt, "--stations", "--topics", "none"), "topics = none"),
+        ((*mqtt, "--stations", "--stations-max", "0"), "1 to 1000000"),
         ((*mqtt, "--watch", "+/#"), "own topics"),
         ((*mqtt, "--watch", "actor/+/event"), "own topics"),
         ((*mqtt, "--watch", "tele/#"), "needs a +"),

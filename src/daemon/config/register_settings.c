@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EVERY_MAX_S = 604800 };
+enum { EVERY_MAX_S = 604800, STATIONS_LIMIT = 1000000 };
 
 const char *const watch_keys[] = {"topic", "every", NULL};
 
@@ -102,6 +102,9 @@ const char *option_add_watch(const struct option_value *value)
 
 const char *option_set_stations_max(const struct option_value *value)
 {
+    if (value->number < 1 || value->number > STATIONS_LIMIT) {
+        return "must be 1 to 1000000";
+    }
     value->group->stations_max = (uint32_t)value->number;
     return NULL;
 }
@@ -136,7 +139,8 @@ const char *register_settings_complete(const struct settings *settings, const ch
     bool is_mqtt = info != NULL && info->ops->publish != NULL;
     group->has_stations |= group->watch_count > 0;
     group->has_states |= group->has_stations;
-    if (!group->has_states) {
+    // A station refuses these settings for a reason of its own.
+    if (!group->has_states || settings->is_station) {
         return NULL;
     }
     if (settings->topics == TOPICS_NONE) {

@@ -135,7 +135,7 @@ static void check_station(const struct settings *settings, struct diagnostics *e
         const char *objection = find_objection(raw);
         const char *group = raw->setting->is_per_group ? settings->groups[0].name : NULL;
         if (objection != NULL && raw_values_is_effective(raw_values, raw, group)) {
-            diagnostics_add(errors, raw->where, "%s; remove this, or use the profile minimal",
+            diagnostics_add(errors, raw->where, "%s; remove this, or use another profile",
                             objection);
         }
     }

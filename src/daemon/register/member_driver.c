@@ -171,9 +171,15 @@ static bool is_station(const struct group_register *self, const char *name)
 
 static void join(struct group_register *self, const char *name, enum name_reason reason)
 {
-    if (!is_station(self, name)) {
-        step(self,
-             (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
+    if (is_station(self, name)) {
+        return;
+    }
+    step(self, (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
+    // A station that has become a member is not missing.
+    struct register_entry *former =
+        self->has_stations ? register_find(&self->stations.stations.names, name) : NULL;
+    if (former != NULL && former->row.state == NAME_OFFLINE) {
+        station_driver_forget(self, former);
     }
 }
 

@@ -239,10 +239,16 @@ void station_driver_event(struct group_register *self, const struct actor_client
 {
     const char *group = self->group->settings->name, *error = NULL;
     update_facts(self);
+    // Retained messages precede ACTOR_CLIENT_UP, and must not be doubted like those before an
+    // outage.
+    bool is_up = event->type == ACTOR_CLIENT_MESSAGE || event->type == ACTOR_CLIENT_UP;
+    if (is_up && !self->stations.is_connected) {
+        station_publisher_connect(&self->stations, true);
+    }
     if (event->type == ACTOR_CLIENT_MESSAGE) {
         error = on_message(self, event);
-    } else if (event->type == ACTOR_CLIENT_UP || event->type == ACTOR_CLIENT_DOWN) {
-        station_publisher_connect(&self->stations, event->type == ACTOR_CLIENT_UP);
+    } else if (event->type == ACTOR_CLIENT_DOWN) {
+        station_publisher_connect(&self->stations, false);
     } else if (event->type == ACTOR_CLIENT_OVERRUN) {
         self->stations.has_missed = true;
         log_failure_warn(&self->overrun,

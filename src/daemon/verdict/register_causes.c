@@ -55,3 +55,13 @@ void register_add_causes(const struct agent_group *group, struct causes *causes)
                    stations->names.capacity);
     }
 }
+
+bool register_has_forgotten(const struct agent_group *group, const char *member)
+{
+    if (group->names == NULL) {
+        return false;
+    }
+    const struct register_entry *entry =
+        register_find(&group->names->members.publisher.names, member);
+    return entry != NULL && entry->row.state == NAME_FORGOTTEN;
+}

@@ -9,4 +9,7 @@
 // Adds nothing for a group without stations.
 void register_add_causes(const struct agent_group *group, struct causes *causes);
 
+// Whether `actorctl forget` has retired the member.
+bool register_has_forgotten(const struct agent_group *group, const char *member);
+
 #endif

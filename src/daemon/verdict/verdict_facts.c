@@ -260,6 +260,11 @@ static void collect_others(struct collected_facts *collected, const struct agent
 static void collect_absent(struct collected_facts *collected, const struct recollection *past)
 {
     for (int i = 0; i < past->absent_count; i++) {
+        // A service still lacks its standby, even if the name is forgotten.
+        if (!past->absent[i].had_service &&
+            register_has_forgotten(collected->group, past->absent[i].name)) {
+            continue;
+        }
         struct host_record *host = host_of(collected, past->absent[i].name, true);
         if (host != NULL) {
             host->presence = past->absent[i].presence;
