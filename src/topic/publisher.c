@@ -198,7 +198,7 @@ static bool accepts_answer(const struct publisher *p, const struct register_entr
 
 static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int64_t known_ms)
 {
-    const struct register_entry *entry = register_find_key(&p->names, key);
+    struct register_entry *entry = register_find_key(&p->names, key);
     int position = changes_match(p, key, id);
     if (entry == NULL) {
         return;
@@ -215,6 +215,11 @@ static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int6
         return;
     }
     note_crossing(p, key);
+    // The claim of a join leaves the row in doubt. If that has ended, the member has reported its
+    // own stop meanwhile, and either event may be the last.
+    if (has_flag(key, KEY_JOIN) && entry->member.is_confirmed && row_says(entry, false)) {
+        entry->member.is_confirmed = is_sure = false;
+    }
     if (is_sure && !change_may_be_outdated(p, key)) {
         row_note_published(p, key, NULL, known_ms);
     } else if (!row_says(entry, has_flag(key, KEY_JOIN))) {
