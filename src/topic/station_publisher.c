@@ -151,7 +151,9 @@ void station_publisher_receive(struct station_publisher *p, const struct station
 static bool have_diverged(const struct register_row *lower, const struct register_row *higher)
 {
     if (lower->serial == higher->serial) {
-        return lower->state != higher->state;
+        // One row's acknowledgement says nothing about the event of another.
+        bool is_unacked = lower->owes_event || higher->owes_event;
+        return lower->state != higher->state || (is_unacked && lower->known_ms != higher->known_ms);
     }
     if (lower->known_ms != higher->known_ms) {
         return lower->known_ms > higher->known_ms;

@@ -53,9 +53,10 @@ bool station_differs(const struct register_entry *entry)
     if (!name_is_joined(observed->state)) {
         return row->is_doubted || (row->state != NAME_OFFLINE && row->state != NAME_FORGOTTEN);
     }
-    // A name that is merely presumed to be there has no news.
+    // A name that is merely presumed to be there has no news, unless an interruption has come
+    // between its first report and its join.
     if (!observed->is_present) {
-        return false;
+        return row->state == NAME_UNKNOWN && observed->seen_ms != 0;
     }
     if (row->is_doubted || observed->state != row->state) {
         return true;
