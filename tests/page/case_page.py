@@ -200,7 +200,8 @@ def page_troubles(world: World) -> None:
     world.check_unless_stalled(now() < tag["until"] + world.timing.cycle, "the heir leads by a turn of its own")
 
     shown.nodes["d"].freeze()
-    world.wait("loss of who is frozen", 5, lambda: shown.state("d").startswith("lost"))
+    # The members' question may go unanswered before the broker sends the will.
+    world.wait("loss of who is frozen", 5, lambda: shown.state("d").startswith(("lost", "timed out")))
     browser.picture("frozen")
     shown.nodes["d"].thaw()
     world.wait("return", 8, lambda: shown.state("d") in ("there", "has the turn"))
