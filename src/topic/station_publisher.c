@@ -151,9 +151,7 @@ void station_publisher_receive(struct station_publisher *p, const struct station
 static bool have_diverged(const struct register_row *lower, const struct register_row *higher)
 {
     if (lower->serial == higher->serial) {
-        // One row's acknowledgement says nothing about the event of another.
-        bool is_unacked = lower->owes_event || higher->owes_event;
-        return lower->state != higher->state || (is_unacked && lower->known_ms != higher->known_ms);
+        return lower->state != higher->state;
     }
     if (lower->known_ms != higher->known_ms) {
         return lower->known_ms > higher->known_ms;
@@ -161,10 +159,12 @@ static bool have_diverged(const struct register_row *lower, const struct registe
     return name_is_joined(lower->state) != name_is_joined(higher->state);
 }
 
-// The higher serial wins. A doubt makes the publisher repeat the name's present state.
+// The higher serial wins, and then the later event. A doubt makes the publisher repeat the name's
+// present state.
 static struct register_row merged(const struct register_row *own, const struct register_row *other)
 {
-    const struct register_row *higher = other->serial > own->serial ? other : own;
+    bool is_later = other->serial == own->serial && other->known_ms > own->known_ms;
+    const struct register_row *higher = other->serial > own->serial || is_later ? other : own;
     const struct register_row *lower = higher == own ? other : own;
     struct register_row row = *higher;
     if (lower->state == NAME_UNKNOWN) {
@@ -173,8 +173,9 @@ static struct register_row merged(const struct register_row *own, const struct r
     row.known_ms = MAX(own->known_ms, other->known_ms);
     row.is_doubted |= have_diverged(lower, higher);
     if (own->serial == other->serial) {
-        row.is_doubted |= other->is_doubted;
-        row.owes_event &= other->owes_event;
+        row.is_doubted |= lower->is_doubted;
+        // An acknowledgement counts only for the event of the same time.
+        row.owes_event &= lower->owes_event || lower->known_ms != higher->known_ms;
     }
     return row;
 }
