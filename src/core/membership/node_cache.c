@@ -69,8 +69,8 @@ node_id node_cache_oldest_stale(const struct engine *e)
     node_id id = e->nodes.oldest;
     int64_t turns = 2 * ((int64_t)e->nodes.count + 2) * params_ring_size(&e->params);
     int64_t silent_ns = e->now_ns - nodes_get(&e->nodes, id)->seen_ns;
-    // A member's silence counts only while this node is connected.
-    if (nodes_get(&e->nodes, id)->member) {
+    // A member's silence counts only while this node is connected. Firmware has no room for this.
+    if (CORE_HAS_PRESENCE && nodes_get(&e->nodes, id)->member) {
         silent_ns = is_linked(e) ? earlier(silent_ns, e->now_ns - e->join.listen_start_ns) : 0;
     }
     bool is_unseen = silent_ns / cycle_max_ns(e) > earlier(turns, FORGET_TURNS_MAX);
