@@ -308,7 +308,7 @@ run_stages() {
         run_lane cpu &
         computing+=($!)
     done
-    for ((worker = 0; worker < 3; worker++)); do
+    for ((worker = 0; worker < 2; worker++)); do
         run_lane timed &
         timed+=($!)
     done
