@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The event topic stays true while real brokers restart, and while a cluster loses a server."""
+
 import collections
 import contextlib
 import functools
@@ -30,6 +31,7 @@ class Subscriber:
         def attempt():
             with contextlib.suppress(OSError, Failure, Inconclusive):
                 return self.world.tap(f"actor/{GROUP}/event")
+
         self.taps.append(self.world.wait("subscription", 60, attempt))
 
     def count(self, kind):
@@ -38,7 +40,8 @@ class Subscriber:
 
 
 def survive_restarts(world, broker, *options, site=None):
-    """Stops and kills the broker in turns, after short and long pauses. All but two agents connect to `site`, if there is one."""
+    """Stops and kills the broker in turns, after short and long pauses. All but two agents connect to `site`,
+    if there is one."""
     world.broker, world.url = broker, (site or broker).url
     for server in filter(None, (broker, site)):
         server.start()
@@ -59,8 +62,10 @@ def survive_restarts(world, broker, *options, site=None):
         subscriber.connect()
         for agent in agents:
             world.await_event("link-up", 60, after=stopped, node=agent)
-        check(set(subscriber.count("leave")) <= {"victim" if victim.may_end else None},
-              f"at restart {number + 1}, the leaves are {subscriber.count('leave')}")
+        check(
+            set(subscriber.count("leave")) <= {"victim" if victim.may_end else None},
+            f"at restart {number + 1}, the leaves are {subscriber.count('leave')}",
+        )
     wait_until(now() + CALM)
     world.wait("leave of the dead member", 240, lambda: subscriber.count("leave"))
     check(subscriber.count("leave") == {"victim": 1}, f"the leaves are {subscriber.count('leave')}")
@@ -92,14 +97,21 @@ def restarts_nats(world: World) -> None:
 
 
 def site_command(centre, site):
-    return ["/usr/sbin/mosquitto", "-c", site.write("site.conf", f"""
+    return [
+        "/usr/sbin/mosquitto",
+        "-c",
+        site.write(
+            "site.conf",
+            f"""
 listener {site.port} 127.0.0.1
 allow_anonymous true
 connection centre
 address 127.0.0.1:{centre.port}
 topic actor/# both 1
 restart_timeout 5
-""")]
+""",
+        ),
+    ]
 
 
 @case(seconds=240, timing=DEFAULT, partitioned=True)
@@ -113,13 +125,20 @@ def restarts_bridge(world: World) -> None:
 def cluster_command(routes, own, server):
     """By default the streams of MQTT get one replica for each listed route, and two survive no loss."""
     urls = ", ".join(f'"nats://127.0.0.1:{port}"' for port in routes if port != own)
-    return [f"{server.folder}/nats-server", "-c", server.write(f"nats{own}.conf", f"""
+    return [
+        f"{server.folder}/nats-server",
+        "-c",
+        server.write(
+            f"nats{own}.conf",
+            f"""
 server_name: s{own}
 listen: 127.0.0.1:{free_port()}
 jetstream {{ store_dir: "{server.dir}/jetstream{own}" }}
 cluster {{ name: test, listen: 127.0.0.1:{own}, routes: [{urls}] }}
 mqtt {{ listen: 127.0.0.1:{server.port}, stream_replicas: 3 }}
-""")]
+""",
+        ),
+    ]
 
 
 def lose_a_server(world, takes_publisher):
@@ -143,7 +162,9 @@ def lose_a_server(world, takes_publisher):
     killed = lost.kill()
     dead = fleet.apply("crash", affected[::3]) + ["a"] * takes_publisher
     world.wait("leaves of the dead", 180, lambda: wait_until(now() + 1) or set(dead) <= set(subscriber.count("leave")))
-    world.note(f"of {len(affected)} stations there, the {len(affected[::3])} dead had left after {now() - killed:.0f} s")
+    world.note(
+        f"of {len(affected)} stations there, the {len(affected[::3])} dead had left after {now() - killed:.0f} s"
+    )
     wait_until(now() + CALM)
     extra = subscriber.count("leave") - collections.Counter(dead)
     check(not extra, f"{len(extra)} false or repeated leaves, such as {extra.most_common(3)}")

@@ -125,7 +125,7 @@ def mixed_bridge(world: World) -> None:
     world.start_broker()
     site = start_site(world)
     new = start_agent(world, "new")
-    silent = world.node("silent", "--value", "null", program=previous_actord())
+    world.node("silent", "--value", "null", program=previous_actord())
     dead = world.node("dead", program=previous_actord(), url=site.url)
     world.wait("join of the silent member", 20, lambda: reasons(world, new, "silent", 0))
     world.await_all_tagged([new, dead])

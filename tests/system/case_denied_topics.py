@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Optional topics on a broker that disconnects the clients whose messages it denies."""
+
 import contextlib
 import socket
 
@@ -16,7 +17,8 @@ OPTIONAL = ("event", "event/a", "leader", "steady", "roster", "verdict/a", "inci
 
 
 class StrictBroker(Proxy):
-    """Allows only the topics of the protocol while `denies` is set. With MQTT 5 it refuses first, and then disconnects."""
+    """Allows only the topics of the protocol while `denies` is set. With MQTT 5 it refuses first, and then
+    disconnects."""
 
     def __init__(self, world: World, version: int) -> None:
         super().__init__(world.start_broker().port)
@@ -36,7 +38,7 @@ class StrictBroker(Proxy):
             return True
         self.denied.append(topic)
         if self.version == 5:
-            client.sendall(packet(0x40, body[end:end + 2] + b"\x87\0") + packet(0xE0, b"\x87\0"))
+            client.sendall(packet(0x40, body[end : end + 2] + b"\x87\0") + packet(0xE0, b"\x87\0"))
         return False
 
     def forward(self, pair: Pair, source: socket.socket, sink: socket.socket) -> None:
@@ -57,7 +59,9 @@ class StrictBroker(Proxy):
 
 @case(seconds=25, timing=STEADY)
 def denied_topics_cost_no_role(world: World) -> None:
-    """With MQTT 3.1.1 and 5, a leader with work names each denied topic and stays connected. A reload tries them again."""
+    """With MQTT 3.1.1 and 5, a leader with work names each denied topic and stays connected. A reload tries
+    them again."""
+
     def part(inner: World) -> None:
         broker = StrictBroker(inner, 4 + world.inners.index(inner))
         tap = inner.tap("actor/g/steady")
@@ -72,6 +76,7 @@ def denied_topics_cost_no_role(world: World) -> None:
         inner.wait("message on the allowed topic", 15, lambda: tap.heard)
         check(not inner.events("link-down"), "a denied topic has ended the connection")
         inner.check_unless_stalled(not inner.events("unsteady"), "the role has ended")
+
     side_by_side(world, 2, part)
 
 

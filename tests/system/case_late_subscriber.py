@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What a subscriber finds that connects later."""
+
 from case_retained_topics import kept
 from cases import case
 from clock import check, now, wait_until
@@ -15,7 +16,9 @@ def listed(world: World) -> list[str]:
 
 @case(seconds=40, timing=NAMED, long_lease=True)
 def late_subscriber_finds_the_members(world: World) -> None:
-    """Under each profile, one agent keeps the list although four of five turn holders publish nothing, as library programs do."""
+    """Under each profile, one agent keeps the list although four of five turn holders publish nothing, as
+    library programs do."""
+
     def part(inner: World) -> None:
         profile, names = PROFILES[world.inners.index(inner)], list("abcde")
         broker = inner.start_broker()
@@ -30,6 +33,7 @@ def late_subscriber_finds_the_members(world: World) -> None:
                 wait_until(now() + NAMED.cycle / 2)
                 found = listed(inner)
                 inner.check_unless_stalled(found == names, f"{profile}: the list has {found}")
+
     side_by_side(world, len(PROFILES), part)
 
 

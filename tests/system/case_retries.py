@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The pace of connection attempts under the profiles that save traffic."""
+
 import socket
 import subprocess
 
@@ -16,7 +17,8 @@ CONNECT_FLAGS, WILL_FLAG = 9, 4  # the offset in a short CONNECT packet, and a b
 
 
 class Line(Proxy):
-    """Records the time of each connection. While `passes` is set, closes them until it accepts the first bytes of one."""
+    """Records the time of each connection. While `passes` is set, closes them until it accepts the first bytes
+    of one."""
 
     passes = None
 
@@ -44,18 +46,34 @@ def retries_slow_down_after_refusals(world: World) -> None:
     ca, other = Authority(world.dir, "ca"), Authority(world.dir, "other")
     certificate, key = ca.certify("broker")
     users = world.dir / "users"
-    subprocess.run(["mosquitto_passwd", "-c", "-b", users, "user", "right"], check=True, capture_output=True, timeout=deadline(10))
+    subprocess.run(
+        ["mosquitto_passwd", "-c", "-b", users, "user", "right"], check=True, capture_output=True, timeout=deadline(10)
+    )
     world.start_broker("allow_anonymous false", f"password_file {users}", f"certfile {certificate}", f"keyfile {key}")
     waiting = {}
     for name, password, trusted in ("a", "wrong", ca), ("b", "right", other):
         line, file = Line(world), world.dir / f"{name}.password"
         file.write_text(password)
         file.chmod(0o600)
-        node = world.node(name, "--profile", "metered", "--on", "unsteady=true", "--user", "user", "--password-file", str(file),
-                          "--ca", str(trusted.certificate), url=line.url.replace("mqtt", "mqtts"))
+        node = world.node(
+            name,
+            "--profile",
+            "metered",
+            "--on",
+            "unsteady=true",
+            "--user",
+            "user",
+            "--password-file",
+            str(file),
+            "--ca",
+            str(trusted.certificate),
+            url=line.url.replace("mqtt", "mqtts"),
+        )
         waiting[node] = line
-    repairs = {"a": lambda: (world.dir / "a.password").write_text("right"),
-               "b": lambda: other.certificate.write_text(ca.certificate.read_text())}
+    repairs = {
+        "a": lambda: (world.dir / "a.password").write_text("right"),
+        "b": lambda: other.certificate.write_text(ca.certificate.read_text()),
+    }
     while waiting:
         node = world.wait("long delay", 60, lambda: next((one for one in waiting if waiting[one].is_quiet()), None))
         del waiting[node]
@@ -95,7 +113,8 @@ def retries_follow_the_network(world: World) -> None:
 
 @case(seconds=10, timing=STEADY)
 def retries_keep_the_will(world: World) -> None:
-    """A load balancer without a broker closes connections like a broker that refuses wills. The node still returns with its will."""
+    """A load balancer without a broker closes connections like a broker that refuses wills. The node still
+    returns with its will."""
     world.start_broker()
     line = Line(world)
     node = world.node("a", url=line.url)
@@ -126,8 +145,11 @@ def retries_wait_for_a_busy_broker(world: World) -> None:
 @case(seconds=1)
 def retries_in_check(world: World) -> None:
     """--check prints the longest delays."""
-    for options, delays in (((), "1.5 s, or 6.3 s"), (("--profile", "minimal"), "120 s, or 1200 s"),
-                            (("--profile", "metered"), "30 s, or 1200 s"),
-                            (("--profile", "metered", "--on", "unsteady=true"), "1.5 s, or 1200 s")):
+    for options, delays in (
+        ((), "1.5 s, or 6.3 s"),
+        (("--profile", "minimal"), "120 s, or 1200 s"),
+        (("--profile", "metered"), "30 s, or 1200 s"),
+        (("--profile", "metered", "--on", "unsteady=true"), "1.5 s, or 1200 s"),
+    ):
         output = world.run("--check", "-t", "mqtt://127.0.0.1", "-g", "g", *options).stdout
         check(f"connection attempts: {delays}" in output, f"{options}: {output}")
