@@ -67,6 +67,14 @@ static void store_params(struct record_input *recorded, const struct params *par
     memcpy(recorded->numbers, numbers, sizeof numbers);
 }
 
+static void store_limits(struct record_input *recorded, const struct input *input)
+{
+    recorded->numbers[0] = input->limits.lease_ns;
+    recorded->numbers[1] = (int64_t)input->limits.packet_max;
+    recorded->numbers[2] = (int64_t)input->limits.view_max;
+    recorded->numbers[3] = input->limits.crowd;
+}
+
 static void store_name(struct record_input *recorded, struct name name)
 {
     recorded->bytes = (const uint8_t *)name.text;
@@ -84,10 +92,7 @@ struct record_input record_input_from(const struct input *input,
         recorded.len = received->len;
         break;
     case INPUT_LINK_UP:
-        recorded.numbers[0] = input->limits.lease_ns;
-        recorded.numbers[1] = (int64_t)input->limits.packet_max;
-        recorded.numbers[2] = (int64_t)input->limits.view_max;
-        recorded.numbers[3] = input->limits.crowd;
+        store_limits(&recorded, input);
         break;
     case INPUT_SHARDS:
         recorded.numbers[0] = input->shards.layout;
