@@ -9,7 +9,7 @@
 #include "daemon/config/raw_values.h"
 #include "mistakes.h"
 #include "preflight.h"
-#include "services.h"
+#include "service/agent/config/services.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"

@@ -2,12 +2,12 @@
 #include "mistakes.h"
 
 #include "daemon/config/raw_values.h"
-#include "daemon/config/service_mistakes.h"
-#include "daemon/verdict/voting_mistakes.h"
 #include "format/url.h"
 #include "os/endpoint.h"
 #include "os/path.h"
 #include "os/secret_file.h"
+#include "service/agent/config/service_mistakes.h"
+#include "service/agent/config/voting_mistakes.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"

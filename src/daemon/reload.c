@@ -8,15 +8,15 @@
 #include "daemon/api/listener_check.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
-#include "daemon/failover/runners.h"
-#include "daemon/failover/service_state.h"
 #include "daemon/output/events_link.h"
 #include "groups.h"
 #include "mistakes.h"
 #include "modules.h"
 #include "os/clock.h"
 #include "preflight.h"
-#include "services.h"
+#include "service/agent/config/services.h"
+#include "service/agent/failover/runners.h"
+#include "service/rules/service_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -48,14 +48,14 @@ MUTANTS = (
     Mutant(
         "late-kill",
         "actorctl",
-        "src/ctl/run/deadline.c",
+        "src/role/deadline.c",
         r"s/until_ns - kill_margin_ns/until_ns + 100 * kill_margin_ns/",
         r"^(udp|mqtt)/3/frozen$",
     ),
     Mutant(
         "prediction-false-promise",
         "actord",
-        "src/daemon/failover/service_state.c",
+        "src/service/rules/service_state.c",
         r'/read_text(report, "unready"/d',
         r"/unready$",
         is_slow=True,
@@ -63,7 +63,7 @@ MUTANTS = (
     Mutant(
         "prediction-false-alarm",
         "actord",
-        "src/daemon/failover/service_state.c",
+        "src/service/rules/service_state.c",
         r"s/state->is_up &= is_running;/state->is_up = false;/",
         r"/sound$",
         is_slow=True,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes the directory: what members announce, what strangers say and what was written before. Each
 // node is there once, readers get JSON, and no stranger changes a member.
-#include "daemon/directory/render.h"
+#include "directory/render.h"
 
 #include <assert.h>
 #include <jansson.h>

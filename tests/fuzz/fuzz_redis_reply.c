@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Fuzzes what comes from a Redis' port: it is an answer, or is refused, and takes bounded memory.
-#include "daemon/redis/resp.h"
+#include "directory/redis/resp.h"
 
 #include <assert.h>
 #include <stdint.h>

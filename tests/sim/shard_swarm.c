@@ -10,7 +10,7 @@
 #include "campaign.h"
 #include "core/base/engine_state.h"
 #include "core/shards/shard_data.h"
-#include "ctl/shards/shard_job.h"
+#include "service/rules/shard_job.h"
 #include "sim/shards/shard_fleet.h"
 
 #include <inttypes.h>

@@ -114,7 +114,8 @@ def added_keys(text: str) -> set[str]:
 
 def stream_events() -> dict[str, set[str]]:
     """The keys of the events that the daemon builds itself."""
-    daemon, api = code("src/daemon/*/*.c"), code("src/daemon/api/*.c")
+    daemon = code("src/daemon/*/*.c", "src/service/agent/*/*.c", "src/directory/*.c")
+    api = code("src/daemon/api/*.c", "src/service/agent/routes/*.c")
     events = {name: set() for name in re.findall(r'"event",\s+json_string\("([\w-]+)"\)', daemon)}
     for members in packed_objects(daemon):
         if re.fullmatch(r'"[\w-]+"', members.get("event", "")):
@@ -159,7 +160,7 @@ def reference_events(world: World) -> None:
 def reference_topics(world: World) -> None:
     """doc/events.md lists each MQTT topic, and the fields of the retained messages."""
     del world
-    source = code("src/daemon/output/*.c", "src/daemon/incidents/*.c", "transports/mqtt/*.[ch]",
+    source = code("src/daemon/output/*.c", "src/service/agent/incidents/*.c", "transports/mqtt/*.[ch]",
                   "src/lib/group/group.h")
     formats = [call[2] for call in calls(source, "snprintf") if re.search("topic|question", call[0])]
     macros = dict(re.findall(rf"#define (\w+) ({STRING})", source))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The directory of a group: who is in it, what of it changes, who is forgotten, and what readers
 // and name servers get of it.
-#include "daemon/directory/hosts_block.h"
-#include "daemon/directory/render.h"
+#include "directory/hosts_block.h"
+#include "directory/render.h"
 
 #include <check.h>
 #include <jansson.h>

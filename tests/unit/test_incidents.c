@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Property tests of the history: any order of merging or exchange ends in the same entries. The
 // index of a loop test is its seed.
-#include "daemon/incidents/exchange.h"
+#include "service/agent/incidents/exchange.h"
 #include "util/hash.h"
 
 #include <check.h>

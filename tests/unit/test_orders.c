@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests the rules of the orders that random simulations rarely reach, and their encoding.
-#include "daemon/operate/orders_json.h"
-#include "placement/placer.h"
+#include "service/agent/operate/orders_json.h"
+#include "service/rules/placer.h"
 #include "util/time_units.h"
 
 #include <check.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // When a leader hands over for its runners, and to whom (L10).
-#include "placement/placer.h"
+#include "service/rules/placer.h"
 
 #include <check.h>
 #include <stdio.h>

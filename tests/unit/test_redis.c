@@ -2,7 +2,7 @@
 // What a Redis is told and what it answers: where it is, commands, and answers that are bounded
 // whoever sends them.
 #include "daemon/config/redis_url.h"
-#include "daemon/redis/resp.h"
+#include "directory/redis/resp.h"
 
 #include <check.h>
 #include <stdio.h>

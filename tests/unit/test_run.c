@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests when `actorctl run` begins a command, tells it to end, and kills it.
-#include "ctl/run/deadline.h"
-#include "ctl/run/role.h"
+#include "role/deadline.h"
+#include "role/role.h"
 
 #include <check.h>
 #include <jansson.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Sessions and their places: actords and clients in virtual time, with messages that are late or
 // lost. What must never be: two clients that believe in one place.
-#include "daemon/bloc/session_wire.h"
+#include "directory/bloc/session_wire.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -4,8 +4,8 @@
 
 #include "asyncactor/actor.h"
 #include "asyncactor/sharding.h"
-#include "ctl/shards/shard_job.h"
 #include "format/shard_layout.h"
+#include "service/rules/shard_job.h"
 #include "wire/codec.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The clauses of the watchdog's rule (L12) that random worlds rarely reach.
-#include "ctl/service/sequence.h"
-#include "placement/succession.h"
+#include "service/rules/sequence.h"
+#include "service/rules/succession.h"
 #include "util/time_units.h"
 
 #include <check.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Tests what the properties of a systemd unit mean for the role.
-#include "ctl/unit/unit_state.h"
+#include "service/host/unit/unit_state.h"
 
 #include <check.h>
 #include <stdio.h>

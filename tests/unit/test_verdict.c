@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/failover/service_state.h"
-#include "daemon/verdict/verdict_rules.h"
+#include "service/rules/service_state.h"
 #include "util/recurrence.h"
 #include "util/utf8.h"
+#include "verdict/verdict_rules.h"
 
 // --- Rules ---------------------------------------------------------------------------------------
 

@@ -2,10 +2,10 @@
 // Implements `actorctl run`, `actorctl lock` and `actorctl is-leader`.
 #include "ctl/client/find_socket.h"
 #include "ctl/run/runner.h"
-#include "ctl/shards/shard_runner.h"
 #include "handlers.h"
 #include "os/clock.h"
 #include "rest.h"
+#include "service/host/shards/shard_runner.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #define CTL_SUPERVISOR_H
 
 #include "cgroup.h"
-#include "deadline.h"
+#include "role/deadline.h"
 #include "task.h"
 
 #include <stdbool.h>

@@ -5,7 +5,7 @@
 #define DAEMON_AGENT_AGENT_H
 
 #include "module.h"
-#include "placement/orders.h"
+#include "service/rules/orders.h"
 
 // Returns the next group after `group` (NULL: the first), or NULL. Skips drained groups, which this
 // node has left at the operator's request.

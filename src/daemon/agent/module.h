@@ -34,8 +34,8 @@ struct agent_group {
     unsigned disable_reasons; // a bit mask of enum disable_reason
     int optional_failures;    // optional health checks that fail; -1: one has no result yet
     int failing_check; // the number of a failing check, from 1, preferably a required one; 0: none
-    struct directory *directory;  // members and their addresses; NULL while not joined
-    struct orders *orders;        // placement/orders.h; NULL while not joined, or without the API
+    struct directory *directory; // members and their addresses; NULL while not joined
+    struct orders *orders; // service/rules/orders.h; NULL while not joined, or without the API
     struct group_register *names; // register/register_query.h; NULL while not joined
     struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has

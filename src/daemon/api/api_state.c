@@ -3,13 +3,13 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/config/raw_values.h"
-#include "daemon/failover/runners.h"
-#include "daemon/incidents/incidents.h"
 #include "daemon/register/register_query.h"
-#include "daemon/shards/shard_holder.h"
 #include "daemon/verdict/monitor.h"
 #include "daemon/verdict/verdict_facts.h"
 #include "os/clock.h"
+#include "service/agent/failover/runners.h"
+#include "service/agent/failover/shard_holder.h"
+#include "service/agent/incidents/incidents.h"
 
 #include "asyncactor/voting.h"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "listener_check.h"
 
-#include "daemon/bloc/bloc_check.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/http/http_endpoint.h"
+#include "directory/bloc/bloc_check.h"
 
 #include <errno.h>
 #include <string.h>

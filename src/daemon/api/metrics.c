@@ -3,10 +3,10 @@
 
 #include "api_state.h"
 #include "daemon/agent/agent.h"
-#include "daemon/incidents/incidents.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
+#include "service/agent/incidents/incidents.h"
 
 #include "asyncactor/voting.h"
 

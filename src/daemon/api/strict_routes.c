@@ -3,13 +3,13 @@
 
 #include "api_state.h"
 #include "auth.h"
+#include "control.h"
 #include "daemon/http/stream.h"
-#include "daemon/incidents/incidents.h"
-#include "daemon/operate/control.h"
 #include "event_stream.h"
 #include "format/cbor_json.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
+#include "service/agent/incidents/incidents.h"
 
 #include <errno.h>
 #include <fcntl.h>

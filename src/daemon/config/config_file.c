@@ -2,7 +2,7 @@
 #include "config_file.h"
 
 #include "config_scan.h"
-#include "service_section.h"
+#include "service/agent/config/service_section.h"
 
 #include <confuse.h>
 #include <errno.h>

@@ -9,9 +9,9 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
-#include "daemon/failover/runners.h"
 #include "daemon/http/http_client.h"
 #include "format/exact_json.h"
+#include "service/agent/failover/runners.h"
 #include "util/time_units.h"
 
 #include <jansson.h>

@@ -3,12 +3,12 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
-#include "daemon/failover/runners.h"
-#include "daemon/failover/service_state.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
+#include "service/agent/failover/runners.h"
+#include "service/agent/verdict/verdict_mode.h"
+#include "service/rules/service_state.h"
 #include "verdict_facts.h"
-#include "verdict_mode.h"
 
 #include "asyncactor/voting.h"
 

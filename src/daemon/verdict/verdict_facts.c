@@ -3,16 +3,16 @@
 
 #include "asyncactor/sharding.h"
 #include "daemon/agent/agent.h"
-#include "daemon/directory/directory.h"
-#include "daemon/failover/runners.h"
-#include "daemon/failover/service_state.h"
-#include "daemon/shards/shard_holder.h"
+#include "directory/directory.h"
 #include "format/shard_layout.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 #include "register_causes.h"
+#include "service/agent/config/voting_mistakes.h"
+#include "service/agent/failover/runners.h"
+#include "service/agent/failover/shard_holder.h"
+#include "service/rules/service_state.h"
 #include "util/hash.h"
-#include "voting_mistakes.h"
 
 #include "asyncactor/voting.h"
 

@@ -5,7 +5,7 @@
 
 #include "daemon/agent/module.h"
 #include "util/recurrence.h"
-#include "verdict_rules.h"
+#include "verdict/verdict_rules.h"
 
 enum { ABSENT_MAX = 32, OBSERVERS_MAX = 128, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
 

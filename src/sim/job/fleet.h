@@ -6,7 +6,7 @@
 #define SIM_JOB_FLEET_H
 
 #include "job_election.h"
-#include "placement/operation.h"
+#include "service/rules/operation.h"
 #include "sim/world/prng.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 #ifndef SIM_JOB_JOB_ELECTION_H
 #define SIM_JOB_JOB_ELECTION_H
 
-#include "placement/placer.h"
+#include "service/rules/placer.h"
 
 enum { JOB_HOSTS_MAX = 9 };
 

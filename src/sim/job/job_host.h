@@ -3,12 +3,12 @@
 #ifndef SIM_JOB_JOB_HOST_H
 #define SIM_JOB_JOB_HOST_H
 
-#include "ctl/run/role.h"
-#include "ctl/service/sequence.h"
-#include "ctl/watchdog/feeding.h"
-#include "daemon/failover/service_state.h"
-#include "daemon/verdict/verdict.h"
 #include "fleet.h"
+#include "role/role.h"
+#include "service/rules/feeding.h"
+#include "service/rules/sequence.h"
+#include "service/rules/service_state.h"
+#include "verdict/verdict.h"
 
 #include <stddef.h>
 
@@ -51,7 +51,7 @@ struct sim_monitor {
     enum host_presence presence[JOB_HOSTS_MAX];
 };
 
-// The standby process of `actorctl serve`; see ctl/service/standby_watch.c.
+// The standby process of `actorctl serve`; see service/host/serve/standby_watch.c.
 struct sim_server {
     bool is_running, is_unready;
     int64_t generation;

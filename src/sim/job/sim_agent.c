@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// A simulated actord. It drives the placer as daemon/failover/runners.c does, and retains the lease
-// and shuts down as daemon/groups.c and daemon/daemon.c do.
+// A simulated actord. It drives the placer as service/agent/failover/runners.c does, and retains
+// the lease and shuts down as daemon/groups.c and daemon/daemon.c do.
 #include "job_host.h"
 
 #include "util/time_units.h"

@@ -4,8 +4,8 @@
 // do.
 #include "job_host.h"
 
-#include "daemon/verdict/verdict_rules.h"
 #include "util/time_units.h"
+#include "verdict/verdict_rules.h"
 
 #include <string.h>
 #include <sys/param.h>

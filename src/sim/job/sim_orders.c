@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Drives the orders of a simulated agent, as daemon/operate/orders_driver.c does. Their messages
-// are lost, delayed and reordered, and a write is lost if the agent ends before it is complete.
+// Drives the orders of a simulated agent, as service/agent/operate/orders_driver.c does. Their
+// messages are lost, delayed and reordered, and a write is lost if the agent ends before it is
+// complete.
 #include "job_host.h"
 
 #include "util/time_units.h"

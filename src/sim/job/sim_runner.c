@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A simulated `actorctl run` or `serve`: the runner and its supervisor. The decisions are those
-// of ctl/run/role.c and deadline.c; this file stands for the processes and sockets around them.
+// of role/role.c and deadline.c; this file stands for the processes and sockets around them.
 #include "job_host.h"
 
 #include "util/time_units.h"
@@ -13,7 +13,7 @@
 #define BACKOFF_MIN_NS (5 * NS_PER_MS)
 #define BACKOFF_MAX_NS (320 * NS_PER_MS)
 #define ACKNOWLEDGE_NS NS_PER_S      // as in ctl/run/supervisor.c
-#define RETAIN_NS (86400 * NS_PER_S) // as in ctl/service/cmd_serve.c
+#define RETAIN_NS (86400 * NS_PER_S) // as in service/host/serve/cmd_serve.c
 
 int64_t sim_runner_grace_ns(const struct part *part)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The reports of a simulated `actorctl serve` to its agent, as in ctl/service/resource_report.c.
+// The reports of a simulated `actorctl serve` to its agent, as in
+// service/host/serve/resource_report.c.
 #include "job_host.h"
 
 #include "util/time_units.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // What a simulated runner supervises: the job itself, or the keeper of a declared service, which
 // has addresses, an OCF resource and the job. The keeper's decisions are those of
-// ctl/service/sequence.c.
+// service/rules/sequence.c.
 #include "job_host.h"
 
 #include "util/time_units.h"
@@ -13,7 +13,7 @@ enum { ADDRESSES, DISK, JOB };
 
 #define DISK_NS (20 * NS_PER_MS) // the duration of each action of the OCF agent
 #define HANG_NS (3600 * NS_PER_S)
-#define MONITOR_NS (250 * NS_PER_MS) // as for the command in ctl/resource/resource_exec.c
+#define MONITOR_NS (250 * NS_PER_MS) // as for the command in service/host/resource/resource_exec.c
 
 // --- The job -------------------------------------------------------------------------------------
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A simulated host's shared disk, which stays mounted until a stop succeeds, and its watchdog. The
-// decisions are those of ctl/watchdog/feeding.c and placement/succession.c.
+// decisions are those of service/rules/feeding.c and service/rules/succession.c.
 #include "job_host.h"
 
 #include "util/watchdog_times.h"

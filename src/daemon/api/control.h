@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// Handlers for the API requests that change a group.
+#ifndef DAEMON_API_CONTROL_H
+#define DAEMON_API_CONTROL_H
+
+#include "daemon/agent/module.h"
+#include "daemon/http/server.h"
+
+struct json_t;
+
+// Applies the request body. Writes to `response` only on an error.
+typedef void control_fn(struct agent_group *group, const struct json_t *body,
+                        struct response *response);
+
+control_fn control_value, control_enabled, control_away, control_handover, control_steady,
+    control_epoch, control_solo, control_drained, control_parameters, control_tell, control_notify;
+
+// Call before a request ends this node's role. Returns true, with an error, if it runs a paused
+// service.
+bool control_refuse_if_paused(const struct agent_group *group, struct response *response);
+
+// Parses a message that another agent's API sent. Returns a new reference, or NULL for any other
+// payload.
+struct json_t *control_parse_message(const void *payload, size_t len);
+
+#endif

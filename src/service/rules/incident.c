@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: MIT
+#include "incident.h"
+
+#include "os/clock.h"
+#include "util/hash.h"
+#include "util/utf8.h"
+#include "verdict/verdict.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define TIME_MAX_MS 253402300799999 // the end of the year 9999
+
+enum { REPEAT_MS = 600000, REPEATS_MAX = 1000000 };
+
+static const struct {
+    const char *code; // stable
+    bool is_planned;
+    const char *phrase; // follows the host's name
+} causes[INCIDENT_CAUSES] = {
+    [INCIDENT_UNKNOWN] = {"unknown", false, "stopped leading for an unknown cause"},
+    [INCIDENT_SILENT] = {"silent", false, "went silent"},
+    [INCIDENT_AGENT_CRASHED] = {"agent-crashed", false, "lost its agent to a crash or a kill"},
+    [INCIDENT_REBOOTED] = {"rebooted", false, "went down without a shutdown, and has rebooted"},
+    [INCIDENT_LEASE_LOST] = {"lease-lost", false, "was cut off or stalled, and lost its lease"},
+    [INCIDENT_PARTITION] = {"partition", false, "met a second leader, and stepped down"},
+    [INCIDENT_SERVICE_FAILED] = {"service-failed", false, "had a failure of the service"},
+    [INCIDENT_CHECK_FAILED] = {"check-failed", false, "failed a health check"},
+    [INCIDENT_RUNNER_LOST] = {"runner-lost", false, "had a frozen or missing runner"},
+    [INCIDENT_RUNNER_STOPPED] = {"runner-stopped", true, "ended its runner"},
+    [INCIDENT_AGENT_STOPPED] = {"agent-stopped", true, "stopped or reconfigured its agent"},
+    [INCIDENT_DISABLED] = {"disabled", true, "was disabled"},
+    [INCIDENT_PREFERRED] = {"preferred", true, "gave way to a preferred host"},
+    [INCIDENT_WATCHDOG] = {"watchdog", false, "was reset by its watchdog"},
+    [INCIDENT_FAILED] = {"failed", false, "found that the group has failed"},
+    [INCIDENT_RECOVERED] = {"recovered", false, "found that the group works again"},
+    [INCIDENT_REDUNDANCY_LOST] = {"redundancy-lost", false, "found the redundancy reduced"},
+    [INCIDENT_REDUNDANCY_RESTORED] = {"redundancy-restored", false,
+                                      "found the redundancy restored"},
+    [INCIDENT_SHARD_FAILED] = {"shard-failed", false, "found a failing shard"},
+    [INCIDENT_SHARD_RECOVERED] = {"shard-recovered", false, "found that no shard fails any more"},
+    [INCIDENT_TEST] = {"test", true, "sent a test notification"},
+    [INCIDENT_MOVE] = {"move", true, "handed over on request"},
+    [INCIDENT_DRILL] = {"drill", true, "handed over for a drill"},
+    [INCIDENT_RESTART] = {"restart", true, "got the order to restart the service"},
+    [INCIDENT_STOP] = {"stop", true, "got the order to stop the service"},
+    [INCIDENT_START] = {"start", true, "got the order to start the service"},
+    [INCIDENT_PAUSE] = {"pause", true, "got the order to pause"},
+    [INCIDENT_RESUME] = {"resume", true, "got the order to resume"},
+};
+
+const char *incident_code(enum incident_cause cause)
+{
+    return causes[cause].code;
+}
+
+void incident_copy_text(char *to, size_t size, const char *text)
+{
+    size_t used = 0, step, len = text != NULL ? strnlen(text, size - 1) : 0;
+    while (used < len && (step = utf8_char_len((const uint8_t *)text + used, len - used)) > 0) {
+        memmove(to + used, text + used, step);
+        used += step;
+    }
+    to[used] = '\0';
+}
+
+// --- Merging -------------------------------------------------------------------------------------
+
+// The ends of a host's roles form one series, and its other incidents one for each cause.
+static bool is_same_series(const struct incident *a, const struct incident *b)
+{
+    if (a->ends_role != b->ends_role || strcmp(a->from, b->from) != 0) {
+        return false;
+    }
+    return a->ends_role || a->cause == b->cause;
+}
+
+struct incident *incident_find(const struct incident_table *table, const struct incident *wanted)
+{
+    FOR_INCIDENTS (item, table) {
+        if (item->first <= wanted->last && wanted->first <= item->last &&
+            is_same_series(item, wanted)) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+void incident_collapse(const struct incident_table *table, struct incident *incident)
+{
+    const struct incident *previous = NULL;
+    FOR_INCIDENTS (item, table) {
+        if (is_same_series(item, incident) && (previous == NULL || item->last > previous->last)) {
+            previous = item;
+        }
+    }
+    if (previous == NULL || previous->cause != incident->cause ||
+        incident->cause >= INCIDENT_MOVE) {
+        return;
+    }
+    if (previous->last >= incident->last || incident->time_ms - previous->time_ms > REPEAT_MS) {
+        return;
+    }
+    if (strcmp(previous->resource, incident->resource) == 0 &&
+        strcmp(previous->detail, incident->detail) == 0) {
+        incident->first = previous->first;
+        incident->count = MIN(previous->count + 1, REPEATS_MAX);
+    }
+}
+
+// A host that was away may take itself for the successor, so the earliest one stands.
+static bool has_better_successor(const struct incident *a, const struct incident *b)
+{
+    if (a->next == b->next) {
+        return a->outage_ms > b->outage_ms;
+    }
+    return b->next == 0 || (a->next != 0 && a->next < b->next);
+}
+
+// A small packet shortens a text, so the longer one is better.
+static int compare_texts(const char *a, const char *b)
+{
+    return strlen(a) != strlen(b) ? (int)strlen(a) - (int)strlen(b) : strcmp(a, b);
+}
+
+static bool has_better_cause(const struct incident *a, const struct incident *b)
+{
+    if (a->cause != b->cause) {
+        return a->cause > b->cause;
+    }
+    int by_detail = compare_texts(a->detail, b->detail);
+    return (by_detail != 0 ? by_detail : compare_texts(a->resource, b->resource)) > 0;
+}
+
+static void absorb(struct incident *into, const struct incident *old)
+{
+    json_int_t first = MIN(into->first, old->first);
+    if (old->last > into->last) {
+        *into = *old;
+    } else if (old->last == into->last) {
+        if (has_better_cause(old, into)) {
+            into->cause = old->cause;
+            memcpy(into->resource, old->resource, sizeof into->resource);
+            memcpy(into->detail, old->detail, sizeof into->detail);
+        }
+        if (has_better_successor(old, into)) {
+            into->next = old->next;
+            into->outage_ms = old->outage_ms;
+            memcpy(into->to, old->to, sizeof into->to);
+        }
+        into->time_ms = MIN(into->time_ms, old->time_ms);
+        into->count = MAX(into->count, old->count);
+        into->is_sent |= old->is_sent;
+        into->ticket = old->ticket;
+    }
+    into->first = first;
+}
+
+// All hosts must drop the same entry from a full table, so the order of arrival decides no tie.
+static bool is_older(const struct incident *a, const struct incident *b)
+{
+    if (a->time_ms != b->time_ms) {
+        return a->time_ms < b->time_ms;
+    }
+    if (a->last != b->last) {
+        return a->last < b->last;
+    }
+    if (a->ends_role != b->ends_role) {
+        return b->ends_role;
+    }
+    return a->cause != b->cause ? a->cause < b->cause : strcmp(a->from, b->from) < 0;
+}
+
+struct incident *incident_merge(struct incident_table *table, const struct incident *account)
+{
+    struct incident merged = *account, *old;
+    struct incident *list = reallocarray(table->list, (size_t)table->count + 1, sizeof *list);
+    if (list == NULL) {
+        return NULL;
+    }
+    table->list = list;
+    while ((old = incident_find(table, &merged)) != NULL) {
+        absorb(&merged, old);
+        table->count--;
+        memmove(old, old + 1, (size_t)(list + table->count - old) * sizeof *old);
+    }
+    int at = table->count;
+    for (; at > 0 && is_older(&list[at - 1], &merged); at--) {
+        list[at] = list[at - 1];
+    }
+    // A clock that is far behind must not cost a notification.
+    if (at == INCIDENTS_MAX && !merged.is_sent) {
+        at--;
+    }
+    list[at] = merged;
+    table->count = MIN(table->count + 1, INCIDENTS_MAX);
+    return &list[at];
+}
+
+uint32_t incident_hash(const struct incident *incident)
+{
+    const json_int_t numbers[] = {incident->first,   incident->last,      incident->next,
+                                  incident->time_ms, incident->outage_ms, incident->is_sent};
+    uint64_t hash = fnv1a_text(incident_code(incident->cause));
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+        hash = murmur_mix(hash + (uint64_t)numbers[i]);
+    }
+    return (uint32_t)hash;
+}
+
+// --- JSON ----------------------------------------------------------------------------------------
+
+#define ENCODING "[IIIII i bb sssss]"
+
+json_t *incident_encode(const struct incident *incident)
+{
+    return json_pack(ENCODING, incident->first, incident->last, incident->next, incident->time_ms,
+                     incident->outage_ms, incident->count, incident->ends_role, incident->is_sent,
+                     incident_code(incident->cause), incident->from, incident->to,
+                     incident->resource, incident->detail);
+}
+
+bool incident_decode(json_t *json, struct incident *incident)
+{
+    const char *code, *from, *to, *resource, *detail;
+    int ends_role, is_sent;
+    *incident = (struct incident){0};
+    if (json_unpack(json, ENCODING, &incident->first, &incident->last, &incident->next,
+                    &incident->time_ms, &incident->outage_ms, &incident->count, &ends_role,
+                    &is_sent, &code, &from, &to, &resource, &detail) != 0) {
+        return false;
+    }
+    for (enum incident_cause cause = 0; cause < INCIDENT_CAUSES; cause++) {
+        if (strcmp(code, causes[cause].code) == 0) {
+            incident->cause = cause;
+        }
+    }
+    incident->ends_role = ends_role;
+    incident->is_sent = is_sent;
+    incident->time_ms = MIN(MAX(incident->time_ms, 0), TIME_MAX_MS);
+    incident->outage_ms = MIN(MAX(incident->outage_ms, -1), INT64_MAX / 2 / NS_PER_MS);
+    incident->count = MIN(MAX(incident->count, 1), REPEATS_MAX);
+    incident_copy_text(incident->from, sizeof incident->from, from);
+    incident_copy_text(incident->to, sizeof incident->to, to);
+    incident_copy_text(incident->resource, sizeof incident->resource, resource);
+    incident_copy_text(incident->detail, sizeof incident->detail, detail);
+    return incident->first >= 0 && incident->first <= incident->last;
+}
+
+static const char *or_null(const char *text)
+{
+    return text[0] != '\0' ? text : NULL;
+}
+
+json_t *incident_describe(const struct incident *incident)
+{
+    char summary[SENTENCE_BYTES] = "", about[SENTENCE_BYTES] = "";
+    bool has_outage = incident->outage_ms >= 0 && incident->to[0] != '\0';
+    double outage_s = (double)incident->outage_ms / 1000;
+    const char *phrase = causes[incident->cause].phrase;
+    if (incident->cause == INCIDENT_STOP && incident->ends_role) {
+        phrase = "stopped the service as ordered"; // the order has an entry of its own
+    }
+    sentence_add(summary, "", "%s %s", incident->from, phrase);
+    sentence_add(about, "", "%s", incident->resource);
+    if (incident->detail[0] != '\0') {
+        sentence_add(about, ": ", "%s", incident->detail);
+    }
+    if (about[0] != '\0') {
+        sentence_add(summary, " ", "(%s)", about);
+    }
+    if (incident->to[0] != '\0') {
+        sentence_add(summary, "; ", "%s %s", incident->to,
+                     strcmp(incident->to, incident->from) == 0 ? "leads again" : "took over");
+    }
+    if (has_outage) {
+        sentence_add(summary, " ", "after %.1f s", outage_s);
+    }
+    if (incident->count > 1) {
+        sentence_add(summary, "; ", "%d times so far", incident->count);
+    }
+    json_t *id = json_sprintf("%lld-%08x", incident->last, fnv1a32_text(incident->from));
+    return json_pack("{s:o, s:s, s:s, s:s?, s:b, s:s, s:s?, s:s?, s:o?, s:i, s:o?, s:s}", "id", id,
+                     "began", utc_text(incident->time_ms).text, "from", incident->from, "to",
+                     or_null(incident->to), "planned", causes[incident->cause].is_planned, "cause",
+                     incident_code(incident->cause), "resource", or_null(incident->resource),
+                     "detail", or_null(incident->detail), "outage",
+                     has_outage ? json_real(outage_s) : NULL, "count", incident->count, "epoch",
+                     incident->ends_role ? json_integer(incident->last) : NULL, "summary", summary);
+}
