@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Finds the compiler and the libraries; what is wanted and missing ends it with a plain sentence.
 AC_PREREQ([2.71])
-AC_INIT([asyncactor], [0.5.0])
+AC_INIT([asyncactor], [0.6.0])
 AC_CONFIG_SRCDIR([include/asyncactor/actor.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall])
@@ -26,6 +26,26 @@ AM_CONDITIONAL([CAN_RUN_PROGRAMS], [test "x$cross_compiling" != xyes || test -n 
 AC_DEFUN([ACTOR_LIBRARY],
     [PKG_CHECK_MODULES([$1], [$2], [],
         [AC_MSG_ERROR([$2 is missing: install the Debian package $3$4.])])])
+
+# The optional parts. An explicit --enable-PART or --with-sim overrides --enable-core-only.
+AC_ARG_ENABLE([core-only],
+    [AS_HELP_STRING([--enable-core-only],
+        [build the beacon agent alone: no service failover, strict groups, directory or actor-sim])])
+AS_IF([test "x$enable_core_only" = xyes], [parts_default=no], [parts_default=yes])
+
+# ACTOR_PART(NAME, DESCRIPTION) adds --disable-NAME, the conditional WITH_NAME and the macro WITHOUT_NAME.
+AC_DEFUN([ACTOR_PART],
+    [AC_ARG_ENABLE([$1], [AS_HELP_STRING([--disable-$1], [leave out $2])], [], [enable_$1=$parts_default])
+    AS_IF([test "x$enable_$1" = xno], [AC_DEFINE(m4_toupper([WITHOUT_$1]), [1], [Built with --disable-$1.])])
+    AM_CONDITIONAL(m4_toupper([WITH_$1]), [test "x$enable_$1" != xno])])
+ACTOR_PART([service], [service failover])
+ACTOR_PART([strict], [strict groups])
+ACTOR_PART([directory], [the directory and the bloc server])
+
+# A library that only an absent part uses is not needed.
+AS_IF([test "x$enable_service" = xno], [with_mnl=no])
+AS_IF([test "x$enable_strict" = xno], [with_sqlite=no])
+AS_IF([test "x$enable_directory" = xno], [with_hiredis=no])
 
 # What the core and the library stand on.
 AC_SEARCH_LIBS([llround], [m])
@@ -88,8 +108,9 @@ AC_ARG_WITH([confuse],
 AS_IF([test "x$with_confuse" != xno],
     [ACTOR_LIBRARY([CONFUSE], [libconfuse >= 3.3], [libconfuse-dev],
         [, or leave the configuration file out with --without-confuse])
-    ACTOR_LIBRARY([EXPAT], [expat >= 2.2], [libexpat1-dev],
-        [, or leave the configuration file out with --without-confuse])])
+    AS_IF([test "x$enable_service" != xno],
+        [ACTOR_LIBRARY([EXPAT], [expat >= 2.2], [libexpat1-dev],
+            [, or leave service failover out with --disable-service])])])
 AM_CONDITIONAL([HAVE_CONFUSE], [test "x$with_confuse" != xno])
 
 # actord keeps the directory of a group in a Redis.
@@ -148,12 +169,13 @@ AS_IF([test "x$with_mnl" != xno], [
 AM_CONDITIONAL([HAVE_MNL], [test "x$with_mnl" != xno])
 
 # With sd-bus, actorctl serve watches units at less cost.
-PKG_CHECK_MODULES([SYSTEMD], [libsystemd >= 241],
-    [AC_DEFINE([HAVE_SYSTEMD], [1], [actorctl has sd-bus.])], [:])
+AS_IF([test "x$enable_service" != xno],
+    [PKG_CHECK_MODULES([SYSTEMD], [libsystemd >= 241],
+        [AC_DEFINE([HAVE_SYSTEMD], [1], [actorctl has sd-bus.])], [:])])
 
 AC_ARG_WITH([sim],
     [AS_HELP_STRING([--without-sim], [leave out actor-sim and the tests that stand on it])],
-    [], [with_sim=$with_sodium])
+    [], [with_sim=$parts_default])
 AM_CONDITIONAL([HAVE_SIM], [test "x$with_sim" != xno && test "x$with_sodium" != xno])
 
 # The tests: without a word they are built where Check is there.
