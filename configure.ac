@@ -168,6 +168,10 @@ AS_IF([test "x$with_mnl" != xno], [
 ])
 AM_CONDITIONAL([HAVE_MNL], [test "x$with_mnl" != xno])
 
+# The units of service failover run actorctl, which needs the agent's HTTP API.
+AM_CONDITIONAL([WITH_SERVICE_UNITS],
+    [test "x$enable_service" != xno && test "x$with_curl" != xno && test "x$with_microhttpd" != xno])
+
 # With sd-bus, actorctl serve watches units at less cost.
 AS_IF([test "x$enable_service" != xno],
     [PKG_CHECK_MODULES([SYSTEMD], [libsystemd >= 241],
