@@ -41,6 +41,10 @@ AC_DEFUN([ACTOR_PART],
 ACTOR_PART([service], [service failover])
 ACTOR_PART([strict], [strict groups])
 ACTOR_PART([directory], [the directory and the bloc server])
+AM_CONDITIONAL([WITH_ALL_PARTS],
+    [test "x$enable_service" != xno && test "x$enable_strict" != xno && test "x$enable_directory" != xno])
+# Both `actorctl run` and `actorctl lock` supervise a command.
+AM_CONDITIONAL([WITH_RUNNER], [test "x$enable_service" != xno || test "x$enable_strict" != xno])
 
 # A library that only an absent part uses is not needed.
 AS_IF([test "x$enable_service" = xno], [with_mnl=no])
@@ -134,6 +138,8 @@ AS_IF([test "x$with_sodium" != xno], [
     PC_REQUIRES="$PC_REQUIRES libsodium"
 ])
 AM_CONDITIONAL([HAVE_SODIUM], [test "x$with_sodium" != xno])
+# Traffic between the members of a strict group is always encrypted.
+AM_CONDITIONAL([HAVE_STRICT_GROUPS], [test "x$enable_strict" != xno && test "x$with_sodium" != xno])
 
 # Members of strict groups keep what they have promised in files.
 AC_ARG_WITH([sqlite],

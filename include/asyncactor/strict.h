@@ -128,7 +128,7 @@ int actor_strict_config_check(struct actor_strict_config *config);
 // unsteady and steady-ping) then describe the Raft leader and carry its term. Blocks while the
 // store is read. The caller frees the result with actor_strict_free(). Errors: ACTOR_EINVAL,
 // ACTOR_ENOMEM or ACTOR_EIO (see actor_strict_config_why()), ACTOR_ESTATE if the group is already
-// strict, and ACTOR_EUNSUPPORTED if the library was built without libsodium.
+// strict, and ACTOR_EUNSUPPORTED in a build with --disable-strict or --without-sodium.
 int actor_strict_new(struct actor_strict **strict, struct actor *actor,
                      struct actor_strict_config *config);
 // Stops the member at once. Call it before freeing the actor and the link, and let the loop run

@@ -14,6 +14,28 @@ static const char *const section_titles[] = {
     [HELP_STRICT] = "Strict groups",        [HELP_DEBUG] = "Debugging",
 };
 
+// A command of a part that this build lacks has no handler.
+#ifdef WITHOUT_SERVICE
+#define SERVICE(handler) NULL
+#define NODE_USAGE ""
+#else
+#define SERVICE(handler) handler
+#define NODE_USAGE "[--node NODE] "
+#endif
+#ifdef WITHOUT_STRICT
+#define STRICT(handler) NULL
+#else
+#define STRICT(handler) handler
+#endif
+
+#define NO_SERVICE "this build has no service failover (configured with --disable-service)"
+#define NO_STRICT "this build has no strict groups (configured with --disable-strict)"
+
+static int cmd_set_enabled(const struct agent *agent, const struct args *args)
+{
+    return control_set_enabled(agent, args, SERVICE(cmd_order));
+}
+
 // The help lists the commands in this order, so keep those of a section together.
 static const struct command commands[] = {
     {"status", "", 0, 0, cmd_status, AGENT_REQUIRED, HELP_EVERYDAY,
@@ -32,9 +54,9 @@ static const struct command commands[] = {
      "remove an offline station or member from the register"},
     {"away", "SECONDS", 1, 1, cmd_away, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "announce a planned absence of this node"},
-    {"disable", "[--node NODE] [--all] [--drain]", 0, 0, cmd_set_enabled, AGENT_REQUIRED,
+    {"disable", NODE_USAGE "[--all] [--drain]", 0, 0, cmd_set_enabled, AGENT_REQUIRED,
      HELP_MEMBERSHIP, "give up all leadership, and only observe"},
-    {"enable", "[--node NODE] [--all]", 0, 0, cmd_set_enabled, AGENT_REQUIRED, HELP_MEMBERSHIP,
+    {"enable", NODE_USAGE "[--all]", 0, 0, cmd_set_enabled, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "let this node lead again"},
     {"handover", "[--steady] [NODE]", 0, 1, cmd_handover, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "pass the turn to another node (in a strict group: pass the leadership)"},
@@ -48,52 +70,53 @@ static const struct command commands[] = {
      "confirm that work for the old index has stopped"},
     {"tell", "JSON", 1, 1, cmd_tell, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "send a message to the applications on the other nodes"},
+    {"solo", "--lose-quorum", 0, 0, cmd_solo, AGENT_REQUIRED, HELP_MEMBERSHIP,
+     "let this voter lead without a majority"},
+    {"epoch", "N", 1, 1, cmd_epoch, AGENT_REQUIRED, HELP_MEMBERSHIP,
+     "make all later epochs (fencing tokens) exceed N"},
     {"keygen", "[FILE]", 0, 1, cmd_keygen, AGENT_UNUSED, HELP_MEMBERSHIP,
      "generate a key for --key-file or --strict-key"},
 
-    {"move", "[NODE]", 0, 1, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"move", "[NODE]", 0, 1, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "move the service, and wait for its checks"},
-    {"stop", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"stop", "[--reason TEXT] [--force]", 0, 0, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "stop the service on all hosts, also across reboots"},
-    {"start", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"start", "[--reason TEXT] [--force]", 0, 0, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "start a stopped service"},
-    {"restart", "", 0, 0, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"restart", "", 0, 0, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "restart the service where it runs"},
-    {"pause", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"pause", "[--reason TEXT] [--force]", 0, 0, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "leave the service alone, for work by hand"},
-    {"resume", "[--reason TEXT] [--force]", 0, 0, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"resume", "[--reason TEXT] [--force]", 0, 0, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "end a pause, and start what does not run"},
-    {"drill", "[--force]", 0, 0, cmd_order, AGENT_REQUIRED, HELP_OPERATE,
+    {"drill", "[--force]", 0, 0, SERVICE(cmd_order), AGENT_REQUIRED, HELP_OPERATE,
      "move the service to each standby and back, and print the outages"},
-    {"history", "", 0, 0, cmd_history, AGENT_REQUIRED, HELP_OPERATE,
+    {"history", "", 0, 0, SERVICE(cmd_history), AGENT_REQUIRED, HELP_OPERATE,
      "list the last incidents, with their causes and outages"},
-    {"notify", "--test", 0, 0, cmd_notify, AGENT_REQUIRED, HELP_OPERATE,
+    {"notify", "--test", 0, 0, SERVICE(cmd_notify), AGENT_REQUIRED, HELP_OPERATE,
      "send a test incident to this host's hooks and topic"},
-    {"solo", "--lose-quorum", 0, 0, cmd_solo, AGENT_REQUIRED, HELP_OPERATE,
-     "let this voter lead without a majority"},
-    {"epoch", "N", 1, 1, cmd_epoch, AGENT_REQUIRED, HELP_OPERATE,
-     "make all later epochs (fencing tokens) exceed N"},
 
-    {"serve", "[--config FILE]", 0, 0, cmd_serve, AGENT_UNUSED, HELP_RUN,
+    {"serve", "[--config FILE]", 0, 0, SERVICE(cmd_serve), AGENT_UNUSED, HELP_RUN,
      "run the file's services while this node is the steady leader"},
-    {"run", "[--turn] [--no-wait] -- COMMAND...", 1, MANY, cmd_run, AGENT_AWAITED, HELP_RUN,
-     "run a command only while this node is the steady leader"},
-    {"unit", "[--grace S] UNIT", 1, 1, cmd_unit, AGENT_AWAITED, HELP_RUN,
+    {"run", "[--turn] [--no-wait] -- COMMAND...", 1, MANY, SERVICE(cmd_run), AGENT_AWAITED,
+     HELP_RUN, "run a command only while this node is the steady leader"},
+    {"unit", "[--grace S] UNIT", 1, 1, SERVICE(cmd_unit), AGENT_AWAITED, HELP_RUN,
      "run a systemd unit only while this node is the steady leader"},
-    {"vip", "ADDRESS[/PREFIX] DEVICE", 2, 2, cmd_vip, AGENT_AWAITED, HELP_RUN,
+    {"vip", "ADDRESS[/PREFIX] DEVICE", 2, 2, SERVICE(cmd_vip), AGENT_AWAITED, HELP_RUN,
      "hold a floating IP address while this node is the steady leader"},
-    {"shards", "", 0, 0, cmd_shards, AGENT_REQUIRED, HELP_RUN, "list the shards and their owners"},
-    {"shard-of", "COUNT|NAME,... KEY...", 2, MANY, cmd_shard_of, AGENT_UNUSED, HELP_RUN,
+    {"shards", "", 0, 0, SERVICE(cmd_shards), AGENT_REQUIRED, HELP_RUN,
+     "list the shards and their owners"},
+    {"shard-of", "COUNT|NAME,... KEY...", 2, MANY, SERVICE(cmd_shard_of), AGENT_UNUSED, HELP_RUN,
      "print the shard to which each key belongs"},
 
-    {"call", "KIND/NAME OPERATION [JSON...]", 2, MANY, cmd_call, AGENT_REQUIRED, HELP_STRICT,
-     "modify a shared object of a strict group"},
-    {"read", "KIND/NAME OPERATION [JSON...]", 2, MANY, cmd_read, AGENT_REQUIRED, HELP_STRICT,
-     "read a shared object of a strict group"},
-    {"lock", "NAME [--wait] -- COMMAND...", 1, MANY, cmd_lock, AGENT_REQUIRED, HELP_STRICT,
+    {"call", "KIND/NAME OPERATION [JSON...]", 2, MANY, STRICT(cmd_call), AGENT_REQUIRED,
+     HELP_STRICT, "modify a shared object of a strict group"},
+    {"read", "KIND/NAME OPERATION [JSON...]", 2, MANY, STRICT(cmd_read), AGENT_REQUIRED,
+     HELP_STRICT, "read a shared object of a strict group"},
+    {"lock", "NAME [--wait] -- COMMAND...", 1, MANY, STRICT(cmd_lock), AGENT_REQUIRED, HELP_STRICT,
      "run a command while this node holds a lock of a strict group"},
-    {"strict", "status|create|add|... [NODE...]", 1, MANY, cmd_strict, AGENT_REQUIRED, HELP_STRICT,
-     "show or change the members of a strict group"},
+    {"strict", "status|create|add|... [NODE...]", 1, MANY, STRICT(cmd_strict), AGENT_REQUIRED,
+     HELP_STRICT, "show or change the members of a strict group"},
 
     {"why", "", 0, 0, cmd_why, AGENT_REQUIRED, HELP_DEBUG, "explain this node's current role"},
     {"record", "", 0, 0, cmd_record, AGENT_REQUIRED, HELP_DEBUG,
@@ -198,6 +221,27 @@ enum { OPTIONS = sizeof options / sizeof *options, FIRST = 256 };
 
 static bool belongs_to(const struct option_row *option, const struct command *command);
 static const struct option_row *find_option_by_word(const char *word);
+static const struct command *find_command(const char *name);
+
+static bool is_named(const struct command *command, const char *name)
+{
+    return strcmp(command->name, name) == 0;
+}
+
+// Whether a command of this build can use the option.
+static bool is_built(const struct option_row *option)
+{
+    // --node needs the orders of service failover, which carry the command to that node.
+    if (option->offset == FIELD(node)) {
+        return find_command("move")->handler != NULL;
+    }
+    for (int i = 0; i < COMMANDS; i++) {
+        if (commands[i].handler != NULL && belongs_to(option, &commands[i])) {
+            return true;
+        }
+    }
+    return false;
+}
 
 // Builds the option tables for getopt_long(). The "+" disables the reordering of arguments. Options
 // of other commands are left out, so that they make no abbreviation ambiguous.
@@ -257,7 +301,7 @@ static bool is_option(const char *word)
 // before the command name, or for `run` and `lock`, whose arguments are another command line.
 static bool seek_option(int argc, char **argv, const struct command *command, int *skipped)
 {
-    bool may_skip = command != NULL && command->handler != cmd_run && command->handler != cmd_lock;
+    bool may_skip = command != NULL && !is_named(command, "run") && !is_named(command, "lock");
     while (may_skip && optind < argc && !is_option(argv[optind])) {
         argv[++*skipped] = argv[optind++];
     }
@@ -305,6 +349,10 @@ static bool parse_options(struct args *args, int argc, char **argv, const struct
                      option->name, option->commands);
             return false;
         }
+        if (!is_built(option)) {
+            snprintf(error_text, error_size, "--%s: " NO_SERVICE, option->name);
+            return false;
+        }
         if (!set_option(option, args, optarg)) {
             snprintf(error_text, error_size, "--%s %s: %s", option->name, optarg, option->help);
             return false;
@@ -336,9 +384,16 @@ static bool parse_command(struct args *args, int argc, char **argv, char *error_
                                        name != NULL ? "unknown command " : "a command is missing",
                                        name != NULL ? name : "");
         for (int i = 0; i < COMMANDS && used < error_size; i++) {
-            used += (size_t)snprintf(error_text + used, error_size - used, " %s%s",
-                                     commands[i].name, i + 1 < COMMANDS ? "," : ")");
+            if (commands[i].handler != NULL) {
+                used += (size_t)snprintf(error_text + used, error_size - used, " %s%s",
+                                         commands[i].name, i + 1 < COMMANDS ? "," : ")");
+            }
         }
+        return false;
+    }
+    if (args->command->handler == NULL) {
+        snprintf(error_text, error_size, "%s: %s", name,
+                 args->command->section == HELP_STRICT ? NO_STRICT : NO_SERVICE);
         return false;
     }
     return true;
@@ -381,7 +436,7 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
     }
     args->arguments = argv + optind;
     args->count = argc - optind;
-    if (command->handler == cmd_lock && args->count > 0) {
+    if (is_named(command, "lock") && args->count > 0) {
         return parse_lock(args, error_text, error_size);
     }
     if (!args->wants_help &&
@@ -395,11 +450,26 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
 
 // --- Help and completion -------------------------------------------------------------------------
 
+static void print_commands_of(FILE *out, const struct option_row *option)
+{
+    const char *separator = "(";
+    for (int i = 0; i < COMMANDS; i++) {
+        if (commands[i].handler != NULL && belongs_to(option, &commands[i])) {
+            fprintf(out, "%s%s", separator, commands[i].name);
+            separator = ", ";
+        }
+    }
+    fputs(") ", out);
+}
+
 void commands_print_help(FILE *out)
 {
     char left[80];
     fputs("usage: actorctl [OPTION]... COMMAND [ARGUMENT]...\n", out);
     for (int i = 0; i < COMMANDS; i++) {
+        if (commands[i].handler == NULL) {
+            continue;
+        }
         if (i == 0 || commands[i].section != commands[i - 1].section) {
             fprintf(out, "\n%s:\n", section_titles[commands[i].section]);
         }
@@ -409,12 +479,15 @@ void commands_print_help(FILE *out)
     fputs("\nOptions:\n", out);
     for (int i = 0; i < OPTIONS; i++) {
         const struct option_row *option = &options[i];
+        if (!is_built(option)) {
+            continue;
+        }
         char letter[] = {'-', option->letter, ',', ' ', '\0'};
         snprintf(left, sizeof left, "%s--%s %s", option->letter != 0 ? letter : "    ",
                  option->name, option->argument != NULL ? option->argument : "");
         fprintf(out, "  %-39s ", left);
         if (option->commands != NULL) {
-            fprintf(out, "(%s) ", option->commands);
+            print_commands_of(out, option);
         }
         fprintf(out, "%s\n", option->help);
     }
@@ -458,10 +531,12 @@ void commands_complete(FILE *out, int count, char *const *words)
         }
     }
     for (int i = 0; i < COMMANDS && command == NULL; i++) {
-        print_if(out, "", commands[i].name, partial);
+        if (commands[i].handler != NULL) {
+            print_if(out, "", commands[i].name, partial);
+        }
     }
     for (int i = 0; i < OPTIONS && *partial == '-'; i++) {
-        if (belongs_to(&options[i], command)) {
+        if (belongs_to(&options[i], command) && is_built(&options[i])) {
             print_if(out, "--", options[i].name, partial);
         }
     }

@@ -26,7 +26,7 @@ enum help_section {
 struct command {
     const char *name, *arguments;
     int min_arguments, max_arguments;
-    command_fn *handler;
+    command_fn *handler; // NULL: this build lacks the command's part
     enum agent_need agent;
     enum help_section section;
     const char *help;

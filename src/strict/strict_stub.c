@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The stub of the strict API for builds without libsodium, in which strict groups are unsupported.
+// The stub of the strict API for builds with --disable-strict or --without-sodium.
 #include "asyncactor/strict.h"
 
 struct actor_strict_config {
@@ -26,7 +26,11 @@ void actor_strict_config_free(struct actor_strict_config *config)
 const char *actor_strict_config_why(const struct actor_strict_config *config)
 {
     (void)config;
-    return "this build has no libsodium and does not support strict groups";
+#ifdef WITHOUT_STRICT
+    return "this build has no strict groups (configured with --disable-strict)";
+#else
+    return "this build has no strict groups (configured with --without-sodium)";
+#endif
 }
 
 int actor_strict_config_check(struct actor_strict_config *config)

@@ -103,7 +103,7 @@ static bool is_last_host(const json_t *group, const char *node)
     return has_service(group) && strcmp(rest_text(mode, "name"), "running") == 0;
 }
 
-static int set_enabled(const struct agent *agent, const struct args *args)
+static int set_enabled(const struct agent *agent, const struct args *args, command_fn *send_order)
 {
     bool enables = strcmp(args->name, "enable") == 0;
     int status = STATUS_REFUSED;
@@ -112,7 +112,7 @@ static int set_enabled(const struct agent *agent, const struct args *args)
         return status;
     }
     if (args->node != NULL) {
-        status = cmd_order(agent, args);
+        status = send_order(agent, args);
     } else {
         status = send_to(agent, args, "PUT", "/enabled",
                          args->drains ? json_string("drain") : json_boolean(enables));
@@ -127,14 +127,14 @@ static int set_enabled(const struct agent *agent, const struct args *args)
     return status;
 }
 
-int cmd_set_enabled(const struct agent *agent, const struct args *args)
+int control_set_enabled(const struct agent *agent, const struct args *args, command_fn *send_order)
 {
     if (args->node != NULL && args->drains) {
         return fail(STATUS_USAGE,
                     "run --drain on the node itself, because it then receives no orders");
     }
     if (!args->is_for_all) {
-        return set_enabled(agent, args);
+        return set_enabled(agent, args, send_order);
     }
     if (args->group != NULL) {
         return fail(STATUS_USAGE, "--all means all groups, so it excludes --group");
@@ -146,7 +146,7 @@ int cmd_set_enabled(const struct agent *agent, const struct args *args)
     for (size_t i = 0; i < json_array_size(groups); i++) {
         struct args one = *args;
         one.group = json_string_value(json_object_get(json_array_get(groups, i), "group"));
-        int result = set_enabled(agent, &one);
+        int result = set_enabled(agent, &one, send_order);
         if (result != STATUS_OK) {
             status = fail(result, "that concerns the group %s", one.group);
         }

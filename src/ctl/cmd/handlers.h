@@ -16,23 +16,20 @@ command_fn cmd_stations;
 // Defined in cmd_check.c.
 command_fn cmd_check;
 // Defined in cmd_control.c.
-command_fn cmd_value, cmd_set_enabled, cmd_drain, cmd_handover, cmd_epoch, cmd_away, cmd_set,
-    cmd_tell, cmd_solo, cmd_forget;
-// Defined in cmd_order.c.
-command_fn cmd_order;
+command_fn cmd_value, cmd_drain, cmd_handover, cmd_epoch, cmd_away, cmd_set, cmd_tell, cmd_solo,
+    cmd_forget;
+// Implements `disable` and `enable`. With --node, it passes the command to `send_order`.
+int control_set_enabled(const struct agent *agent, const struct args *args, command_fn *send_order);
 // Defined in cmd_debug.c.
 command_fn cmd_why, cmd_record, cmd_decode;
-// Defined in cmd_history.c.
-command_fn cmd_history, cmd_notify;
-// Defined in cmd_run.c.
-command_fn cmd_run, cmd_lock, cmd_is_leader;
-// Defined in ../shards/cmd_shards.c.
-command_fn cmd_shards, cmd_shard_of;
-// Defined in cmd_strict.c.
-command_fn cmd_call, cmd_read, cmd_strict;
-// Defined in cmd_handover.c, cmd_reload.c and cmd_keygen.c.
-command_fn cmd_handover_steady, cmd_reload, cmd_keygen;
-// Defined in ../service/cmd_serve.c, ../service/cmd_unit.c and ../vip/cmd_vip.c.
-command_fn cmd_serve, cmd_unit, cmd_vip;
+// Defined in cmd_handover.c, cmd_is_leader.c, cmd_reload.c and cmd_keygen.c.
+command_fn cmd_handover_steady, cmd_is_leader, cmd_reload, cmd_keygen;
+
+// The optional parts. The rest of the client reaches them only through the table of commands.
+// Defined in cmd_strict.c and cmd_lock.c.
+command_fn cmd_call, cmd_read, cmd_strict, cmd_lock;
+// Defined in src/service/host.
+command_fn cmd_order, cmd_history, cmd_notify, cmd_run, cmd_shards, cmd_shard_of, cmd_serve,
+    cmd_unit, cmd_vip;
 
 #endif

@@ -7,5 +7,5 @@ int cmd_vip(const struct agent *agent, const struct args *args)
 {
     (void)agent;
     (void)args;
-    return fail(STATUS_USAGE, "this build has no vip command: build it with libmnl");
+    return fail(STATUS_USAGE, "this build has no vip command (configured with --without-mnl)");
 }
