@@ -9,7 +9,16 @@
 #define WATCHDOG_ARMED_FILE "/run/actord-watchdog.armed"
 
 // Returns why the device cannot be used, with the remedy, or NULL.
-const char *watchdog_device_defect(int number);
+const char *watchdog_device_defect(int number, int timeout_s);
+
+// Returns `timeout_s`, or the longest timeout that the device can be given if that is less.
+int watchdog_device_limit_s(int number, int timeout_s);
+
+// Returns the longest time from the last feeding to the reset, which successors must allow for.
+int watchdog_device_reset_s(int number, int timeout_s);
+
+// Returns how long before the timeout the driver interrupts the kernel, which may panic then.
+int watchdog_device_pretimeout_s(int number);
 
 bool watchdog_device_is_software(int number);
 

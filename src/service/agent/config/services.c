@@ -225,7 +225,8 @@ static void check_host(const json_t *service, const struct raw_value *section,
     const json_t *resources = json_object_get(service, "resources");
     const json_t *tests = json_object_get(service, "ready");
     int device = watchdog_number(service, "device");
-    const char *defect = device >= 0 ? watchdog_device_defect(device) : NULL;
+    int timeout_s = watchdog_number(service, "timeout");
+    const char *defect = device >= 0 ? watchdog_device_defect(device, timeout_s) : NULL;
     if (defect != NULL) {
         diagnostics_add(errors, section->where, "watchdog /dev/watchdog%d: %s", device, defect);
     }
@@ -303,6 +304,14 @@ static void check_fencing(const json_t *service, const struct raw_value *section
 {
     const json_t *resources = json_object_get(service, "resources");
     int device = watchdog_number(service, "device");
+    int timeout_s = watchdog_number(service, "timeout");
+    if (device >= 0 && watchdog_device_limit_s(device, timeout_s) < timeout_s) {
+        diagnostics_add(warnings, section->where,
+                        "watchdog /dev/watchdog%d grants only %d s instead of %d s, so a slower "
+                        "stop after a lost lease resets this host; lower `timeout`, or use "
+                        "another device",
+                        device, watchdog_device_limit_s(device, timeout_s), timeout_s);
+    }
     if (device >= 0 && watchdog_device_is_software(device)) {
         diagnostics_add(warnings, section->where,
                         "watchdog /dev/watchdog%d is softdog, which cannot reset a kernel that "
@@ -324,8 +333,9 @@ int64_t services_watchdog_wait_ns(const struct settings *settings, const char *g
 {
     json_t *service = load(raw_values_service_of(settings->raw_values, group));
     int timeout_s = watchdog_number(service, "timeout");
+    int device = watchdog_number(service, "device");
     json_decref(service);
-    return timeout_s > 0 ? watchdog_wait_ns(timeout_s) : 0;
+    return timeout_s > 0 ? watchdog_wait_ns(watchdog_device_reset_s(device, timeout_s)) : 0;
 }
 
 void services_inspect(const struct settings *settings, struct diagnostics *warnings)

@@ -17,6 +17,21 @@ static void wake_standby(const struct executor *executor)
     }
 }
 
+static void log_armed(const struct executor *executor)
+{
+    const struct watchdog *watchdog = &executor->watchdog;
+    int granted_s = watchdog_granted_s(watchdog);
+    service_log(executor->service,
+                "/dev/watchdog%d is armed: a stop that fails beyond `grace` resets this host",
+                watchdog->table->device);
+    if (granted_s < watchdog->timeout_s) {
+        service_log(executor->service,
+                    "/dev/watchdog%d grants only %d s instead of %d s, so a slower stop after a "
+                    "lost lease resets this host; lower `timeout`, or use another device",
+                    watchdog->table->device, granted_s, watchdog->timeout_s);
+    }
+}
+
 // Returns whether the watchdog is armed, or not needed. A reload may add or remove it at any time.
 static bool arm(struct executor *executor)
 {
@@ -25,10 +40,7 @@ static bool arm(struct executor *executor)
     watchdog_renew(&executor->watchdog, executor->service->view.until_ns);
     if (executor->sequence.mode != SEQUENCE_LEADING || watchdog_arm(&executor->watchdog, error)) {
         if (executor->watchdog.is_confirmed && !was_confirmed) {
-            service_log(
-                executor->service,
-                "/dev/watchdog%d is armed: a stop that fails beyond `grace` resets this host",
-                executor->watchdog.table->device);
+            log_armed(executor);
         }
         return true;
     }

@@ -64,8 +64,11 @@ static int feed(struct feeder *feeder, const struct feeder_slot *slot)
             (info.options & WDIOF_MAGICCLOSE) == 0) {
             return EOPNOTSUPP;
         }
+        // A pretimeout ends the host early: hpwdt panics then (drivers/watchdog/hpwdt.c).
+        int pretimeout_s = 0;
+        ioctl(feeder->fd, WDIOC_SETPRETIMEOUT, &pretimeout_s);
         // A driver may round or refuse the timeout. The service judges the result.
-        int timeout_s = slot->timeout_s;
+        int timeout_s = watchdog_device_limit_s(feeder->table->device, slot->timeout_s);
         ioctl(feeder->fd, WDIOC_SETTIMEOUT, &timeout_s);
         if (ioctl(feeder->fd, WDIOC_GETTIMEOUT, &feeder->granted_s) != 0) {
             return errno;

@@ -116,7 +116,7 @@ const char *watchdog_defect(const struct watchdog *watchdog)
                  strerror(watchdog->error));
         return text;
     }
-    return watchdog_device_defect(watchdog->device);
+    return watchdog_device_defect(watchdog->device, watchdog->timeout_s);
 }
 
 bool watchdog_is_armed(const struct watchdog *watchdog)
@@ -126,7 +126,25 @@ bool watchdog_is_armed(const struct watchdog *watchdog)
 
 int watchdog_timeout_s(const struct watchdog *watchdog)
 {
-    return MAX(watchdog->timeout_s, watchdog_is_armed(watchdog) ? watchdog->slot->timeout_s : 0);
+    int timeout_s = watchdog->timeout_s;
+    if (watchdog_is_armed(watchdog)) {
+        timeout_s = MAX(timeout_s, watchdog->slot->timeout_s);
+    }
+    if (timeout_s == 0) {
+        return 0;
+    }
+    int configured_s = watchdog_device_reset_s(watchdog->device, timeout_s);
+    if (watchdog->table == NULL || access(WATCHDOG_ARMED_FILE, F_OK) != 0) {
+        return configured_s;
+    }
+    // Another group, or this one before a reload, may have armed a different device.
+    int armed_s = watchdog_device_reset_s(watchdog->table->device, timeout_s);
+    return MAX(configured_s, armed_s);
+}
+
+int watchdog_granted_s(const struct watchdog *watchdog)
+{
+    return watchdog->table->granted_s - watchdog_device_pretimeout_s(watchdog->table->device);
 }
 
 void watchdog_renew(const struct watchdog *watchdog, int64_t until_ns)

@@ -30,6 +30,9 @@ bool watchdog_is_armed(const struct watchdog *watchdog);
 // Returns the timeout that successors must allow for, or 0.
 int watchdog_timeout_s(const struct watchdog *watchdog);
 
+// Returns how long the host survives without feeding. Call once the device is armed.
+int watchdog_granted_s(const struct watchdog *watchdog);
+
 // Extends the time for which the device is fed.
 void watchdog_renew(const struct watchdog *watchdog, int64_t until_ns);
 
