@@ -1,107 +1,73 @@
 // SPDX-License-Identifier: MIT
-// Runs getaddrinfo() in a thread and delivers the result through a uv_async_t.
 #include "os/resolver.h"
 
-#include "os/thread.h"
+#include "os/background.h"
 
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <uv.h>
 
 struct resolver {
-    uv_async_t wake;
+    struct background *job;
     resolver_done_fn *done;
     void *context;
-    pthread_mutex_t lock; // protects the next four fields
-    int references;       // one for the handle and one for the thread
-    bool is_closing;      // the handle is being closed, so the thread must not signal it any more
     int error;
     struct addrinfo *found;
     char port[12];
     char host[];
 };
 
-static void release(struct resolver *resolver)
+static void resolve(void *data)
 {
-    pthread_mutex_lock(&resolver->lock);
-    bool is_last = --resolver->references == 0;
-    pthread_mutex_unlock(&resolver->lock);
-    if (is_last) {
-        if (resolver->found != NULL) {
-            freeaddrinfo(resolver->found);
-        }
-        pthread_mutex_destroy(&resolver->lock);
-        free(resolver);
-    }
-}
-
-static void *resolve(void *context)
-{
-    struct resolver *resolver = context;
+    struct resolver *resolver = data;
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *found = NULL;
-    int error = getaddrinfo(resolver->host, resolver->port, &hints, &found);
-    pthread_mutex_lock(&resolver->lock);
-    resolver->error = error;
-    resolver->found = error == 0 ? found : NULL;
-    if (!resolver->is_closing) {
-        uv_async_send(&resolver->wake);
-    }
-    pthread_mutex_unlock(&resolver->lock);
-    release(resolver);
-    return NULL;
+    resolver->error = getaddrinfo(resolver->host, resolver->port, &hints, &found);
+    resolver->found = resolver->error == 0 ? found : NULL;
 }
 
-static void on_closed(uv_handle_t *handle)
+static void on_resolved(void *data)
 {
-    release(handle->data);
+    struct resolver *resolver = data;
+    struct addrinfo *found = resolver->found;
+    resolver->found = NULL;
+    resolver->done(resolver->context, resolver->error, found);
+}
+
+static void free_resolver(void *data)
+{
+    struct resolver *resolver = data;
+    if (resolver->found != NULL) {
+        freeaddrinfo(resolver->found);
+    }
+    free(resolver);
 }
 
 void resolver_cancel(struct resolver *resolver)
 {
-    if (resolver == NULL) {
-        return;
+    if (resolver != NULL) {
+        background_cancel(resolver->job);
     }
-    pthread_mutex_lock(&resolver->lock);
-    resolver->is_closing = true;
-    pthread_mutex_unlock(&resolver->lock);
-    uv_close((uv_handle_t *)&resolver->wake, on_closed);
 }
 
-static void on_resolved(uv_async_t *wake)
+struct resolver *resolver_start(struct uv_loop_s *loop, const char *host, int port,
+                                resolver_done_fn *done, void *context)
 {
-    struct resolver *resolver = wake->data;
-    pthread_mutex_lock(&resolver->lock);
-    int error = resolver->error;
-    struct addrinfo *found = resolver->found;
-    resolver->found = NULL;
-    pthread_mutex_unlock(&resolver->lock);
-    resolver_cancel(resolver); // the handle keeps its reference until on_closed()
-    resolver->done(resolver->context, error, found);
-}
-
-struct resolver *resolver_start(uv_loop_t *loop, const char *host, int port, resolver_done_fn *done,
-                                void *context)
-{
+    static const struct background_ops ops = {resolve, on_resolved, free_resolver};
     size_t size = strlen(host) + 1;
     struct resolver *resolver = calloc(1, sizeof *resolver + size);
-    if (resolver == NULL || uv_async_init(loop, &resolver->wake, on_resolved) != 0) {
-        free(resolver);
+    if (resolver == NULL) {
         return NULL;
     }
-    resolver->wake.data = resolver;
     resolver->done = done;
     resolver->context = context;
-    resolver->references = 2;
-    pthread_mutex_init(&resolver->lock, NULL);
     snprintf(resolver->port, sizeof resolver->port, "%d", port);
     memcpy(resolver->host, host, size);
-    if (!thread_start_detached(resolve, resolver)) {
-        resolver->references = 1;
-        resolver_cancel(resolver);
+    struct background *job = background_start(loop, &ops, resolver);
+    if (job == NULL) {
         return NULL;
     }
+    resolver->job = job;
     return resolver;
 }
