@@ -9,11 +9,25 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+#include <time.h>
 
 enum {
     HANDSHAKE_MS = 3000, // timeout for each response
     REJECTION_MS = 500   // wait for a rejection, which TLS 1.3 sends after the handshake
 };
+
+// A certificate is reported for the shorter of these before its end.
+enum { WARNING_S = 14 * 24 * 3600, WARNING_PARTS_OF_LIFE = 6 };
+
+size_t mqtt_tls_write_alpn(const struct mqtt_broker *broker, char list[MQTT_ALPN_MAX + 2])
+{
+    if (broker->alpn == NULL) {
+        return 0;
+    }
+    return (size_t)snprintf(list, MQTT_ALPN_MAX + 2, "%c%.*s",
+                            (int)strnlen(broker->alpn, MQTT_ALPN_MAX), MQTT_ALPN_MAX, broker->alpn);
+}
 
 // OpenSSL calls this when the server requests a client certificate and none is configured.
 static int on_certificate_wanted(SSL *ssl, X509 **certificate, EVP_PKEY **key)
@@ -86,6 +100,9 @@ static const char *describe_error(const SSL *ssl, bool is_wanted, char *text, si
     if (is_wanted) {
         return "TLS: the broker requires a client certificate, and this node has none";
     }
+    if (SSL_get_error(ssl, -1) == SSL_ERROR_WANT_READ) {
+        return "no answer: the server hangs, or does not speak TLS";
+    }
     if (ERR_GET_REASON(error) == SSL_R_WRONG_VERSION_NUMBER ||
         BIO_number_read(SSL_get_rbio(ssl)) == 0) {
         return "the server does not speak TLS";
@@ -138,7 +155,8 @@ static bool is_certificate_refused(const SSL *ssl)
 static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker, char *text,
                               size_t size)
 {
-    const char *ca = broker->ca_file, *cert = broker->cert_file, *key = broker->key_file;
+    const char *ca = broker->ca_file, *cert = broker->cert_file;
+    const char *key = broker->key_file != NULL ? broker->key_file : cert; // as in Paho
     const char *bad =
         ca != NULL && SSL_CTX_load_verify_file(context, ca) != 1                          ? ca
         : cert != NULL && SSL_CTX_use_certificate_chain_file(context, cert) != 1          ? cert
@@ -153,33 +171,104 @@ static const char *load_files(SSL_CTX *context, const struct mqtt_broker *broker
     return NULL;
 }
 
-const char *mqtt_tls_diagnose(int fd, const struct mqtt_broker *broker, const unsigned char *alpn,
-                              size_t alpn_len, bool *is_refused, char *text, size_t size)
+static const char no_memory[] = "TLS: out of memory";
+
+const char *mqtt_tls_load(struct mqtt_tls *tls, const struct mqtt_broker *broker)
 {
-    const char *error_message = "TLS: out of memory";
-    bool is_wanted = false;
-    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
-    if (context == NULL) {
-        return error_message;
+    char alpn[MQTT_ALPN_MAX + 2];
+    size_t alpn_len = mqtt_tls_write_alpn(broker, alpn);
+    // An abandoned probe may outlive main(), so OpenSSL must not free its state at exit.
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+    tls->context = SSL_CTX_new(TLS_client_method());
+    if (tls->context == NULL) {
+        return no_memory;
     }
     if (broker->ca_file == NULL) {
-        SSL_CTX_set_default_verify_paths(context);
+        SSL_CTX_set_default_verify_paths(tls->context);
     }
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, NULL);
     if (broker->cert_file == NULL) {
-        SSL_CTX_set_client_cert_cb(context, on_certificate_wanted);
+        SSL_CTX_set_client_cert_cb(tls->context, on_certificate_wanted);
     }
-    SSL_CTX_set_alpn_protos(context, alpn, (unsigned)alpn_len);
+    SSL_CTX_set_alpn_protos(tls->context, (const unsigned char *)alpn, (unsigned)alpn_len);
     ERR_clear_error();
-    const char *file_error = load_files(context, broker, text, size);
-    SSL *ssl = file_error == NULL ? prepare(context, fd, broker->host, &is_wanted) : NULL;
-    error_message = file_error != NULL ? file_error : error_message;
-    if (ssl != NULL) {
-        error_message = handshake(ssl, fd, &is_wanted, text, size);
-        *is_refused = error_message != NULL && (is_wanted || is_certificate_refused(ssl));
+    return load_files(tls->context, broker, tls->text, sizeof tls->text);
+}
+
+const char *mqtt_tls_connect(struct mqtt_tls *tls, int fd, const char *host)
+{
+    tls->ssl = prepare(tls->context, fd, host, &tls->is_wanted);
+    if (tls->ssl == NULL) {
+        return no_memory;
     }
+    const char *error = handshake(tls->ssl, fd, &tls->is_wanted, tls->text, sizeof tls->text);
+    tls->is_refused = error != NULL && (tls->is_wanted || is_certificate_refused(tls->ssl));
+    return error;
+}
+
+bool mqtt_tls_write(struct mqtt_tls *tls, const void *bytes, size_t len)
+{
+    return SSL_write(tls->ssl, bytes, (int)len) > 0;
+}
+
+size_t mqtt_tls_read(struct mqtt_tls *tls, void *bytes, size_t size)
+{
+    int result;
+    do {
+        ERR_clear_error();
+        result = SSL_read(tls->ssl, bytes, (int)size);
+    } while (result <= 0 && wait_for_io(tls->ssl, result, SSL_get_fd(tls->ssl), HANDSHAKE_MS));
+    return (size_t)MAX(result, 0);
+}
+
+// Does not go through time_t, which may end before a CA does.
+static int64_t seconds_until(const ASN1_TIME *moment)
+{
+    int days = 0, seconds = 0;
+    ASN1_TIME_diff(&days, &seconds, NULL, moment);
+    return (int64_t)days * 24 * 3600 + seconds;
+}
+
+static void note_expiry(struct mqtt_expiry *first, const X509 *certificate, const char *subject)
+{
+    struct tm end;
+    if (certificate == NULL || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1) {
+        return;
+    }
+    int64_t left_s = seconds_until(X509_get0_notAfter(certificate));
+    int64_t life_s = left_s - seconds_until(X509_get0_notBefore(certificate));
+    int64_t warn_s = first->read_s + left_s - MIN(WARNING_S, life_s / WARNING_PARTS_OF_LIFE);
+    if (first->text[0] == '\0' || warn_s < first->warn_s) {
+        char date[32];
+        strftime(date, sizeof date, "%Y-%m-%d %H:%M UTC", &end);
+        snprintf(first->text, sizeof first->text, "%s %s at %s", subject,
+                 left_s > 0 ? "expires" : "expired", date);
+        first->warn_s = warn_s;
+    }
+}
+
+struct mqtt_expiry mqtt_tls_expiry(const struct mqtt_tls *tls)
+{
+    struct mqtt_expiry first = {.read_s = time(NULL)};
+    STACK_OF(X509) *chain = NULL;
+    if (tls->context != NULL) {
+        note_expiry(&first, SSL_CTX_get0_certificate(tls->context), "the client certificate");
+        SSL_CTX_get0_chain_certs(tls->context, &chain);
+    }
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        note_expiry(&first, sk_X509_value(chain, i), "the certificate of the client's CA");
+    }
+    chain = tls->ssl != NULL ? SSL_get0_verified_chain(tls->ssl) : NULL;
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        note_expiry(&first, sk_X509_value(chain, i),
+                    i == 0 ? "the broker's certificate" : "the certificate of the broker's CA");
+    }
+    return first;
+}
+
+void mqtt_tls_free(struct mqtt_tls *tls)
+{
     ERR_clear_error();
-    SSL_free(ssl);
-    SSL_CTX_free(context);
-    return error_message;
+    SSL_free(tls->ssl);
+    SSL_CTX_free(tls->context);
 }
