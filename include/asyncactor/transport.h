@@ -189,6 +189,21 @@ struct actor_transport_ops {
 // Returns the built-in transport for a URL scheme, or NULL if this build has none.
 const struct actor_transport_ops *actor_transport_find(const char *scheme);
 
+// What the next TLS connection to a server would meet, from the best to the worst.
+enum actor_tls_state {
+    ACTOR_TLS_OK,       // also without TLS, and before the first check
+    ACTOR_TLS_EXPIRING, // a certificate is within both 14 days and a sixth of its life of its end
+    ACTOR_TLS_FAILING   // a file cannot be used, or either side refuses the other's certificate
+};
+
+// Returns the worst state among the link's transports that are up, and unless that is ACTOR_TLS_OK
+// writes its cause to `text`. Never blocks: call it every few seconds, and it makes a handshake in
+// the background when one is due. A metered link that is not urgent checks only its own files.
+enum actor_tls_state actor_link_tls_state(struct actor_link *link, char *text, size_t size);
+
+// The same for the witness of a voting group, as of its last probe.
+enum actor_tls_state actor_witness_tls_state(const struct actor *actor, char *text, size_t size);
+
 // Facts about a built-in transport that a program needs before it opens a link. They are separate
 // from actor_transport_ops, which programs allocate and which therefore cannot grow. Only the
 // library allocates this struct. For each flag, false is the cautious value.
@@ -219,6 +234,10 @@ struct actor_transport_info {
     // Passes on actor_link_config_set_metered() and actor_link_set_urgent(). May be NULL.
     void (*set_pace)(struct actor_transport *transport, bool is_metered, bool is_urgent);
     const struct actor_plain_ops *plain; // private to the library; NULL: no broker for client.h
+    // Implement actor_link_tls_state() and actor_witness_tls_state(). May be NULL.
+    enum actor_tls_state (*tls_state)(struct actor_transport *transport, char *text, size_t size);
+    enum actor_tls_state (*witness_tls_state)(struct actor_transport *witness, char *text,
+                                              size_t size);
 };
 
 // Returns the facts about the built-in transport for `url`, of which only the scheme is read, or

@@ -4,6 +4,7 @@
 #include "lib/link/link.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 // --- Reloading -----------------------------------------------------------------------------------
@@ -168,6 +169,30 @@ void actor_link_diagnose(struct actor_link *link, actor_finding_fn *tell, void *
             info->diagnose(slot->transport, tell, context);
         }
     }
+}
+
+enum actor_tls_state actor_link_tls_state(struct actor_link *link, char *text, size_t size)
+{
+    enum actor_tls_state worst = ACTOR_TLS_OK;
+    if (link == NULL || text == NULL) {
+        return worst;
+    }
+    LINK_LOCK_SCOPE(link);
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        const struct transport_slot *slot = &link->slots[i];
+        const struct actor_transport_info *info = built_in_info(link, slot);
+        if (!slot->is_up || info == NULL || info->tls_state == NULL) {
+            continue;
+        }
+        char cause[ERROR_MESSAGE_MAX];
+        enum actor_tls_state state = info->tls_state(slot->transport, cause, sizeof cause);
+        if (state > worst) {
+            worst = state;
+            snprintf(text, size, "%s", cause);
+        }
+    }
+    link_wake(link);
+    return worst;
 }
 
 int actor_peer_about(const struct actor_link *link, const char *node, char *json, size_t size)

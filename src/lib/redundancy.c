@@ -261,6 +261,20 @@ bool actor_is_voting(const struct actor *actor, const char *node)
            (engine_voting_status(actor->engine, clock_boottime_ns()).silent >> index & 1) == 0;
 }
 
+enum actor_tls_state actor_witness_tls_state(const struct actor *actor, char *text, size_t size)
+{
+    if (actor == NULL || actor->voting == NULL || text == NULL) {
+        return ACTOR_TLS_OK;
+    }
+    LINK_LOCK_SCOPE(actor->link);
+    const struct voting *voting = actor->voting;
+    if (voting->witness.transport == NULL) {
+        return ACTOR_TLS_OK;
+    }
+    return actor_transport_describe(voting->settings.url.scheme)
+        ->witness_tls_state(voting->witness.transport, text, size);
+}
+
 int actor_override_quorum(struct actor *actor)
 {
     if (actor == NULL) {

@@ -201,6 +201,7 @@ void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
         mqtt_connection_set_state(transport, UP, 0);
         transport->pace.failed_ms = 0;
         transport->slow_attempts = 0;
+        transport->tls_watch.due_ns = 0;
         if (!transport->is_plain) {
             mqtt_presence_up(transport->presence, transport->limits.retains,
                              transport->negotiation.connect_params.keepalive_s);

@@ -12,6 +12,7 @@
 #include "transports/common/channel_table.h"
 #include "transports/common/host.h"
 #include "transports/mqtt/net/broker_socket.h"
+#include "transports/mqtt/net/tls_watch.h"
 #include "transports/retry_pace.h"
 
 #include <uv.h>
@@ -123,6 +124,7 @@ struct actor_transport {
     struct mqtt_echoes abandoned;  // the same for topics that were left
     struct mqtt_presence *presence;
     struct mqtt_guard guard;
+    struct tls_watch tls_watch;
     struct plain_config plain;
     bool is_plain;    // see transports/plain.h
     unsigned unacked; // QoS 1 publishes of a plain connection that await their answer

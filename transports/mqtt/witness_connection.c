@@ -3,6 +3,7 @@
 
 #include "paho.h"
 #include "transports/common/host.h"
+#include "transports/mqtt/net/tls_watch.h"
 #include "transports/mqtt/net/witness_probe.h"
 
 #include <errno.h>
@@ -52,7 +53,7 @@ static void handle(struct witness *witness, const struct mqtt_item *item)
                  item->code < 0 ? witness->tried : "");
     }
     if (item->type == MQTT_CONNECT && item->code == 0) {
-        snprintf(witness->probe.address, sizeof witness->probe.address, "%s", item->text);
+        witness_probe_note_login(&witness->probe, item->text);
         config->host_ops->up(config->host);
     } else if (item->type == MQTT_CONNECT && item->code > 0) {
         mqtt_describe_refusal(item->code, config->user, reason, sizeof reason);
@@ -131,7 +132,7 @@ int mqtt_witness_open(struct actor_transport **opened, const struct actor_transp
     witness->handles = 3;
     if (host_has_all_ops(config) && config->host_ops->probed != NULL &&
         !mqtt_paho_follows_proxy(&broker)) {
-        witness_probe_start(&witness->probe, &witness->config, broker.port);
+        witness_probe_start(&witness->probe, &witness->config, &broker);
     }
     *opened = (struct actor_transport *)witness;
     return 0;
@@ -181,6 +182,13 @@ void mqtt_witness_request(struct actor_transport *transport)
 const char *mqtt_witness_address(const struct actor_transport *transport)
 {
     return ((const struct witness *)transport)->probe.address;
+}
+
+enum actor_tls_state mqtt_witness_tls_state(struct actor_transport *transport, char *text,
+                                            size_t size)
+{
+    const struct witness_probe *probe = &witness_of(transport)->probe;
+    return tls_state_of(&probe->session, &probe->broker, text, size);
 }
 
 void mqtt_witness_close(struct actor_transport *transport, bool orderly)

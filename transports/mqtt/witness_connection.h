@@ -15,6 +15,8 @@ int mqtt_witness_connect(struct actor_transport *transport, const char *group);
 void mqtt_witness_disconnect(struct actor_transport *transport, const char *group);
 void mqtt_witness_request(struct actor_transport *transport);
 const char *mqtt_witness_address(const struct actor_transport *transport);
+enum actor_tls_state mqtt_witness_tls_state(struct actor_transport *transport, char *text,
+                                            size_t size);
 void mqtt_witness_close(struct actor_transport *transport, bool orderly);
 
 #endif

@@ -53,6 +53,8 @@ static void report_probe(struct voting *voting, const char *failure, bool has_mo
     const char *group = voting->group->group, *url = voting->settings.url.text;
     bool had_failed = voting->probe_failure[0] != '\0';
     struct input input = {INPUT_WITNESS_PROBE, .number = WITNESS_UNREACHABLE};
+    snprintf(voting->probe_failure, sizeof voting->probe_failure, "%s",
+             failure != NULL ? failure : "");
     if (had_failed == (failure != NULL) && !has_moved) {
         return;
     }
@@ -64,8 +66,6 @@ static void report_probe(struct voting *voting, const char *failure, bool has_mo
                  url, voting->witness.ops->other_end(voting->witness.transport));
         input.number = has_moved ? WITNESS_MOVED : WITNESS_REACHABLE;
     }
-    snprintf(voting->probe_failure, sizeof voting->probe_failure, "%s",
-             failure != NULL ? failure : "");
     step(voting, input);
 }
 

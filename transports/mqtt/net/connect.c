@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -128,14 +129,20 @@ bool mqtt_connect_is_proxy_exempt(const char *host, int port)
     return false;
 }
 
-static int connect_socket(const struct mqtt_address *address, int timeout_ms, bool aborts)
+enum socket_kind { SOCKET_PLAIN, SOCKET_ABORTING, SOCKET_QUIET };
+
+static int connect_socket(const struct mqtt_address *address, int timeout_ms, enum socket_kind kind)
 {
     int fd = socket(address->socket.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
     }
-    const struct linger linger = {.l_onoff = aborts, .l_linger = 0};
+    const struct linger linger = {.l_onoff = kind != SOCKET_PLAIN, .l_linger = 0};
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
+    if (kind == SOCKET_QUIET) {
+        setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &(int){0}, sizeof(int));
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    }
     struct pollfd pending = {.fd = fd, .events = POLLOUT};
     int error = 0;
     socklen_t size = sizeof error;
@@ -157,12 +164,17 @@ static int connect_socket(const struct mqtt_address *address, int timeout_ms, bo
 
 int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms)
 {
-    return connect_socket(address, timeout_ms, false);
+    return connect_socket(address, timeout_ms, SOCKET_PLAIN);
 }
 
 int mqtt_connect_tunnel_socket(const struct mqtt_address *address, int timeout_ms)
 {
-    return connect_socket(address, timeout_ms, true);
+    return connect_socket(address, timeout_ms, SOCKET_ABORTING);
+}
+
+int mqtt_connect_quiet_socket(const struct mqtt_address *address, int timeout_ms)
+{
+    return connect_socket(address, timeout_ms, SOCKET_QUIET);
 }
 
 int mqtt_connect_probe(const struct mqtt_address *address)

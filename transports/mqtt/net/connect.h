@@ -51,6 +51,9 @@ int mqtt_connect_socket(const struct mqtt_address *address, int timeout_ms);
 // The same, but the socket aborts on close from the start, so that mqtt_socket_configure() on
 // another link never takes it for Paho's.
 int mqtt_connect_tunnel_socket(const struct mqtt_address *address, int timeout_ms);
+// Like a tunnel's socket, but the handshake's last ACK waits for the first data. If the socket is
+// closed at once, the server's program therefore never sees the connection, and logs nothing.
+int mqtt_connect_quiet_socket(const struct mqtt_address *address, int timeout_ms);
 // Formats the address in numeric form.
 void mqtt_address_format(const struct mqtt_address *address, char *text, size_t size);
 

@@ -4,13 +4,11 @@
 #include "os/resolver.h"
 #include "transports/common/host.h"
 
-#include <errno.h>
 #include <netdb.h>
-#include <poll.h>
+#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-enum { PERIOD_MS = 3000, POLL_MS = 250 };
+enum { PERIOD_MS = 3000, SESSION_PERIOD_MS = 20000 };
 enum { MISSES_MAX = 2 }; // a name server may return only some of the addresses
 
 // Keeps the last addresses after a failure, because the name server may have failed with the peer.
@@ -46,82 +44,101 @@ static const struct mqtt_address *choose_target(struct witness_probe *probe)
     return addresses->list;
 }
 
-// A changed login is reported like a new address, because it needs a new test too.
-static void report(struct witness_probe *probe, int error)
+// Some brokers close the probe's session without an answer, so only one that has answered must do
+// so again. After an outage, another broker may have the address.
+static bool judge(struct witness_probe *probe, const struct probe_report *report)
 {
+    if (report->outcome == PROBE_UNANSWERED) {
+        return !probe->expects_answer;
+    }
+    if (report->outcome == PROBE_UNREACHABLE) {
+        probe->expects_answer = false;
+    } else if (report->outcome == PROBE_PASSED && report->depth == PROBE_SESSION) {
+        probe->expects_answer = true;
+    }
+    return report->outcome == PROBE_PASSED;
+}
+
+static void begin(uv_timer_t *timer);
+
+// A changed login is reported like a new address, because it needs a new test too. The timer is set
+// before the report, in which the host may stop the probe.
+static void on_probed(void *context, const struct probe_report *report)
+{
+    struct witness_probe *probe = context;
+    uint64_t elapsed_ms = uv_now(probe->config->loop) - probe->started_ms;
     bool has_moved = false;
-    probe->has_failed = error != 0;
-    if (error == 0) {
+    probe->job = NULL;
+    probe->has_failed = !judge(probe, report);
+    uv_timer_start(&probe->timer, begin, elapsed_ms < PERIOD_MS ? PERIOD_MS - elapsed_ms : 0, 0);
+    if (report->depth == PROBE_SESSION) {
+        probe->session = *report;
+        probe->session_ms = probe->started_ms + SESSION_PERIOD_MS;
+    }
+    if (!probe->has_failed) {
         has_moved = probe->address[0] != '\0' && strcmp(probe->address, probe->target) != 0;
         memcpy(probe->address, probe->target, sizeof probe->address);
     }
-    if (error == 0 && probe->may_move) {
-        uint64_t login = host_login_stamp(probe->config);
-        has_moved |= login != probe->login;
-        probe->login = login;
+    if (!probe->has_failed && probe->may_move) {
+        has_moved |= report->login != probe->login;
+        probe->login = report->login;
     }
     probe->may_move = probe->config->host_ops->probed(
-        probe->config->host, error != 0 ? strerror(error) : NULL, has_moved);
+        probe->config->host, probe->has_failed ? report->failure : NULL, has_moved);
 }
 
-static void begin(struct witness_probe *probe)
+static enum probe_depth choose_depth(const struct witness_probe *probe)
 {
-    probe->started_ms = uv_now(probe->config->loop);
-    if (probe->lookup == NULL) {
-        probe->lookup = resolver_start(probe->config->loop, probe->config->address, probe->port,
-                                       on_resolved, probe);
+    // Only a session can end a failure, or qualify a new address.
+    if (probe->has_failed || strcmp(probe->address, probe->target) != 0) {
+        return PROBE_SESSION;
     }
-    if (probe->addresses.count == 0) {
-        return;
-    }
-    probe->last = *choose_target(probe);
-    mqtt_address_format(&probe->last, probe->target, sizeof probe->target);
-    probe->fd = mqtt_connect_tunnel_socket(&probe->last, 0);
-    if (probe->fd < 0) {
-        report(probe, errno);
-    }
+    return probe->started_ms >= probe->session_ms ? PROBE_SESSION : PROBE_PORT;
 }
 
-// The timer is set before a report, in which the host may stop the probe.
-static void on_timer(uv_timer_t *timer)
+static void begin(uv_timer_t *timer)
 {
     struct witness_probe *probe = (struct witness_probe *)timer;
-    uint64_t elapsed_ms = uv_now(timer->loop) - probe->started_ms;
-    if (probe->fd < 0) {
-        uv_timer_start(timer, on_timer, PERIOD_MS, 0);
-        begin(probe);
-        if (probe->fd >= 0) {
-            uv_timer_start(timer, on_timer, POLL_MS, POLL_MS);
-        }
-        return;
+    probe->started_ms = uv_now(timer->loop);
+    if (probe->lookup == NULL) {
+        probe->lookup =
+            resolver_start(timer->loop, probe->broker.host, probe->broker.port, on_resolved, probe);
     }
-    int error = ETIMEDOUT;
-    if (poll(&(struct pollfd){.fd = probe->fd, .events = POLLOUT}, 1, 0) > 0) {
-        getsockopt(probe->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
-    } else if (elapsed_ms < PERIOD_MS) {
-        return;
+    if (probe->addresses.count > 0) {
+        probe->last = *choose_target(probe);
+        mqtt_address_format(&probe->last, probe->target, sizeof probe->target);
+        struct probe_request request = {.depth = choose_depth(probe),
+                                        .depth_after_change = PROBE_SESSION,
+                                        .login = probe->session.login};
+        memcpy(request.address, probe->target, sizeof request.address);
+        probe->job = broker_probe_start(timer->loop, &probe->broker, &request, on_probed, probe);
     }
-    close(probe->fd);
-    probe->fd = -1;
-    uv_timer_start(timer, on_timer, elapsed_ms < PERIOD_MS ? PERIOD_MS - elapsed_ms : 0, 0);
-    report(probe, error);
+    if (probe->job == NULL) {
+        uv_timer_start(timer, begin, PERIOD_MS, 0);
+    }
 }
 
 void witness_probe_start(struct witness_probe *probe, const struct actor_transport_config *config,
-                         int port)
+                         const struct mqtt_broker *broker)
 {
     probe->config = config;
-    probe->port = port;
+    probe->broker = *broker;
     probe->login = host_login_stamp(config);
-    probe->fd = -1;
-    uv_timer_start(&probe->timer, on_timer, 0, 0);
+    uv_timer_start(&probe->timer, begin, 0, 0);
+}
+
+void witness_probe_note_login(struct witness_probe *probe, const char *address)
+{
+    snprintf(probe->address, sizeof probe->address, "%s", address);
+    // A broker that accepts a login works, whatever it does with the probe.
+    if (probe->has_failed) {
+        probe->expects_answer = false;
+    }
 }
 
 void witness_probe_stop(struct witness_probe *probe)
 {
     uv_timer_stop(&probe->timer);
     resolver_cancel(probe->lookup);
-    if (probe->config != NULL && probe->fd >= 0) {
-        close(probe->fd);
-    }
+    background_cancel(probe->job);
 }

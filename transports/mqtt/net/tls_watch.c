@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: MIT
+#include "tls_watch.h"
+
+#include "os/clock.h"
+#include "util/time_units.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+enum {
+    SOUND_S = 24 * 3600, // between two probes
+    DOUBTFUL_S = 300,    // the same after a finding, so that a renewal ends it
+};
+
+static void on_probed(void *context, const struct probe_report *report)
+{
+    struct tls_watch *watch = context;
+    watch->job = NULL;
+    watch->login = report->login;
+    if (report->depth == PROBE_NOTHING) {
+        return;
+    }
+    // A failure of the network says nothing about the certificates.
+    bool is_conclusive = report->outcome != PROBE_UNREACHABLE && report->outcome != PROBE_NO_TLS;
+    if (is_conclusive) {
+        watch->last = *report;
+    }
+    // Probe again when the warning is due, because the broker may have a new certificate by then.
+    int64_t wait_s = report->expiry.warn_s - report->expiry.read_s;
+    if (!is_conclusive || report->outcome == PROBE_REFUSED) {
+        wait_s = DOUBTFUL_S;
+    } else if (report->expiry.text[0] == '\0') {
+        wait_s = SOUND_S;
+    }
+    watch->due_ns =
+        clock_boottime_ns() + (wait_s > 0 ? MIN(wait_s, SOUND_S) : DOUBTFUL_S) * NS_PER_S;
+}
+
+void tls_watch_update(struct tls_watch *watch, struct uv_loop_s *loop,
+                      const struct mqtt_broker *broker, const char *address)
+{
+    if (watch->job != NULL) {
+        return;
+    }
+    enum probe_depth depth = address != NULL ? PROBE_SESSION : PROBE_FILES;
+    struct probe_request request = {.depth_after_change = depth, .login = watch->login};
+    request.depth = clock_boottime_ns() >= watch->due_ns ? depth : PROBE_NOTHING;
+    snprintf(request.address, sizeof request.address, "%s", address != NULL ? address : "");
+    watch->job = broker_probe_start(loop, broker, &request, on_probed, watch);
+}
+
+enum actor_tls_state tls_state_of(const struct probe_report *report,
+                                  const struct mqtt_broker *broker, char *text, size_t size)
+{
+    const struct mqtt_expiry *expiry = &report->expiry;
+    if (report->outcome == PROBE_REFUSED) {
+        snprintf(text, size, "%s port %d: %s", broker->host, broker->port, report->failure);
+        return ACTOR_TLS_FAILING;
+    }
+    if (expiry->text[0] != '\0' && expiry->read_s >= expiry->warn_s) {
+        snprintf(text, size, "%s port %d: %s", broker->host, broker->port, expiry->text);
+        return ACTOR_TLS_EXPIRING;
+    }
+    return ACTOR_TLS_OK;
+}
