@@ -21,7 +21,7 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
         return;
     }
     group_state_event(&group->state, event);
-    modules_event(group, event, json);
+    CALL_MODULES(group->agent, event, group, event, json);
     if (event->type == ACTOR_EVENT_NAME_TAKEN) {
         log_printf(ACTOR_LOG_ERROR,
                    "group %s: another process already uses the node name %s -> exiting (give each "
@@ -59,7 +59,7 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     if (event->type == ACTOR_EVENT_STOPPING) {
         group->is_stopping = event->until_ns != 0;
         if (group->is_stopping) {
-            modules_retained(group, event->until_ns);
+            CALL_MODULES(group->agent, retained, group, event->until_ns);
         }
     } else if (is_unsteady || event->type == ACTOR_EVENT_UNTAG) {
         dispatch_role_end(group, event);
@@ -75,7 +75,8 @@ static void on_message(void *context, struct actor *actor, const char *sender, c
                        size_t len)
 {
     (void)actor;
-    modules_message(context, sender, payload, len);
+    struct agent_group *group = context;
+    CALL_MODULES(group->agent, message, group, sender, payload, len);
 }
 
 static struct agent_group *find_free(struct agent *agent)
@@ -123,7 +124,7 @@ static int join_group(struct agent_group *group)
         error = ACTOR_EIO;
     }
     if (error != ACTOR_OK) {
-        modules_left(group);
+        CALL_MODULES(group->agent, part, group);
         group->state = (struct group_state){0};
     } else if (group->retains_lease) {
         actor_retain_lease(group->actor, true);
@@ -177,7 +178,7 @@ void groups_announce_leave(struct agent_group *group)
     if (group->settings->away_ns > 0) {
         agent_group_away(group, group->settings->away_ns);
     }
-    modules_leave(group);
+    CALL_MODULES(group->agent, leave, group);
 }
 
 static void on_member_closed(void *context)
@@ -199,7 +200,7 @@ void groups_leave(struct agent_group *group)
     }
     actor_strict_free(strict);
     actor_free(group->actor);
-    modules_left(group);
+    CALL_MODULES(group->agent, part, group);
     group->state = (struct group_state){0};
     group->actor = NULL;
 }
@@ -212,7 +213,7 @@ bool groups_set_drained(struct agent_group *group, bool drained)
     }
     if (drained) {
         agent_group_away(group, 0); // do not let the group reserve this node's member index
-        modules_leave(group);
+        CALL_MODULES(group->agent, leave, group);
         groups_leave(group);
     } else {
         int error = join_group(group);

@@ -177,7 +177,7 @@ static void validate(struct reload *reload)
     check_settings(reload->current, reload->next, report);
     protect_services(reload->agent, reload->current, reload->next, report);
     if (errors->count == 0) {
-        modules_prepare(reload->agent, reload->next, errors);
+        CALL_MODULES(reload->agent, prepare, reload->next, errors);
     }
     if (errors->count == 0 && report->restart_cause == NULL) {
         read_keys(reload);

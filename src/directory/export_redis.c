@@ -224,7 +224,7 @@ static void finish_reading(struct exporter *exporter, struct group_export *state
         has_changed = directory_set_external(directory, NULL, gathered);
     }
     if (has_changed) {
-        exporter->agent->directory_changed(state->group);
+        CALL_MODULES(exporter->agent, directory_changed, state->group);
     }
 }
 

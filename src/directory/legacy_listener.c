@@ -71,7 +71,7 @@ static void post_address(void *context, const struct request *request, struct re
     } else if (ip != NULL && group != NULL &&
                directory_touch_caller(group->directory, uuid, ip, clock_realtime_ms(),
                                       clock_boottime_ns() / NS_PER_MS)) {
-        listener->agent->directory_changed(group);
+        CALL_MODULES(listener->agent, directory_changed, group);
     }
     json_decref(body);
 }

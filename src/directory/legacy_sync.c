@@ -55,7 +55,7 @@ static void expire_silent(uv_timer_t *timer)
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         if (directory_expire_legacy(group->directory, clock_realtime_ms(), at_ms, after_ms)) {
-            agent->directory_changed(group);
+            CALL_MODULES(agent, directory_changed, group);
         }
         int64_t group_ms = directory_legacy_due_ms(group->directory, after_ms);
         due_ms = group_ms < due_ms ? group_ms : due_ms;
@@ -89,7 +89,7 @@ static void on_response(void *context, int status, const char *cause)
     bool is_present = status >= 200 && status < 300 && group->directory != NULL;
     if (is_present && directory_touch_legacy(group->directory, call->uuid, call->ip,
                                              clock_realtime_ms(), clock_ms())) {
-        syncer->agent->directory_changed(group);
+        CALL_MODULES(syncer->agent, directory_changed, group);
     }
     free_call(call);
     start_calls(syncer);
@@ -163,7 +163,7 @@ static void add_call(struct syncer *syncer, struct agent_group *group, const cha
     call->next = syncer->waiting;
     syncer->waiting = call;
     if (directory_add_legacy(group->directory, uuid, call->ip, clock_realtime_ms())) {
-        syncer->agent->directory_changed(group);
+        CALL_MODULES(syncer->agent, directory_changed, group);
     }
 }
 

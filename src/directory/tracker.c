@@ -30,7 +30,7 @@ struct tracker {
 static void notify_if_changed(struct agent_group *group, bool has_changed)
 {
     if (has_changed) {
-        group->agent->directory_changed(group);
+        CALL_MODULES(group->agent, directory_changed, group);
     }
 }
 

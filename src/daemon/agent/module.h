@@ -65,13 +65,6 @@ enum { MODULES_MAX = 32 };
 struct agent {
     void *owner; // the daemon
     void (*end)(struct agent *agent, enum status status);
-    // Notifies all modules that a group's list of nodes and addresses has changed.
-    void (*directory_changed)(struct agent_group *group);
-    // Passes a `verdict` event to all modules.
-    void (*verdict_changed)(struct agent_group *group, const char *json);
-    // Passes a join or leave of the register to all modules.
-    void (*register_changed)(struct agent_group *group, const struct actor_event *event,
-                             const char *json, bool is_station);
     // With `drained`, leaves the group and gives up this node's member index; otherwise rejoins the
     // group. Returns false if the rejoin fails.
     bool (*set_drained)(struct agent_group *group, bool drained);
@@ -103,7 +96,11 @@ struct agent {
     struct actor_link *link;
     struct events_link *events_link;       // the connection for --events-to; NULL: none
     struct agent_group groups[GROUPS_MAX]; // see agent.h
-    void *modules[MODULES_MAX];            // the state of each module, in the order of modules.c
+    // In the order of modules.c; an entry without a module ends the list.
+    struct module_entry {
+        const struct module *module;
+        void *self;
+    } modules[MODULES_MAX + 1];
 };
 
 // A reload replaces the settings, so a module must not keep pointers to them: read them through the
@@ -161,6 +158,18 @@ struct module {
     // Frees the state after the loop has been destroyed.
     void (*free)(void *self);
 };
+
+// Calls `function` of each open module that defines it. The module's state precedes the given
+// arguments.
+#define CALL_MODULES(agent, function, ...)                                                 \
+    do {                                                                                   \
+        for (const struct module_entry *called = (agent)->modules; called->module != NULL; \
+             called++) {                                                                   \
+            if (called->self != NULL && called->module->function != NULL) {                \
+                called->module->function(called->self, __VA_ARGS__);                       \
+            }                                                                              \
+        }                                                                                  \
+    } while (false)
 
 extern const struct module tracker_module;         // tracks each group's nodes and addresses
 extern const struct module export_files_module;    // writes the nodes' addresses to files

@@ -66,7 +66,7 @@ void register_announce(const struct group_register *self, const struct actor_eve
 {
     char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES];
     if (encode(event, is_station, "", json)) {
-        self->group->agent->register_changed(self->group, event, json, is_station);
+        CALL_MODULES(self->group->agent, register_changed, self->group, event, json, is_station);
     }
 }
 

@@ -217,7 +217,7 @@ static void publish(struct agent_group *group)
     json_object_update_new(event, monitor_verdict_json(group));
     char *text = event != NULL ? exact_json_dumps(event, 0) : NULL;
     if (text != NULL) {
-        group->agent->verdict_changed(group, text);
+        CALL_MODULES(group->agent, verdict, group, text);
     }
     free(text);
     json_decref(event);
