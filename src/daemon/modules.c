@@ -3,15 +3,15 @@
 #include "modules.h"
 
 static const struct module *const modules[] = {
-    &tracker_module,       &export_files_module, &export_redis_module,
-    &export_http_module,   &legacy_sync_module,  &legacy_listener_module,
-    &stdout_module,        &topics_module,       &register_module,
-    &homeassistant_module, &systemd_module,      &holds_module,
-    &hooks_module,         &shard_holder_module, &health_module,
-    &runners_module,       &orders_module,       &api_module,
-    &bloc_module,          &epoch_file_module,   &change_log_module,
-    &reaper_module,        &monitor_module,      &verdict_topic_module,
-    &incidents_module,
+    &tracker_module,       &export_files_module,    &export_redis_module,
+    &export_http_module,   &legacy_sync_module,     &legacy_listener_module,
+    &stdout_module,        &topics_module,          &register_module,
+    &homeassistant_module, &systemd_module,         &holds_module,
+    &hooks_module,         &shard_holder_module,    &health_module,
+    &runners_module,       &orders_module,          &api_module,
+    &bloc_module,          &epoch_file_module,      &change_log_module,
+    &reaper_module,        &service_monitor_module, &monitor_module,
+    &verdict_topic_module, &incidents_module,
 };
 
 enum { MODULE_COUNT = sizeof modules / sizeof *modules };

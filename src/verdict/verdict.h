@@ -3,7 +3,8 @@
 // for a while, so that a hand-over or a restart changes nothing. Reads no clock.
 //
 // A new cause needs an entry in enum cause and in the table of verdict.c, a rule in
-// verdict_rules.c, its facts in verdict_facts.c, and a row in doc/troubleshooting.md.
+// verdict_rules.c or service_verdict.c (or a module's callback add_causes()), and a row in
+// doc/troubleshooting.md.
 #ifndef VERDICT_VERDICT_H
 #define VERDICT_VERDICT_H
 

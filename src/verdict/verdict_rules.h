@@ -3,8 +3,7 @@
 #ifndef VERDICT_VERDICT_RULES_H
 #define VERDICT_VERDICT_RULES_H
 
-#include "service/rules/phase.h"
-#include "verdict.h"
+#include "fitness.h"
 
 struct link_facts {
     const char *url;
@@ -13,6 +12,8 @@ struct link_facts {
 };
 
 enum { FACTS_LINKS_MAX = 4 };
+
+enum duty { DUTY_LEAD, DUTY_TAKE_OVER };
 
 struct facts {
     int64_t now_ns;
@@ -28,49 +29,35 @@ struct facts {
     bool is_disabled;    // by `actorctl disable`
     int failing_check;   // the number of one of this node's health checks; 0: all pass
     bool is_check_optional;
-    int preempts_below;         // with `preempt`, this node's priority; otherwise 0
-    enum hindrance withheld;    // why it would not preempt now
-    bool is_preemption_delayed; // it has a `preempt-delay`
     bool has_local_broker, has_remote_members;
-    int shards, shard_members;          // the count, and the hosts that are ready for them
-    char vacant_shard[SENTENCE_BYTES];  // lists the shards without an owner
-    char failing_shard[SENTENCE_BYTES]; // lists those whose command keeps failing
-    const char *shard_obstacle;         // why this host cannot run its declared shards; or NULL
-    bool has_left_shards;               // this node's layout, if any, is that of a former runner
-    char other_layout[65];              // a member with other shards than this node; "": none
-    int voters, reachable_voters;       // 0 outside of strict groups
-    int64_t quiet_ns;                   // members send at least once in this time
-    int silent_peers; // listed peers of the transports, which know them only by address
-    int link_count, host_count;
+    int voters, reachable_voters; // 0 outside of strict groups
+    int64_t quiet_ns;             // members send at least once in this time
+    int silent_peers;             // listed peers of the transports, which know them only by address
+    int link_count, member_count;
     struct link_facts links[FACTS_LINKS_MAX];
-    struct host_record *hosts;                   // the first is this node
-    const char *compared[CONDITION_DIGESTS_MAX]; // what each of this node's digests stands for
-    struct causes reported; // causes that other parts have found, and that need no rule
+    struct verdict_member *members; // the first is this node
+    struct causes reported;         // causes that other parts have found, and that need no rule
+    // Set by the layer of service failover:
+    bool has_service;
+    const char *leadership; // the summary's words before the leader's name
+    // Replaces member_fitness() for the member at that index.
+    struct fitness (*judge)(const void *context, int member, enum duty duty);
+    const void *judge_context;
 };
 
 // Overwrites `causes`.
 void verdict_assess(const struct facts *facts, struct causes *causes);
 
-// What the hosts' facts say about the service.
-struct service_facts {
-    int runners;                      // how many a host needs; 0: the group has no service
-    const struct host_record *leader; // NULL: none
-    struct service_status status;     // on the leader
-    bool is_running;                  // the leader has all runners, and does not keep failing
-    int64_t now_ns;
-};
-struct service_facts verdict_service(const struct facts *facts);
+// Whether this node can say anything about the other members.
+bool verdict_knows_members(const struct facts *facts);
 
-// Appends the reason that stands for a hindrance of the host. `leader` may be NULL.
-void verdict_explain(const struct host_record *host, enum hindrance hindrance,
-                     const struct host_record *leader, char reason[SENTENCE_BYTES]);
+// Whether this node may be in a minority, which cannot know what the majority does.
+bool verdict_may_be_outvoted(const struct facts *facts);
 
-// Returns whether the host could lead and run the service. Otherwise writes the reason.
-bool verdict_is_able(const struct service_facts *service, const struct host_record *host,
-                     char reason[SENTENCE_BYTES]);
+struct fitness verdict_fitness(const struct facts *facts, const struct verdict_member *member,
+                               enum duty duty);
 
-// Whether both that host and this node have announced digests.
-bool verdict_is_compared(const struct facts *facts, const struct host_record *host);
+int verdict_count_standbys(const struct facts *facts);
 
 // Describes a group for which no cause counts.
 void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES]);

@@ -6,8 +6,8 @@
 #include "service/agent/incidents/exchange.h"
 #include "service/agent/operate/orders_json.h"
 #include "service/rules/operation.h"
+#include "service/rules/service_verdict.h"
 #include "topic/member_register.h"
-#include "verdict/verdict_rules.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -58,11 +58,14 @@ static void receive_runners(const char *sender, const uint8_t *payload, size_t l
     placer_step(&own.placer, &own.runners, &view, &input, &effects);
     assert(own.records[0].runners == 0);
     struct host_record hosts[RECORDS];
-    struct facts facts = {.now_ns = own.now_ns, .leader = "b", .hosts = hosts, .link_count = 1};
+    struct verdict_member members[RECORDS];
+    struct service_facts service = {.hosts = hosts};
+    struct facts facts = {.now_ns = own.now_ns, .leader = "b", .members = members, .link_count = 1};
     struct causes causes;
     FOR_RECORDS (host, own.orders.hosts) {
-        hosts[facts.host_count++] = placer_describe(&own.placer, &own.runners, &view, host->name);
+        hosts[facts.member_count++] = placer_describe(&own.placer, &own.runners, &view, host->name);
     }
+    service_verdict_apply(&service, &facts);
     verdict_assess(&facts, &causes);
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         check_json(json_string(causes.sentences[cause]));

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "service/rules/service_state.h"
+#include "service/rules/service_verdict.h"
 #include "util/recurrence.h"
 #include "util/utf8.h"
-#include "verdict/verdict_rules.h"
 
 // --- Rules ---------------------------------------------------------------------------------------
 
@@ -22,211 +22,253 @@
 static const struct row {
     const char *codes;    // of all causes, in order
     const char *sentence; // a part of the last cause's
-    struct facts facts;
+    struct {
+        struct facts group;
+        struct service_facts service;
+    } facts;
     struct host_record hosts[3];
 } rows[] = {
-    {"", "", {.leader = "a"}, {{.name = "a"}}},
-    {"", "", {.leader = "b"}, {{.name = "a"}, {.name = "b"}}},
-    {"", "", {.leader = "b"}, {{.name = "a", RUNNER}, {.name = "b", RUNNER}}},
-    {"", "", {.leader = "b"}, {{.name = "a", .is_observer = true}, {.name = "b"}}},
-    {"", "", {.has_turn_holder = true}, {{.name = "a", .is_observer = true}, {.name = "b"}}},
-    {"", "", {.leader = "b"}, {{.name = "a"}, {.name = "b", RUNNER}, {.name = "c", RUNNER}}},
-    {"", "", {.leader = "b"}, {{.name = "a", RUNNER}, {.name = "b", .is_unknown = true}}},
-    {"", "", {.leader = "a"}, {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_LEFT}}},
-    {"", "", {.leader = "a", .voters = 1, .reachable_voters = 1}, {{.name = "a"}}},
+    {"", "", {.group.leader = "a"}, {{.name = "a"}}},
+    {"", "", {.group.leader = "b"}, {{.name = "a"}, {.name = "b"}}},
+    {"", "", {.group.leader = "b"}, {{.name = "a", RUNNER}, {.name = "b", RUNNER}}},
+    {"", "", {.group.leader = "b"}, {{.name = "a", .is_observer = true}, {.name = "b"}}},
+    {"", "", {.group.has_turn_holder = true}, {{.name = "a", .is_observer = true}, {.name = "b"}}},
+    {"", "", {.group.leader = "b"}, {{.name = "a"}, {.name = "b", RUNNER}, {.name = "c", RUNNER}}},
+    {"", "", {.group.leader = "b"}, {{.name = "a", RUNNER}, {.name = "b", .is_unknown = true}}},
     {"",
      "",
-     {.leader = "a", .voters = 3, .reachable_voters = 3},
+     {.group.leader = "a"},
+     {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_LEFT}}},
+    {"",
+     "",
+     {.group.leader = "a", .group.voters = 1, .group.reachable_voters = 1},
+     {{.name = "a"}}},
+    {"",
+     "",
+     {.group.leader = "a", .group.voters = 3, .group.reachable_voters = 3},
      {{.name = "a"}, {.name = "b"}, {.name = "c"}}},
-    {"", "", {.leader = "a", .has_local_broker = true}, {{.name = "a"}, {.name = "b"}}},
-    {"no-leader", "no steady leader", {.has_turn_holder = true}, {{.name = "a"}, {.name = "b"}}},
+    {"", "", {.group.leader = "a", .group.has_local_broker = true}, {{.name = "a"}, {.name = "b"}}},
+    {"no-leader",
+     "no steady leader",
+     {.group.has_turn_holder = true},
+     {{.name = "a"}, {.name = "b"}}},
     {"no-leader",
      "no member can lead: a (it is disabled",
-     {0},
+     {.group = {0}},
      {{.name = "a", .is_unready = true}}},
-    {"no-leader", "no quorum", {.waits_for = "no quorum"}, {{.name = "a"}}},
-    {"no-leader service-down", "no host leads", {0}, {{.name = "a", RUNNER}}},
+    {"no-leader", "no quorum", {.group.waits_for = "no quorum"}, {{.name = "a"}}},
+    {"no-leader service-down", "no host leads", {.group = {0}}, {{.name = "a", RUNNER}}},
     {"disconnected",
      "is down: refused",
-     {.links = {{.url = "u", .error = "refused"}}},
+     {.group.links = {{.url = "u", .error = "refused"}}},
      {{.name = "a", RUNNER}}},
     {"service-down no-standby",
      "b (no runner",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", NO_RUNNER}, {.name = "b"}}},
     {"service-down",
      "a part of the service",
-     {.leader = "b"},
+     {.group.leader = "b"},
      {{.name = "a", .runners = 2, .wants_service = true}, {.name = "b", RUNNER}}},
     {"service-down",
      "keeps failing",
-     {.leader = "b"},
+     {.group.leader = "b"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.is_failing = true}}},
     {"service-down member-silent no-standby",
      "b (it is silent)",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a"}, {.name = "b", .presence = HOST_SILENT, .wants_service = true}}},
     {"restart-policy",
      "a container on b",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.has_restart_policy = true}}},
     {"watchdog-missing",
      "a has a watchdog and b has none",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", RUNNER, .condition.watchdog_s = 5}, {.name = "b", RUNNER}}},
     {"service-stuck",
      "ocf disk cannot be stopped on b",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.stuck = "ocf disk"}}},
     {"service-down",
      "not up on b, where unit x is starting",
-     {.leader = "b"},
+     {.group.leader = "b"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.pending = "unit x is starting"}}},
     {"service-down",
      "not up on b, where a resource",
-     {.leader = "b"},
+     {.group.leader = "b"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.is_starting = true}}},
     {"",
      "",
-     {.leader = "a", .compared = {"x", "y"}},
+     {.group.leader = "a", .service.compared = {"x", "y"}},
      {{.name = "a", RUNNER, DIGESTS(1, 2)},
       {.name = "b", RUNNER, DIGESTS(2, 1)},
       {.name = "c", RUNNER}}},
     {"hosts-differ",
      "c differs from a in y",
-     {.leader = "a", .compared = {"x", "y"}},
+     {.group.leader = "a", .service.compared = {"x", "y"}},
      {{.name = "a", RUNNER, DIGESTS(1, 2)},
       {.name = "b", RUNNER, DIGESTS(1, 2)},
       {.name = "c", RUNNER, DIGESTS(1, 3)}}},
     {"hosts-differ",
      "b differs from a in a resource",
-     {.leader = "a", .compared = {"x"}},
+     {.group.leader = "a", .service.compared = {"x"}},
      {{.name = "a", RUNNER, DIGESTS(1)}, {.name = "b", RUNNER, DIGESTS(1, 2)}}},
     {"hosts-differ",
      "cannot compare y",
-     {.leader = "a", .compared = {"x", "y"}},
+     {.group.leader = "a", .service.compared = {"x", "y"}},
      {{.name = "a", RUNNER, DIGESTS(1, 0)}, {.name = "b", RUNNER, DIGESTS(1, 0)}}},
     {"service-down",
      "on b, where a runner does not respond",
-     {.leader = "b"},
+     {.group.leader = "b"},
      {{.name = "a", RUNNER},
       {.name = "b", .wants_service = true, .troubles = TROUBLE_UNRESPONSIVE}}},
     {"no-standby",
      "b (it is disabled)",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", RUNNER},
       {.name = "b", .presence = HOST_SILENT, .condition.is_disabled = true}}},
     {"no-standby",
      "b (x fails)",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .condition.unready = "x fails"}}},
     {"move-withheld",
      "a does not preempt b, because the service has failed",
-     {.leader = "b", .preempts_below = 2, .withheld = HINDRANCE_FAILED},
+     {.group.leader = "b", .service.preempts_below = 2, .service.withheld = HINDRANCE_FAILED},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .has_announced = true, .prefer = 1}}},
     {"",
      "",
-     {.leader = "b", .preempts_below = 2, .withheld = HINDRANCE_FAILED},
+     {.group.leader = "b", .service.preempts_below = 2, .service.withheld = HINDRANCE_FAILED},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .has_announced = true, .prefer = 2}}},
     {"check-failing move-withheld",
      "does not move to b (the service has failed",
-     {.leader = "a", .failing_check = 1, .is_check_optional = true},
+     {.group.leader = "a", .group.failing_check = 1, .group.is_check_optional = true},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER, .troubles = TROUBLE_FAILED}}},
     {"no-standby",
      "b (it is disabled)",
-     {.leader = "a", .silent_peers = 1, .reported.sentences[CAUSE_PEER_SILENT] = "x"},
+     {.group.leader = "a",
+      .group.silent_peers = 1,
+      .group.reported.sentences[CAUSE_PEER_SILENT] = "x"},
      {{.name = "a"}, {.name = "b", .presence = HOST_LEFT, .condition.is_disabled = true}}},
     {"peer-silent no-standby",
      "b (it is disabled)",
-     {.leader = "a", .silent_peers = 2, .reported.sentences[CAUSE_PEER_SILENT] = "x"},
+     {.group.leader = "a",
+      .group.silent_peers = 2,
+      .group.reported.sentences[CAUSE_PEER_SILENT] = "x"},
      {{.name = "a"}, {.name = "b", .presence = HOST_LEFT, .condition.is_disabled = true}}},
-    {"shards-vacant", "these shards: 7", {.leader = "a", .vacant_shard = "7"}, {{.name = "a"}}},
-    {"shard-failing", "shard 7 keeps", {.leader = "a", .failing_shard = "7"}, {{.name = "a"}}},
+    {"shards-vacant",
+     "these shards: 7",
+     {.group.leader = "a", .service.vacant_shard = "7"},
+     {{.name = "a"}}},
+    {"shard-failing",
+     "shard 7 keeps",
+     {.group.leader = "a", .service.failing_shard = "7"},
+     {{.name = "a"}}},
     {"shards-vacant",
      "7",
-     {.leader = "a", .vacant_shard = "7", .has_left_shards = true},
+     {.group.leader = "a", .service.vacant_shard = "7", .service.has_left_shards = true},
      {{.name = "a"}}},
     {"",
      "",
-     {.leader = "a", .vacant_shard = "7", .other_layout = "b", .has_left_shards = true},
+     {.group.leader = "a",
+      .service.vacant_shard = "7",
+      .service.other_layout = "b",
+      .service.has_left_shards = true},
      {{.name = "a"}}},
     {"no-leader service-down",
      "a silent voter may run it",
-     {.is_voting = true},
+     {.group.is_voting = true},
      {{.name = "a", RUNNER}}},
     {"no-leader service-down",
      "runs nowhere",
-     {.is_voting = true},
+     {.group.is_voting = true},
      {{.name = "a", RUNNER}, {.name = "b", RUNNER}}},
-    {"no-leader", "that this host reaches", {.voters = 3, .reachable_voters = 1}, {{.name = "a"}}},
-    {"shard-layout", "member b has", {.leader = "a", .other_layout = "b"}, {{.name = "a"}}},
-    {"no-standby", "no other member", {.leader = "a"}, {{.name = "a", RUNNER}}},
+    {"no-leader",
+     "that this host reaches",
+     {.group.voters = 3, .group.reachable_voters = 1},
+     {{.name = "a"}}},
+    {"shard-layout",
+     "member b has",
+     {.group.leader = "a", .service.other_layout = "b"},
+     {{.name = "a"}}},
+    {"no-standby", "no other member", {.group.leader = "a"}, {{.name = "a", RUNNER}}},
     {"no-standby",
      "b (it has left the group)",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a"}, {.name = "b", .presence = HOST_LEFT}}},
     {"no-standby",
      "b (it is on a planned",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a"}, {.name = "b", .presence = HOST_AWAY}}},
     {"no-standby",
      "b (health check number 2 fails), c (unit x cannot run)",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", RUNNER},
       {.name = "b", .condition.check = 2},
       {.name = "c", .condition.obstacle = "unit x cannot run"}}},
     {"no-standby",
      "the runner `vip` is missing",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a", .runners = 2, .wants_service = true, .names = "run\nvip\n"},
       {.name = "b", RUNNER, .names = "run\n"}}},
     {"host-unable",
      "no runner",
-     {.leader = "b"},
+     {.group.leader = "b"},
      {{.name = "a", NO_RUNNER}, {.name = "b", RUNNER}, {.name = "c", RUNNER}}},
     {"one-way",
      "member c does not receive",
-     {.leader = "a"},
+     {.group.leader = "a"},
      {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_ONE_WAY}}},
     {"node-disabled",
      "disabled",
-     {.leader = "b", .is_disabled = true},
+     {.group.leader = "b", .group.is_disabled = true},
      {{.name = "a", .is_unready = true}, {.name = "b"}, {.name = "c"}}},
     {"check-failing",
      "optional health check number 3",
-     {.leader = "a", .failing_check = 3, .is_check_optional = true},
+     {.group.leader = "a", .group.failing_check = 3, .group.is_check_optional = true},
      {{.name = "a"}}},
     {"no-spare-voter",
      "2 of 2",
-     {.leader = "a", .voters = 2, .reachable_voters = 2},
+     {.group.leader = "a", .group.voters = 2, .group.reachable_voters = 2},
      {{.name = "a"}, {.name = "b"}}},
     {"member-silent no-spare-voter",
      "2 of 3",
-     {.leader = "a", .voters = 3, .reachable_voters = 2},
+     {.group.leader = "a", .group.voters = 3, .group.reachable_voters = 2},
      {{.name = "a"}, {.name = "b"}, {.name = "c", .presence = HOST_SILENT}}},
     {"link-lost",
      "v is down: refused",
-     {.leader = "a", .link_count = 2, .links = {{.url = "u"}, {.url = "v", .error = "refused"}}},
+     {.group.leader = "a",
+      .group.link_count = 2,
+      .group.links = {{.url = "u"}, {.url = "v", .error = "refused"}}},
      {{.name = "a"}}},
     {"link-lost",
      "u is down: no carrier",
-     {.leader = "a", .leads_by_votes = true, .links = {{.url = "u", .error = "no carrier"}}},
+     {.group.leader = "a",
+      .group.leads_by_votes = true,
+      .group.links = {{.url = "u", .error = "no carrier"}}},
      {{.name = "a"}}},
     {"link-silent",
      "v delivers nothing",
-     {.leader = "a", .link_count = 2, .links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
+     {.group.leader = "a",
+      .group.link_count = 2,
+      .group.links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
      {{.name = "a"}, {.name = "b"}}},
     {"",
      "",
-     {.leader = "a", .link_count = 2, .links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
+     {.group.leader = "a",
+      .group.link_count = 2,
+      .group.links = {{.url = "u"}, {.url = "v", .lag_ns = 1}}},
      {{.name = "a"}}},
     {"local-broker",
      "only broker",
-     {.leader = "a", .has_local_broker = true, .has_remote_members = true},
+     {.group.leader = "a", .group.has_local_broker = true, .group.has_remote_members = true},
      {{.name = "a"}, {.name = "b"}}},
     {"",
      "",
-     {.leader = "a", .link_count = 2, .has_local_broker = true, .has_remote_members = true},
+     {.group.leader = "a",
+      .group.link_count = 2,
+      .group.has_local_broker = true,
+      .group.has_remote_members = true},
      {{.name = "a"}, {.name = "b"}}},
 };
 
@@ -236,12 +278,16 @@ START_TEST(facts_give_causes)
     struct causes causes;
     char codes[SENTENCE_BYTES] = "";
     const char *last = "";
-    row.facts.hosts = row.hosts;
-    row.facts.link_count += row.facts.link_count == 0;
-    while (row.facts.host_count < 3 && row.hosts[row.facts.host_count].name[0] != '\0') {
-        row.facts.host_count++;
+    struct verdict_member members[3];
+    struct facts *facts = &row.facts.group;
+    row.facts.service.hosts = row.hosts;
+    facts->members = members;
+    facts->link_count += facts->link_count == 0;
+    while (facts->member_count < 3 && row.hosts[facts->member_count].name[0] != '\0') {
+        facts->member_count++;
     }
-    verdict_assess(&row.facts, &causes);
+    service_verdict_apply(&row.facts.service, facts);
+    verdict_assess(facts, &causes);
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         if (causes.sentences[cause][0] != '\0') {
             sentence_add(codes, " ", "%s", cause_kind(cause)->code);
@@ -250,6 +296,23 @@ START_TEST(facts_give_causes)
     }
     ck_assert_str_eq(codes, row.codes);
     ck_assert_msg(strstr(last, row.sentence) != NULL, "%s", last);
+}
+END_TEST
+
+START_TEST(members_are_judged_without_the_service)
+{
+    struct verdict_member members[] = {
+        {.name = "a"}, {.name = "b", .is_unready = true}, {.name = "c", .presence = HOST_SILENT}};
+    const struct facts facts = {
+        .leader = "a", .members = members, .member_count = 3, .link_count = 1};
+    struct causes causes;
+    verdict_assess(&facts, &causes);
+    ck_assert_str_eq(causes.sentences[CAUSE_NO_STANDBY],
+                     "no standby can take over from a: b (it is disabled, unhealthy or not ready), "
+                     "c (it is silent)");
+    ck_assert_ptr_nonnull(strstr(causes.standby_remedy, "actorctl check"));
+    members[1].is_unready = false;
+    ck_assert_int_eq(verdict_count_standbys(&facts), 1);
 }
 END_TEST
 
@@ -278,10 +341,13 @@ static const struct {
 START_TEST(remedy_fits_the_standby)
 {
     struct host_record hosts[] = {standbys[_i].standby, {.name = "a", RUNNER}};
-    const struct facts facts = {.leader = "a", .hosts = hosts, .host_count = 2, .link_count = 1};
+    struct verdict_member members[2];
+    struct service_facts service = {.hosts = hosts};
+    struct facts facts = {.leader = "a", .members = members, .member_count = 2, .link_count = 1};
     struct verdict verdict = {0};
     struct causes causes;
     hosts[0].name[0] = 'b';
+    service_verdict_apply(&service, &facts);
     verdict_assess(&facts, &causes);
     verdict_update(&verdict, &causes, &(struct verdict_timing){.now_ns = NS_PER_S});
     ck_assert_ptr_nonnull(
@@ -438,12 +504,15 @@ END_TEST
 START_TEST(summary_promises_no_takeover_while_a_vote_is_missing)
 {
     struct host_record hosts[] = {{.name = "a", RUNNER}, {.name = "b", RUNNER}};
-    struct facts facts = {.leader = "a", .hosts = hosts, .host_count = 2};
+    struct verdict_member members[2];
+    struct service_facts service = {.hosts = hosts};
+    struct facts facts = {.leader = "a", .members = members, .member_count = 2};
     char summary[SENTENCE_BYTES];
-    verdict_summarize(&facts, summary);
+    service_verdict_apply(&service, &facts);
+    service_verdict_summarize(&service, summary);
     ck_assert_str_eq(summary, "the service runs on a; 1 standby can take over");
     causes_add(&facts.reported, CAUSE_VOTING_REDUCED, "the witness is unreachable");
-    verdict_summarize(&facts, summary);
+    service_verdict_summarize(&service, summary);
     ck_assert_str_eq(summary,
                      "the service runs on a; the voters lack full redundancy at the moment");
 }
@@ -463,6 +532,7 @@ int main(void)
     tcase_add_test(tests, a_transition_shows_its_time_but_is_published_once);
     tcase_add_test(tests, a_burst_of_rejected_messages_is_no_recurrence);
     tcase_add_test(tests, summary_promises_no_takeover_while_a_vote_is_missing);
+    tcase_add_test(tests, members_are_judged_without_the_service);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

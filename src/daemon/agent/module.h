@@ -11,6 +11,7 @@
 enum status { STATUS_OK = 0, STATUS_ERROR = 1, STATUS_USAGE = 2 };
 
 struct agent;
+struct causes;
 struct json_t;
 
 // Reasons for which a node is disabled in a group; see agent.h.
@@ -89,6 +90,7 @@ struct agent {
     struct holds *holds;
     struct hooks *hooks;
     struct monitor *monitor;
+    struct verdict_layer *verdict_layer; // NULL: this build has no service failover
     struct incidents *incidents;
     struct shard_holder *shard_holder;
     int closing_members; // Raft members that are still closing, and still lock their stores
@@ -143,6 +145,8 @@ struct module {
     void (*announced)(void *self, const char *about);
     // Called when a group's list of nodes and addresses has changed.
     void (*directory_changed)(void *self, struct agent_group *group);
+    // Adds the causes that hold now to a joined group's verdict. Called often, and must not block.
+    void (*add_causes)(void *self, const struct agent_group *group, struct causes *causes);
     // Called when a group's verdict or one of its causes has changed; `json` is the `verdict`
     // event.
     void (*verdict)(void *self, struct agent_group *group, const char *json);
@@ -189,6 +193,7 @@ extern const struct module health_module;          // health checks
 extern const struct module runners_module;         // follows commands that run on the leader
 extern const struct module orders_module;          // stop, pause, move and the other orders
 extern const struct module monitor_module;         // keeps each group's verdict current
+extern const struct module service_monitor_module; // the service's part of the verdict
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications
 extern const struct module api_module;             // the local API

@@ -6,7 +6,7 @@
 #include "os/clock.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/incidents/incidents.h"
-#include "verdict/verdict_rules.h"
+#include "service/rules/service_verdict.h"
 
 #include "asyncactor/voting.h"
 

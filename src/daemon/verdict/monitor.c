@@ -5,23 +5,19 @@
 #include "daemon/base/log.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
-#include "service/agent/failover/runners.h"
-#include "service/agent/verdict/verdict_mode.h"
-#include "service/rules/service_state.h"
 #include "verdict_facts.h"
+#include "verdict_layer.h"
 
 #include "asyncactor/voting.h"
 
 #include <jansson.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <uv.h>
 
 #define DELAY_MIN_NS (5 * NS_PER_S)
-#define ASK_AFTER_NS (2 * NS_PER_S)
-#define ASK_EVERY_NS (30 * NS_PER_S)
-#define CONFIRM_AFTER_NS (27 * NS_PER_S) // shortly before a difference counts
 
 enum {
     SOON_MS = 100, // lets a burst of events share one assessment
@@ -37,11 +33,7 @@ struct watched {
     struct verdict verdict;
     struct recollection past;
     char summary[SENTENCE_BYTES];
-    char headline[SENTENCE_BYTES]; // the result of monitor_summary()
-    int64_t adopted_ns;            // of the mode that was last published
-    bool has_asked_all, is_leaving;
-    int64_t ask_ns;       // the earliest time of the next request for announcements
-    int64_t confirmed_ns; // when the files were last read because of a difference
+    bool is_leaving;
 };
 
 struct monitor {
@@ -49,6 +41,7 @@ struct monitor {
     uv_timer_t timer;
     uint64_t pause_ms;                  // added to the short waits
     struct watched *groups[GROUPS_MAX]; // NULL while not in the group
+    char own_ip[INET6_ADDRSTRLEN];
     struct link_findings findings;
     struct collected_facts collected;
 };
@@ -56,6 +49,12 @@ struct monitor {
 static struct watched *watched_of(const struct agent_group *group)
 {
     return group->agent->monitor->groups[group->number];
+}
+
+// Returns NULL if no layer extends the group's verdict.
+static const struct verdict_layer *layer_of(const struct agent_group *group)
+{
+    return watched_of(group) != NULL ? group->agent->verdict_layer : NULL;
 }
 
 // --- Queries -------------------------------------------------------------------------------------
@@ -100,13 +99,10 @@ static const char *plain_summary(const struct agent_group *group)
 
 const char *monitor_summary(const struct agent_group *group)
 {
-    struct watched *watched = watched_of(group);
-    if (watched == NULL || group->orders == NULL) {
+    if (layer_of(group) == NULL) {
         return plain_summary(group);
     }
-    verdict_mode_summarize(group->orders, plain_summary(group), monitor_level(group) == LEVEL_OK,
-                           clock_realtime_ms() / 1000, watched->headline);
-    return watched->headline;
+    return layer_of(group)->headline(group, plain_summary(group), monitor_level(group) == LEVEL_OK);
 }
 
 static json_t *causes_json(const struct agent_group *group)
@@ -128,50 +124,28 @@ json_t *monitor_verdict_json(const struct agent_group *group)
 {
     json_t *verdict = json_pack("{s:s, s:s, s:o}", "state", level_text(monitor_level(group)),
                                 "summary", monitor_summary(group), "causes", causes_json(group));
-    if (group->orders != NULL) {
-        verdict_mode_describe(group->orders, clock_realtime_ms() / 1000, verdict);
+    if (layer_of(group) != NULL) {
+        layer_of(group)->describe_verdict(group, verdict);
     }
     return verdict;
 }
 
-static json_t *hosts_json(const struct agent_group *group, const struct facts *facts,
-                          const struct service_facts *service)
+static json_t *hosts_json(const struct agent_group *group, const struct facts *facts)
 {
     json_t *hosts = json_array();
-    char reason[SENTENCE_BYTES];
-    for (int i = 0; i < facts->host_count; i++) {
-        bool is_able = verdict_is_able(service, &facts->hosts[i], reason);
-        if (is_able && group->orders != NULL &&
-            orders_exclude(group->orders, facts->hosts[i].name)) {
-            is_able = false;
-            snprintf(reason, sizeof reason, "it waits for `actorctl %s`",
-                     agent_group_mode(group) == MODE_STOPPED ? "start" : "resume");
-        } else if (is_able && facts->is_voting &&
-                   !actor_is_voting(group->actor, facts->hosts[i].name)) {
-            is_able = false;
-            snprintf(reason, sizeof reason, "it does not vote at the moment");
+    for (int i = 0; i < facts->member_count; i++) {
+        const struct verdict_member *member = &facts->members[i];
+        const struct fitness fitness = verdict_fitness(facts, member, DUTY_TAKE_OVER);
+        const char *reason = NULL;
+        if (!fitness.is_able) {
+            reason = fitness.reason;
+        } else if (facts->is_voting && !actor_is_voting(group->actor, member->name)) {
+            reason = "it does not vote at the moment";
         }
-        json_array_append_new(hosts,
-                              json_pack("{s:s, s:b, s:s?, s:b}", "name", facts->hosts[i].name,
-                                        "able", is_able, "reason", is_able ? NULL : reason,
-                                        "compared", verdict_is_compared(facts, &facts->hosts[i])));
+        json_array_append_new(hosts, json_pack("{s:s, s:b, s:s?}", "name", member->name, "able",
+                                               reason == NULL, "reason", reason));
     }
     return hosts;
-}
-
-static json_t *service_json(const struct agent_group *group, const struct service_facts *service)
-{
-    if (service->runners == 0) {
-        return json_null();
-    }
-    const struct service_state *own = runners_service(group);
-    const char *node = service->is_running ? service->leader->name : NULL;
-    bool is_reported = service_state_is_reported(own, clock_boottime_ns());
-    return json_pack("{s:s?, s:b, s:s?, s:b, s:o, s:o}", "node", node, "unattended",
-                     own->is_active && !is_reported, "testing", runners_tested_successor(group),
-                     "starting", node != NULL && service->leader->condition.is_starting, "runners",
-                     runners_names(node != NULL ? service->leader->names : ""), "resources",
-                     is_reported ? json_incref(own->resources) : json_array());
 }
 
 void monitor_describe(const struct agent_group *group, json_t *state)
@@ -179,15 +153,16 @@ void monitor_describe(const struct agent_group *group, json_t *state)
     struct monitor *monitor = group->agent->monitor;
     struct collected_facts *collected = &monitor->collected;
     json_object_set_new(state, "verdict", monitor_verdict_json(group));
+    json_object_set_new(state, "service", json_null());
     if (watched_of(group) == NULL) {
-        json_object_set_new(state, "service", json_null());
         json_object_set_new(state, "hosts", json_array());
         return;
     }
     facts_collect(collected, group, &watched_of(group)->past, &monitor->findings);
-    const struct service_facts service = verdict_service(&collected->facts);
-    json_object_set_new(state, "service", service_json(group, &service));
-    json_object_set_new(state, "hosts", hosts_json(group, &collected->facts, &service));
+    json_object_set_new(state, "hosts", hosts_json(group, &collected->facts));
+    if (layer_of(group) != NULL) {
+        layer_of(group)->describe(group, state);
+    }
 }
 
 // --- Assessment ----------------------------------------------------------------------------------
@@ -223,47 +198,6 @@ static void publish(struct agent_group *group)
     json_decref(event);
 }
 
-static bool has_lasted(const struct watched *watched, enum cause cause, int64_t now_ns)
-{
-    int64_t since_ns = watched->verdict.states[cause].since_ns;
-    return since_ns != 0 && now_ns - since_ns >= ASK_AFTER_NS;
-}
-
-// Members repeat their runners only every few minutes. A newcomer therefore asks for them once, and
-// a cause that could stem from a lost announcement is checked before it counts.
-static void ask_for_runners(struct agent_group *group, const struct facts *facts, int64_t now_ns)
-{
-    struct watched *watched = watched_of(group);
-    bool is_incomplete = false;
-    if (!watched->past.has_service || facts->leader == NULL || facts->host_count == 1) {
-        return;
-    }
-    for (const struct host_record *host = facts->hosts; host < facts->hosts + facts->host_count;
-         host++) {
-        is_incomplete |= host->presence == HOST_PRESENT && !host->has_announced;
-    }
-    bool doubts_leader = !group->is_steady && has_lasted(watched, CAUSE_SERVICE_DOWN, now_ns);
-    bool doubts_standbys = group->is_steady && has_lasted(watched, CAUSE_NO_STANDBY, now_ns);
-    if (is_incomplete && !watched->has_asked_all) {
-        watched->has_asked_all = true;
-        runners_ask(group, "");
-    } else if ((doubts_leader || doubts_standbys) && now_ns >= watched->ask_ns) {
-        watched->ask_ns = now_ns + ASK_EVERY_NS;
-        runners_ask(group, doubts_leader ? facts->leader : "");
-    }
-}
-
-// The same edit may be on this host already, unread.
-static void confirm_difference(struct agent_group *group, int64_t now_ns)
-{
-    struct watched *watched = watched_of(group);
-    int64_t since_ns = watched->verdict.states[CAUSE_HOSTS_DIFFER].since_ns;
-    if (since_ns > watched->confirmed_ns && now_ns - since_ns >= CONFIRM_AFTER_NS) {
-        watched->confirmed_ns = now_ns;
-        runners_retest(group, false);
-    }
-}
-
 static struct verdict_timing timing_of(const struct agent_group *group)
 {
     const struct group_state *state = &group->state;
@@ -284,19 +218,16 @@ static void assess(struct monitor *monitor, struct agent_group *group)
     recollection_update(&watched->past, group, timing.now_ns);
     facts_collect(&monitor->collected, group, &watched->past, &monitor->findings);
     verdict_assess(facts, &causes);
-    bool has_new_mode = false;
-    if (group->orders != NULL) {
-        verdict_mode_assess(group->orders, facts, &causes);
-        has_new_mode = watched->adopted_ns != group->orders->adopted_ns;
-        watched->adopted_ns = group->orders->adopted_ns;
-    }
     verdict_summarize(facts, watched->summary);
-    watched->past.has_service = verdict_service(facts).runners > 0;
+    const struct verdict_layer *layer = layer_of(group);
+    if (layer != NULL) {
+        layer->revise(group, &causes, watched->summary);
+    }
+    watched->past.has_service = facts->has_service;
     const struct verdict_changes changes = verdict_update(&watched->verdict, &causes, &timing);
-    ask_for_runners(group, facts, timing.now_ns);
-    confirm_difference(group, timing.now_ns);
+    bool has_news = layer != NULL && layer->assessed(group, &watched->verdict);
     log_changes(group, &changes);
-    if (changes.is_any || has_new_mode) {
+    if (changes.is_any || has_news) {
         publish(group);
     }
 }
@@ -340,7 +271,6 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         return;
     }
     recollection_event(&watched->past, event);
-    watched->has_asked_all &= event->type != ACTOR_EVENT_LINK_UP;
     if (group->state.steady.has_changed) {
         assess_within(self, 0);
     } else if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE ||
@@ -359,6 +289,16 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
         return;
     }
     watched->past.joined_ns = clock_boottime_ns();
+    watched->past.addresses = json_object();
+}
+
+static void on_announced(void *self, const char *about)
+{
+    struct monitor *monitor = self;
+    json_t *object = json_loads(about, 0, NULL);
+    const char *ip = json_string_value(json_object_get(object, "ip"));
+    snprintf(monitor->own_ip, sizeof monitor->own_ip, "%s", ip != NULL ? ip : "");
+    json_decref(object);
 }
 
 // A reload is the operator's way to declare that the absent members are gone for good.
@@ -382,6 +322,9 @@ static void on_leave(void *self, struct agent_group *group)
 static void on_part(void *self, struct agent_group *group)
 {
     struct monitor *monitor = self;
+    if (watched_of(group) != NULL) {
+        json_decref(watched_of(group)->past.addresses);
+    }
     free(monitor->groups[group->number]);
     monitor->groups[group->number] = NULL;
 }
@@ -393,6 +336,7 @@ static enum status open_monitor(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     monitor->agent = agent;
+    monitor->findings.own_ip = monitor->own_ip;
     uv_timer_init(actor_link_loop(agent->link), &monitor->timer);
     monitor->timer.data = monitor;
     uv_timer_start(&monitor->timer, on_timer, SOON_MS, 0);
@@ -409,6 +353,7 @@ static void stop(void *self)
 const struct module monitor_module = {.open = open_monitor,
                                       .join = on_join,
                                       .event = on_event,
+                                      .announced = on_announced,
                                       .reload = on_reload,
                                       .leave = on_leave,
                                       .part = on_part,

@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: MIT
 #include "verdict_facts.h"
 
-#include "asyncactor/sharding.h"
 #include "daemon/agent/agent.h"
-#include "directory/directory.h"
-#include "format/shard_layout.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 #include "register_causes.h"
-#include "service/agent/config/voting_mistakes.h"
-#include "service/agent/failover/runners.h"
-#include "service/agent/failover/shard_holder.h"
-#include "service/rules/service_state.h"
 #include "util/hash.h"
+#include "verdict_layer.h"
 
 #include "asyncactor/voting.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -60,6 +55,11 @@ void recollection_event(struct recollection *past, const struct actor_event *eve
     enum actor_event_type type = event->type;
     if (type == ACTOR_EVENT_BEACONS_LOST || type == ACTOR_EVENT_BEACONS_BACK) {
         past->misses_beacons = type == ACTOR_EVENT_BEACONS_LOST;
+    }
+    if (type == ACTOR_EVENT_PEER && !event->here) {
+        json_object_del(past->addresses, event->member);
+    } else if (type == ACTOR_EVENT_PEER && event->ip != NULL) {
+        json_object_set_new(past->addresses, event->member, json_string(event->ip));
     }
     if (type != ACTOR_EVENT_JOIN && type != ACTOR_EVENT_LEAVE && type != ACTOR_EVENT_DEAF) {
         return;
@@ -124,7 +124,7 @@ static void add_finding(void *context, enum actor_finding finding, const char *t
 
 void facts_diagnose(struct actor_link *link, struct link_findings *findings)
 {
-    *findings = (struct link_findings){0};
+    *findings = (struct link_findings){.own_ip = findings->own_ip};
     actor_link_diagnose(link, add_finding, findings);
 }
 
@@ -172,12 +172,14 @@ static void collect_drops(struct facts *facts, const struct recollection *past)
     }
 }
 
-static bool has_remote_members(const struct directory *directory)
+static bool has_remote_members(const struct recollection *past, const char *own_ip)
 {
-    for (size_t i = 0; i < directory->count; i++) {
-        const struct directory_node *node = directory->nodes[i];
-        if (node->available && node->is_member && node->ip[0] != '\0' &&
-            strcmp(node->ip, directory->self.ip) != 0 && !endpoint_is_own(node->ip)) {
+    const char *name;
+    const json_t *address;
+    json_object_foreach(past->addresses, name, address)
+    {
+        const char *ip = json_string_value(address);
+        if (strcmp(ip, own_ip) != 0 && !endpoint_is_own(ip)) {
             return true;
         }
     }
@@ -187,20 +189,21 @@ static bool has_remote_members(const struct directory *directory)
 // --- Hosts ---------------------------------------------------------------------------------------
 
 // Returns the host of that name, which is added if necessary. NULL: the table is full.
-static struct host_record *host_of(struct collected_facts *collected, const char *name,
-                                   bool may_exist)
+static struct verdict_member *host_of(struct collected_facts *collected, const char *name,
+                                      bool may_exist)
 {
     struct facts *facts = &collected->facts;
-    for (int i = 0; may_exist && i < facts->host_count; i++) {
-        if (strcmp(facts->hosts[i].name, name) == 0) {
-            return &facts->hosts[i];
+    for (int i = 0; may_exist && i < facts->member_count; i++) {
+        if (strcmp(facts->members[i].name, name) == 0) {
+            return &facts->members[i];
         }
     }
-    if (facts->host_count == HOSTS_MAX) {
+    if (facts->member_count == HOSTS_MAX) {
         return NULL;
     }
-    struct host_record *host = &facts->hosts[facts->host_count++];
-    *host = runners_record(collected->group, name);
+    struct verdict_member *host = &facts->members[facts->member_count++];
+    *host = (struct verdict_member){0};
+    snprintf(host->name, sizeof host->name, "%s", name);
     return host;
 }
 
@@ -208,7 +211,7 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
 {
     struct facts *facts = &collected->facts;
     const struct group_settings *settings = group->settings;
-    struct host_record *self = host_of(collected, actor_link_name(group->agent->link), false);
+    struct verdict_member *self = host_of(collected, actor_link_name(group->agent->link), false);
     char value[VALUE_BYTES];
     bool is_null = actor_value(group->actor, value, sizeof value) > 0 && strcmp(value, "null") == 0;
     bool is_disabled = (group->disable_reasons & DISABLED_BY_OPERATOR) != 0;
@@ -220,25 +223,24 @@ static void collect_self(struct collected_facts *collected, const struct agent_g
         facts->failing_check = group->failing_check;
         facts->is_check_optional = check->is_optional;
     }
-    facts->preempts_below = settings->preempts ? actor_config_prefer(settings->config) : 0;
-    facts->withheld = runners_withheld_preemption(group);
-    facts->is_preemption_delayed = settings->preempt_delay_ns > 0;
     facts->is_minimal = group->agent->settings->is_minimal;
     // A leader that is stopping its service still holds the lease.
     facts->leader = group->is_stopping ? self->name : agent_group_steady_leader(group);
+    if (check != NULL && check->is_exclusive && facts->leader != NULL) {
+        facts->failing_check = 0; // while some host leads, the others fail this check by design
+    }
     facts->has_turn_holder = agent_group_has_turn(group) ||
                              group_state_leader(&group->state, clock_boottime_ns()) != NULL;
 }
 
 static void add_other(void *collected, const struct actor_other *other)
 {
-    struct host_record *host = host_of(collected, other->name, false);
+    struct verdict_member *host = host_of(collected, other->name, false);
     if (host != NULL) {
         host->presence = other->back_by_ns != 0 ? HOST_AWAY : HOST_PRESENT;
         host->is_unready = other->is_unready;
         host->is_unheard = other->heard_ns == 0;
-        // A host that is meant to run the service announces its own obstacle.
-        host->is_observer = other->is_observer && !host->wants_service;
+        host->is_observer = other->is_observer;
     }
 }
 
@@ -249,11 +251,9 @@ static void collect_others(struct collected_facts *collected, const struct agent
     struct actor_params params = {0};
     actor_params(group->actor, &params);
     actor_others(group->actor, add_other, collected);
-    for (int i = 0; i < facts->host_count; i++) {
-        // An order makes a host look unhealthy. Its announcement names any real obstacle.
-        facts->hosts[i].is_unready &= i == 0 || agent_group_mode(group) == MODE_RUNNING;
-        facts->hosts[i].is_unheard &=
-            facts->host_count <= params.nodes && !group->settings->is_strict;
+    for (int i = 0; i < facts->member_count; i++) {
+        facts->members[i].is_unheard &=
+            facts->member_count <= params.nodes && !group->settings->is_strict;
     }
 }
 
@@ -265,11 +265,11 @@ static void collect_absent(struct collected_facts *collected, const struct recol
             register_has_forgotten(collected->group, past->absent[i].name)) {
             continue;
         }
-        struct host_record *host = host_of(collected, past->absent[i].name, true);
+        struct verdict_member *host = host_of(collected, past->absent[i].name, true);
         if (host != NULL) {
             host->presence = past->absent[i].presence;
-            host->is_observer |= past->absent[i].was_observer && !host->wants_service;
-            host->wants_service |= past->absent[i].had_service;
+            host->is_observer |= past->absent[i].was_observer;
+            host->had_service = past->absent[i].had_service;
         }
     }
 }
@@ -279,50 +279,20 @@ static void add_member(void *context, const struct actor_strict_member *member)
 {
     struct collected_facts *collected = context;
     struct facts *facts = &collected->facts;
-    struct host_record *host = host_of(collected, member->name, true);
+    struct verdict_member *host = host_of(collected, member->name, true);
     facts->voters += member->is_voter;
     facts->reachable_voters += member->is_voter && member->is_reachable && !member->is_catching_up;
     if (host != NULL) {
         host->presence = member->is_reachable ? HOST_PRESENT : HOST_SILENT;
-        host->is_observer |= !member->is_voter;
+        host->is_nonvoter = !member->is_voter;
+        host->is_observer |= host->is_nonvoter;
     }
 }
 
-static void note_shard(void *context, uint32_t shard, const char *name, const char *owner)
-{
-    struct collected_facts *collected = context;
-    if (shard_holder_failing(collected->group, shard, collected->facts.now_ns) != NULL) {
-        sentence_add(collected->facts.failing_shard, ", ", "%s", name);
-    }
-    if (owner == NULL) {
-        sentence_add(collected->facts.vacant_shard, ", ", "%s", name);
-    }
-}
-
-static void collect_shards(struct collected_facts *collected, const struct agent_group *group)
-{
-    struct facts *facts = &collected->facts;
-    facts->shards = (int)actor_shard_owners(group->actor, note_shard, collected);
-    for (uint32_t shard = 0; facts->shards == 0 && shard < SHARD_LAYOUT_COUNT_MAX; shard++) {
-        const char *name = shard_holder_failing(group, shard, facts->now_ns);
-        if (name != NULL) { // this agent has no layout, and only watches the group
-            sentence_add(facts->failing_shard, ", ", "%s", name);
-        }
-    }
-    facts->shard_members = (int)actor_shard_members(group->actor);
-    facts->shard_obstacle = shard_holder_obstacle(group);
-    actor_other_layout(group->actor, facts->other_layout, sizeof facts->other_layout);
-    facts->has_left_shards = !shard_holder_has_program(group);
-}
-
-// Only a standby that may lead holds the witness, and without a leader no voter votes.
 bool facts_mode_explains(const struct agent_group *group, const char *weakness)
 {
-    enum mode_kind mode = agent_group_mode(group);
-    if (strcmp(weakness, "witness-unready") == 0 || strcmp(weakness, "witness-unproved") == 0) {
-        return mode != MODE_RUNNING;
-    }
-    return strcmp(weakness, "voter-silent") == 0 && mode == MODE_STOPPED;
+    const struct verdict_layer *layer = group->agent->verdict_layer;
+    return layer != NULL && layer->explains(group, weakness);
 }
 
 static void add_weakness(void *context, const struct actor_weakness *weakness)
@@ -341,43 +311,9 @@ static void add_weakness(void *context, const struct actor_weakness *weakness)
 static void collect_voting(struct collected_facts *collected, const struct agent_group *group)
 {
     struct facts *facts = &collected->facts;
-    struct diagnostics mistakes = {0};
-    voting_mistakes_find(group->agent->settings, group->settings, runners_count(group) > 0,
-                         &mistakes);
-    size_t skip = strlen("group : ") + strlen(group->settings->name); // the verdict names it
-    for (int i = 0; i < mistakes.count && mistakes.lines[i] != NULL; i++) {
-        causes_add(&facts->reported, CAUSE_VOTING_MISTAKE, "%s", mistakes.lines[i] + skip);
-    }
-    diagnostics_clear(&mistakes);
     facts->is_voting =
         actor_redundancy(group->actor, add_weakness, collected) != ACTOR_REDUNDANCY_OFF;
     facts->leads_by_votes = facts->is_voting && actor_steady_until(group->actor) != 0;
-}
-
-static bool is_exclusive(const struct group_settings *settings, int check)
-{
-    return check > 0 && check <= settings->check_count && settings->checks[check - 1].is_exclusive;
-}
-
-// While some host leads, the others fail an exclusive check by design.
-static void excuse_exclusive_checks(struct collected_facts *collected)
-{
-    const struct group_settings *settings = collected->group->settings;
-    if (is_exclusive(settings, collected->facts.failing_check)) {
-        collected->facts.failing_check = 0;
-    }
-    for (int i = 0; i < collected->facts.host_count; i++) {
-        struct host_record *host = &collected->hosts[i];
-        if (!is_exclusive(settings, host->condition.check)) {
-            continue;
-        }
-        host->condition.check = 0;
-        if (host->condition.obstacle_kind == OBSTACLE_UNHEALTHY) {
-            host->condition.obstacle[0] = '\0';
-            host->is_unready = false;
-            host->is_unknown = true; // it has runners, but announces none while it is unhealthy
-        }
-    }
 }
 
 void facts_collect(struct collected_facts *collected, const struct agent_group *group,
@@ -386,12 +322,13 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     struct facts *facts = &collected->facts;
     collected->group = group;
     *facts = (struct facts){.now_ns = clock_boottime_ns(),
-                            .hosts = collected->hosts,
+                            .members = collected->members,
                             .quiet_ns = quiet_ns(group),
                             .reported = findings->causes,
                             .silent_peers = findings->silent_peers,
                             .has_local_broker = findings->has_local_broker};
-    facts->has_remote_members = facts->has_local_broker && has_remote_members(group->directory);
+    facts->has_remote_members =
+        facts->has_local_broker && has_remote_members(past, findings->own_ip);
     facts->is_station = group->agent->settings->is_station;
     facts->misses_beacons = past->misses_beacons;
     facts->stands_in = facts->is_station && agent_group_has_turn(group);
@@ -400,7 +337,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     collect_self(collected, group);
     collect_voting(collected, group);
     collect_others(collected, group);
-    collect_shards(collected, group);
+    CALL_MODULES(group->agent, add_causes, group, &facts->reported);
     register_add_causes(group, &facts->reported);
     if (group->strict != NULL) {
         actor_strict_members(group->strict, add_member, collected, facts->waits_for,
@@ -410,9 +347,8 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     }
     if (facts->leader != NULL) {
         host_of(collected, facts->leader, true);
-        excuse_exclusive_checks(collected);
     }
-    for (int i = 0; i < facts->hosts[0].condition.digest_count; i++) {
-        facts->compared[i] = service_state_digest_name(runners_service(group), i);
+    if (group->agent->verdict_layer != NULL) {
+        group->agent->verdict_layer->add_facts(group, facts);
     }
 }

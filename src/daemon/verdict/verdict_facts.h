@@ -9,10 +9,12 @@
 
 enum { ABSENT_MAX = 32, OBSERVERS_MAX = 128, DROP_REASONS_MAX = 32, HOSTS_MAX = 512 + ABSENT_MAX };
 
-// What the facts of a group need to know about the past. Zero-initialize, and set `joined_ns`.
+// What the facts of a group need to know about the past. Zero-initialize, and set the first two
+// members.
 struct recollection {
     int64_t joined_ns;
-    bool has_service; // at the last assessment
+    struct json_t *addresses; // an object with the IP address of each present member
+    bool has_service;         // at the last assessment
     bool misses_beacons;
     int absent_count;
     struct absent_member {
@@ -41,6 +43,7 @@ struct link_findings {
     struct causes causes;
     int silent_peers;
     bool has_local_broker;
+    const char *own_ip; // set by the caller
 };
 void facts_diagnose(struct actor_link *link, struct link_findings *findings);
 
@@ -49,7 +52,7 @@ struct collected_facts {
     struct facts facts;
     const struct agent_group *group;
     int64_t received_ns[FACTS_LINKS_MAX];
-    struct host_record hosts[HOSTS_MAX];
+    struct verdict_member members[HOSTS_MAX];
 };
 
 // Whether a stop or a pause causes the voters' weakness with this code.

@@ -5,16 +5,9 @@
 #define SERVICE_RULES_HOST_RECORD_H
 
 #include "condition.h"
+#include "verdict/fitness.h"
 
 enum { HOST_NAMES_BYTES = 1024 };
-
-enum host_presence {
-    HOST_PRESENT,
-    HOST_AWAY,   // on a planned absence
-    HOST_LEFT,   // it has announced its departure
-    HOST_SILENT, // it has timed out, or lost its connection
-    HOST_ONE_WAY // it does not receive this node's messages
-};
 
 // What has gone wrong with a host's runners.
 enum trouble {

@@ -8,7 +8,7 @@
 #include "service/rules/feeding.h"
 #include "service/rules/sequence.h"
 #include "service/rules/service_state.h"
-#include "verdict/verdict.h"
+#include "service/rules/service_verdict.h"
 
 #include <stddef.h>
 
@@ -45,8 +45,8 @@ void mailbox_clear(struct mailbox *box);
 // The agent's verdict; see daemon/verdict/monitor.c.
 struct sim_monitor {
     struct verdict verdict;
-    int64_t due_ns, ask_ns;
-    bool has_asked_all;
+    int64_t due_ns;
+    struct runner_inquiry inquiry;
     bool is_known[JOB_HOSTS_MAX]; // the host is or was a member
     enum host_presence presence[JOB_HOSTS_MAX];
 };

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The verdict of a simulated agent. The rules and their timing are the real ones; this file
-// collects the facts and asks for announcements, as daemon/verdict/verdict_facts.c and monitor.c
-// do.
+// collects the facts, as daemon/verdict/verdict_facts.c does.
 #include "job_host.h"
 
+#include "service/rules/service_verdict.h"
 #include "util/time_units.h"
-#include "verdict/verdict_rules.h"
 
 #include <string.h>
 #include <sys/param.h>
 
 #define DELAY_MIN_NS (5 * NS_PER_S)
-#define ASK_AFTER_NS (2 * NS_PER_S)
-#define ASK_EVERY_NS (30 * NS_PER_S)
 
 // A strict member knows the cluster's voters, and which of them it reaches.
 static void collect_voters(struct host *host, struct facts *facts)
@@ -29,8 +26,19 @@ static void collect_voters(struct host *host, struct facts *facts)
     }
 }
 
-static void collect(struct host *host, struct facts *facts)
+// The facts, with the memory that they point to.
+struct collected {
+    struct facts facts;
+    struct service_facts service;
+    struct verdict_member members[JOB_HOSTS_MAX];
+    struct host_record hosts[JOB_HOSTS_MAX];
+};
+
+static void collect(struct host *host, struct collected *collected)
 {
+    struct facts *facts = &collected->facts;
+    *facts = (struct facts){.now_ns = host->fleet->now_ns, .members = collected->members};
+    collected->service = (struct service_facts){.hosts = collected->hosts, .compared = {"vip"}};
     const struct sim_agent *agent = &host->agent;
     const struct group_view view = sim_agent_view(host);
     int leader = agent->is_stopping ? host->number : agent->leader;
@@ -40,61 +48,42 @@ static void collect(struct host *host, struct facts *facts)
     facts->is_check_optional = agent->fails_optional_check && !agent->is_unhealthy;
     facts->links[facts->link_count++] =
         (struct link_facts){.url = "link", .error = agent->is_link_down ? "down" : NULL};
-    facts->compared[0] = "vip";
     if (host->fleet->election->is_strict) {
         collect_voters(host, facts);
     }
     for (int i = 0; i < host->fleet->config.hosts; i++) {
         int number = (host->number + i) % host->fleet->config.hosts;
         if (i == 0 || number == leader || agent->monitor.is_known[number]) {
-            struct host_record *record = &facts->hosts[facts->host_count++];
+            struct host_record *record = &collected->hosts[facts->member_count++];
             *record = placer_describe(&agent->placer, &agent->table, &view, job_host_name(number));
             record->presence = i == 0 ? HOST_PRESENT : agent->monitor.presence[number];
             record->is_unready = i == 0 && !view.is_enabled;
             record->wants_service |= record->presence != HOST_PRESENT;
         }
     }
+    service_verdict_apply(&collected->service, facts);
 }
 
 bool fleet_counts_standby(struct fleet *fleet, int leader, int standby)
 {
-    struct host_record hosts[JOB_HOSTS_MAX];
-    struct facts facts = {.now_ns = fleet->now_ns, .hosts = hosts};
-    char reason[SENTENCE_BYTES];
-    collect(&fleet->hosts[leader], &facts);
-    const struct service_facts service = verdict_service(&facts);
-    for (int i = 1; i < facts.host_count; i++) {
-        if (strcmp(hosts[i].name, job_host_name(standby)) == 0) {
-            return verdict_is_able(&service, &hosts[i], reason);
+    struct collected collected;
+    collect(&fleet->hosts[leader], &collected);
+    for (int i = 1; i < collected.facts.member_count; i++) {
+        if (strcmp(collected.members[i].name, job_host_name(standby)) == 0) {
+            return verdict_fitness(&collected.facts, &collected.members[i], DUTY_TAKE_OVER).is_able;
         }
     }
     return false;
 }
 
-static void ask(struct host *host, const char *node)
-{
-    sim_agent_step(host, (struct placer_input){PLACER_ASK, .node = node});
-    host_wake_at(host, host->fleet->now_ns);
-}
-
-static void ask_for_runners(struct host *host, const struct facts *facts)
+static void ask_for_runners(struct host *host, const struct service_facts *service)
 {
     struct sim_monitor *monitor = &host->agent.monitor;
-    bool is_leader = host->agent.is_steady, is_incomplete = false;
-    if (verdict_service(facts).runners == 0 || facts->leader == NULL || facts->host_count == 1) {
-        return;
-    }
-    for (int i = 0; i < facts->host_count; i++) {
-        is_incomplete |= facts->hosts[i].presence == HOST_PRESENT && !facts->hosts[i].has_announced;
-    }
-    int64_t since_ns =
-        monitor->verdict.states[is_leader ? CAUSE_NO_STANDBY : CAUSE_SERVICE_DOWN].since_ns;
-    if (is_incomplete && !monitor->has_asked_all) {
-        monitor->has_asked_all = true;
-        ask(host, "");
-    } else if (since_ns != 0 && facts->now_ns >= MAX(since_ns + ASK_AFTER_NS, monitor->ask_ns)) {
-        monitor->ask_ns = facts->now_ns + ASK_EVERY_NS;
-        ask(host, is_leader ? "" : facts->leader);
+    const char *node = service_verdict_inquire(&monitor->inquiry, service, &monitor->verdict,
+                                               host->agent.is_steady);
+    if (node != NULL) {
+        sim_agent_step(host, (struct placer_input){PLACER_ASK, .node = node});
+        host_wake_at(host, host->fleet->now_ns);
     }
 }
 
@@ -111,11 +100,10 @@ void sim_monitor_run(struct host *host)
                                           .delay_ns = delay_ns,
                                           .election_ns =
                                               MAX(delay_ns, config->cycle_ns + 4 * config->gap_ns)};
-    struct host_record hosts[JOB_HOSTS_MAX];
-    struct facts facts = {.now_ns = timing.now_ns, .hosts = hosts};
+    struct collected collected;
     struct causes causes;
-    collect(host, &facts);
-    verdict_assess(&facts, &causes);
+    collect(host, &collected);
+    verdict_assess(&collected.facts, &causes);
     const struct verdict_changes changes = verdict_update(&monitor->verdict, &causes, &timing);
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
         if (changes.begins[cause]) {
@@ -124,7 +112,7 @@ void sim_monitor_run(struct host *host)
             host_trace(host, "the verdict drops ", cause_kind(cause)->code);
         }
     }
-    ask_for_runners(host, &facts);
+    ask_for_runners(host, &collected.service);
     bool is_changing = verdict_is_changing(&monitor->verdict);
     monitor->due_ns = timing.now_ns + NS_PER_MS * (is_changing ? VERDICT_BUSY_MS : VERDICT_IDLE_MS);
     host_wake_at(host, monitor->due_ns);

@@ -4,7 +4,7 @@
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
 #include "service/agent/failover/runners.h"
-#include "verdict/verdict_rules.h"
+#include "service/rules/service_verdict.h"
 
 #include <sys/param.h>
 

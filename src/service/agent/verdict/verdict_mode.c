@@ -32,10 +32,10 @@ static void suppress_explained(const struct orders *orders, const char *leader,
 static void assess_agreement(const struct orders *orders, const struct facts *facts,
                              struct causes *causes)
 {
-    int count = orders->mode.kind != MODE_RUNNING ? facts->host_count : 1;
+    int count = orders->mode.kind != MODE_RUNNING ? facts->member_count : 1;
     for (int i = 0; i < count; i++) {
-        const struct host_record *host = host_table_find(orders->hosts, facts->hosts[i].name);
-        if (host == NULL || !host->serves || facts->hosts[i].presence != HOST_PRESENT) {
+        const struct host_record *host = host_table_find(orders->hosts, facts->members[i].name);
+        if (host == NULL || !host->serves || facts->members[i].presence != HOST_PRESENT) {
             continue;
         }
         if (!host->has_mode || !host_reports(host, REPORT_STORED)) {
