@@ -15,8 +15,6 @@
 #include "os/clock.h"
 #include "preflight.h"
 #include "service/agent/config/services.h"
-#include "service/agent/failover/runners.h"
-#include "service/rules/service_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -143,20 +141,7 @@ static void protect_services(struct agent *agent, const struct settings *current
          group = agent_next_group(agent, group)) {
         const char *name = group->settings->name;
         bool stops = report->restart_cause != NULL || must_leave(current, next, name);
-        const struct service_state *service = runners_service(group);
-        if (stops && service->is_active && service->may_outlive &&
-            !service_state_is_reported(service, clock_boottime_ns())) {
-            diagnostics_add(&report->errors, name,
-                            "this change would move a service that nothing can stop; start "
-                            "`actorctl serve` first");
-        }
-        stops |= raw_values_service_of(current->raw_values, name) != NULL &&
-                 raw_values_service_of(next->raw_values, name) == NULL;
-        if (stops && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
-            diagnostics_add(
-                &report->errors, name,
-                "this change would stop the paused service; run `actorctl resume` first");
-        }
+        CALL_MODULES(agent, review_reload, group, next, stops, &report->errors);
     }
 }
 

@@ -78,9 +78,14 @@ const char *agent_group_steady_leader(const struct agent_group *group)
     return has_lease && group->state.steady.name[0] != '\0' ? group->state.steady.name : NULL;
 }
 
-enum mode_kind agent_group_mode(const struct agent_group *group)
+bool agent_group_is_paused(const struct agent_group *group)
 {
-    return group->orders != NULL ? group->orders->mode.kind : MODE_RUNNING;
+    for (const struct module_entry *entry = group->agent->modules; entry->module != NULL; entry++) {
+        if (entry->module->is_paused != NULL && entry->module->is_paused(group)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool agent_group_only_listens(const struct agent_group *group)

@@ -5,7 +5,6 @@
 #define DAEMON_AGENT_AGENT_H
 
 #include "module.h"
-#include "service/rules/orders.h"
 
 // Returns the next group after `group` (NULL: the first), or NULL. Skips drained groups, which this
 // node has left at the operator's request.
@@ -36,7 +35,8 @@ const struct health_check *agent_group_failing_check(const struct agent_group *g
 // Returns the name of the steady leader, or NULL if there is none or its lease has ended.
 const char *agent_group_steady_leader(const struct agent_group *group);
 
-enum mode_kind agent_group_mode(const struct agent_group *group);
+// Whether the operator has paused the group's service.
+bool agent_group_is_paused(const struct agent_group *group);
 
 // Whether the library's node must be disabled. Outside strict groups these reasons only make it
 // unhealthy, so it stays a member.

@@ -84,6 +84,8 @@ struct agent {
     // Sends an event of the agent's own to the readers of the API. Takes `event`, and adds the
     // common fields. NULL while there is no API.
     void (*publish)(struct agent_group *group, struct json_t *event);
+    // Replaces the plain hand-over of the steady role. NULL: this build has no service failover.
+    struct action_result (*move_service)(struct agent_group *group, const char *node);
     struct api *api;
     const struct settings *settings;
     struct runners *runners;
@@ -127,6 +129,21 @@ struct module {
     // Whether the module is still stopping the service that this node ran as the leader. The module
     // enforces its own timeout.
     bool (*is_stopping)(const void *self, const struct agent_group *group);
+    // Whether the operator has paused the group's service, so that nothing may end the role.
+    bool (*is_paused)(const struct agent_group *group);
+    // Called before a node that the operator had disabled is enabled.
+    void (*enabling)(void *self, struct agent_group *group);
+    // Called when this node has been disabled or enabled, or its health has changed.
+    void (*fitness_changed)(void *self, struct agent_group *group);
+    // Called before this leader hands over on request, and again with false if that is refused.
+    void (*handing_over)(void *self, struct agent_group *group, bool is_requested);
+    // Called while the agent stops. Sets `*must_wait` while a successor has yet to confirm. The
+    // module enforces its own timeout.
+    void (*departing)(void *self, struct agent_group *group, bool *must_wait);
+    // Adds an error if a reload to `next` would harm the group's service. With `leaves`, the reload
+    // would leave the group. Changes nothing.
+    void (*review_reload)(void *self, const struct agent_group *group, const struct settings *next,
+                          bool leaves, struct diagnostics *errors);
     // Called before a reload: opens the resources that the settings `next` need, and closes
     // nothing. Adding an error to `errors` cancels the reload.
     void (*prepare)(void *self, const struct settings *next, struct diagnostics *errors);

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "control.h"
 
+#include "daemon/agent/actions.h"
 #include "daemon/agent/agent.h"
-#include "daemon/agent/maintenance.h"
-#include "os/clock.h"
-#include "service/agent/failover/runners.h"
 #include "service/agent/incidents/incidents.h"
-#include "service/rules/service_verdict.h"
 
 #include "asyncactor/voting.h"
 
@@ -40,49 +37,32 @@ void control_value(struct agent_group *group, const json_t *body, struct respons
     free(text);
 }
 
-// Whether this group assigns the shard indexes for the HTTP clients of --bloc. Only the first
-// configured group does.
-static bool serves_bloc(const struct agent_group *group)
+// Returns whether the action has succeeded.
+static bool respond(struct action_result result, struct response *response)
 {
-    const struct settings *settings = group->agent->settings;
-    return settings->bloc.endpoint != NULL && group->settings == &settings->groups[0];
+    static const unsigned statuses[] = {
+        [ACTION_INVALID] = BAD_REQUEST, [ACTION_REFUSED] = CONFLICT, [ACTION_FAILED] = 503};
+    if (result.status != ACTION_DONE) {
+        response_error(response, statuses[result.status], "%s", result.reason);
+    }
+    return result.status == ACTION_DONE;
 }
 
 bool control_refuse_if_paused(const struct agent_group *group, struct response *response)
 {
-    if (!group->is_steady || agent_group_mode(group) != MODE_PAUSED) {
-        return false;
-    }
-    response_error(response, CONFLICT,
-                   "that would stop the paused service; run actorctl resume or stop first");
-    return true;
+    return !respond(action_may_end_role(group), response);
 }
 
 void control_enabled(struct agent_group *group, const json_t *body, struct response *response)
 {
-    const char *word = json_string_value(body);
-    bool drained = word != NULL && strcmp(word, "drain") == 0;
-    if (!json_is_boolean(body) && !drained) {
+    if (json_is_true(body)) {
+        respond(action_participate(group, PARTICIPATION_ENABLED), response);
+    } else if (json_is_false(body)) {
+        respond(action_participate(group, PARTICIPATION_DISABLED), response);
+    } else if (json_is_string(body) && strcmp(json_string_value(body), "drain") == 0) {
+        respond(action_participate(group, PARTICIPATION_DRAINED), response);
+    } else {
         response_error(response, BAD_REQUEST, "the body must be true, false or \"drain\"");
-    } else if (drained && serves_bloc(group)) {
-        response_error(response, CONFLICT, "cannot drain: this group serves the --bloc listener");
-    } else if (json_is_true(body) || !control_refuse_if_paused(group, response)) {
-        if (json_is_true(body) && agent_group_participation(group) == PARTICIPATION_DISABLED) {
-            runners_retest(group, true); // maintenance may have broken the service
-        }
-        agent_group_set_disabled(group, DISABLED_BY_OPERATOR, !json_is_true(body));
-        runners_reconsider(group);
-        if (!group->agent->set_drained(group, drained)) {
-            response_error(response, 503, "cannot rejoin the group; the agent's log has the cause");
-        }
-        int error = maintenance_store(group->agent, group->settings->name,
-                                      agent_group_participation(group));
-        if (error != 0 && response->body == NULL) {
-            response_error(response, CONFLICT,
-                           "the node is %s only until its agent restarts, because that cannot be "
-                           "stored (%s); repair its state directory, and repeat the command",
-                           json_is_true(body) ? "enabled" : "disabled", strerror(error));
-        }
     }
 }
 
@@ -108,35 +88,6 @@ static void move_turn(struct agent_group *group, const json_t *body, struct resp
     }
 }
 
-static void refuse(const struct agent_group *group, const char *node, struct response *response)
-{
-    const struct host_record host = runners_record(group, node);
-    const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
-    const char *missing = host_missing_runner(&host, &self);
-    char cause[SENTENCE_BYTES] = "";
-    enum hindrance hindrance = runners_refusal(group, node);
-    if (hindrance != HINDRANCE_RUNNERS && host.condition.obstacle[0] == '\0') {
-        verdict_explain(&host, hindrance, &self, cause);
-        if (hindrance == HINDRANCE_BACKOFF) {
-            sentence_add(cause, "; ", "try again in %d s",
-                         (int)((host.backoff_end_ns - clock_boottime_ns()) / NS_PER_S) + 1);
-        }
-        response_error(response, CONFLICT, "%.64s cannot take the steady role: %s", node, cause);
-        return;
-    }
-    if (host.condition.obstacle[0] != '\0') {
-        sentence_add(cause, "", "is known there, because %s", host.condition.obstacle);
-    } else if (missing != NULL) {
-        sentence_add(cause, "", "`%.*s` is known there", (int)strcspn(missing, "\n"), missing);
-    } else {
-        sentence_add(cause, "", "is known there for the service or a part of it");
-    }
-    response_error(response, CONFLICT,
-                   "%.64s cannot take the steady role: no waiting runner %s. It must be an enabled "
-                   "member (see actorctl members) with all of this node's runners",
-                   node, cause);
-}
-
 void control_notify(struct agent_group *group, const json_t *body, struct response *response)
 {
     if (json_is_null(body) || json_is_string(body)) {
@@ -146,62 +97,19 @@ void control_notify(struct agent_group *group, const json_t *body, struct respon
     }
 }
 
-static void move_steady(struct agent_group *group, const json_t *body, struct response *response)
+void control_steady(struct agent_group *group, const json_t *body, struct response *response)
 {
     const char *node = json_is_null(body) ? "" : json_string_value(body);
     if (node == NULL) {
         response_error(response, BAD_REQUEST,
                        "the successor must be the name of a node, or null for the next candidate");
-        return;
+    } else if (group->agent->move_service != NULL) {
+        respond(group->agent->move_service(group, node), response);
+    } else if (!agent_group_is_steady(group) ||
+               strcmp(node, actor_link_name(group->agent->link)) != 0) {
+        int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
+        respond(action_of_hand_over(group, node, error), response);
     }
-    if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
-        return;
-    }
-    if (agent_group_mode(group) != MODE_RUNNING) {
-        response_error(response, CONFLICT, "the service is stopped or paused; see actorctl status");
-        return;
-    }
-    if (runners_refusal(group, node) != HINDRANCE_NONE) {
-        if (node[0] != '\0') {
-            refuse(group, node, response);
-        } else if (!runners_hand_over(group)) {
-            response_error(response, CONFLICT,
-                           "no other member can run the whole service; name one to see its cause");
-        }
-        return;
-    }
-    int error = runners_move(group, node);
-    if (error == ACTOR_ESTATE) {
-        const char *leader = agent_group_steady_leader(group);
-        response_error(response, CONFLICT,
-                       "this node is not the steady leader: send the request to the steady "
-                       "leader's agent (%s), or use actorctl move",
-                       leader != NULL ? leader : "none leads");
-    } else if (error == ACTOR_EINVAL) {
-        response_error(
-            response, BAD_REQUEST,
-            "%.64s cannot take the steady role: the successor must be an enabled, healthy member "
-            "that may lead (see actorctl members)",
-            node[0] != '\0' ? node : "another node");
-    } else {
-        check(error, response);
-    }
-}
-
-// The role may end during the request, so the history learns the cause first.
-static void move(control_fn *request, struct agent_group *group, const json_t *body,
-                 struct response *response)
-{
-    incidents_expect(group, INCIDENT_MOVE, NULL);
-    request(group, body, response);
-    if (response->body != NULL) {
-        incidents_expect(group, INCIDENT_UNKNOWN, NULL);
-    }
-}
-
-void control_steady(struct agent_group *group, const json_t *body, struct response *response)
-{
-    move(move_steady, group, body, response);
 }
 
 void control_handover(struct agent_group *group, const json_t *body, struct response *response)
@@ -209,7 +117,11 @@ void control_handover(struct agent_group *group, const json_t *body, struct resp
     if (!group->settings->is_strict) {
         move_turn(group, body, response);
     } else if (!control_refuse_if_paused(group, response)) {
-        move(move_turn, group, body, response);
+        CALL_MODULES(group->agent, handing_over, group, true);
+        move_turn(group, body, response);
+        if (response->body != NULL) {
+            CALL_MODULES(group->agent, handing_over, group, false);
+        }
     }
 }
 

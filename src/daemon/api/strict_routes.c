@@ -9,7 +9,6 @@
 #include "format/cbor_json.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
-#include "service/agent/incidents/incidents.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -544,10 +543,10 @@ static void hand_over(struct agent_group *group, const char *node, struct respon
     if (control_refuse_if_paused(group, response)) {
         return;
     }
-    incidents_expect(group, INCIDENT_MOVE, NULL);
+    CALL_MODULES(group->agent, handing_over, group, true);
     int error = actor_hand_over(group->actor, node);
     if (error != ACTOR_OK) {
-        incidents_expect(group, INCIDENT_UNKNOWN, NULL);
+        CALL_MODULES(group->agent, handing_over, group, false);
     }
     respond_done(error, "this node does not lead, or there is no such member", response);
 }

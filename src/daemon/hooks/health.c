@@ -11,7 +11,6 @@
 #include "daemon/base/log.h"
 #include "daemon/http/http_client.h"
 #include "format/exact_json.h"
-#include "service/agent/failover/runners.h"
 #include "util/time_units.h"
 
 #include <jansson.h>
@@ -78,8 +77,7 @@ static void schedule(struct checker *checker)
 static void record_result(struct checker *checker, bool has_passed, const char *outcome)
 {
     struct agent_group *group = checker->group;
-    bool is_excused =
-        !has_passed && checker->state.has_result && agent_group_mode(group) == MODE_PAUSED;
+    bool is_excused = !has_passed && checker->state.has_result && agent_group_is_paused(group);
     if (!is_excused && health_state_update(&checker->state, has_passed)) {
         bool is_healthy = checker->state.is_healthy;
         log_printf(is_healthy ? ACTOR_LOG_NOTICE : ACTOR_LOG_WARNING,
@@ -98,7 +96,7 @@ static void record_result(struct checker *checker, bool has_passed, const char *
             group->agent->publish(group, json_incref(event));
         }
         update_group_health(group, checker->health->per_group[group->number]);
-        runners_reconsider(group);
+        CALL_MODULES(group->agent, fitness_changed, group);
         if (json != NULL) { // after the hooks that stop the service
             hooks_send(group, HOOK_EVENT_HEALTH, json);
         }

@@ -692,7 +692,56 @@ static void free_runners(void *self)
     free(runners);
 }
 
+static bool is_paused(const struct agent_group *group)
+{
+    return agent_group_mode(group) == MODE_PAUSED;
+}
+
+// Tests the host again, because maintenance may have broken the service.
+static void on_enabling(void *self, struct agent_group *group)
+{
+    (void)self;
+    runners_retest(group, true);
+}
+
+static void on_fitness_changed(void *self, struct agent_group *group)
+{
+    (void)self;
+    runners_reconsider(group);
+}
+
+static void on_departing(void *self, struct agent_group *group, bool *must_wait)
+{
+    (void)self;
+    *must_wait |= runners_await_successor(group);
+}
+
+static void review_reload(void *self, const struct agent_group *group, const struct settings *next,
+                          bool stops, struct diagnostics *errors)
+{
+    const char *name = group->settings->name;
+    (void)self;
+    const struct service_state *service = runners_service(group);
+    if (stops && service->is_active && service->may_outlive &&
+        !service_state_is_reported(service, clock_boottime_ns())) {
+        diagnostics_add(errors, name,
+                        "this change would move a service that nothing can stop; start "
+                        "`actorctl serve` first");
+    }
+    stops |= raw_values_service_of(group->agent->settings->raw_values, name) != NULL &&
+             raw_values_service_of(next->raw_values, name) == NULL;
+    if (stops && group->is_steady && agent_group_mode(group) == MODE_PAUSED) {
+        diagnostics_add(errors, name,
+                        "this change would stop the paused service; run `actorctl resume` first");
+    }
+}
+
 const struct module runners_module = {.open = open_runners,
+                                      .is_paused = is_paused,
+                                      .enabling = on_enabling,
+                                      .fitness_changed = on_fitness_changed,
+                                      .departing = on_departing,
+                                      .review_reload = review_reload,
                                       .join = on_join,
                                       .event = on_event,
                                       .message = on_message,

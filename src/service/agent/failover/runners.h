@@ -6,6 +6,7 @@
 #define SERVICE_AGENT_FAILOVER_RUNNERS_H
 
 #include "daemon/agent/module.h"
+#include "group_mode.h"
 #include "runners_json.h"
 #include "service/rules/service_state.h"
 

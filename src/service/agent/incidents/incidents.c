@@ -8,6 +8,7 @@
 #include "daemon/verdict/monitor.h"
 #include "notifier.h"
 #include "os/clock.h"
+#include "service/agent/failover/group_mode.h"
 #include "service/agent/failover/shard_holder.h"
 #include "service/rules/orders.h"
 #include "tenure.h"
@@ -457,7 +458,14 @@ static void free_incidents(void *self)
     free(self);
 }
 
+static void on_handing_over(void *self, struct agent_group *group, bool is_requested)
+{
+    (void)self;
+    incidents_expect(group, is_requested ? INCIDENT_MOVE : INCIDENT_UNKNOWN, NULL);
+}
+
 const struct module incidents_module = {.open = open_incidents,
+                                        .handing_over = on_handing_over,
                                         .join = on_join,
                                         .event = on_event,
                                         .message = on_message,

@@ -8,6 +8,7 @@
 #include "local_service.h"
 #include "orders_json.h"
 #include "os/clock.h"
+#include "planned_move.h"
 #include "progress_text.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/failover/shard_holder.h"
@@ -92,18 +93,9 @@ static struct host_report report_of(struct driver *driver)
 
 // --- Effects -------------------------------------------------------------------------------------
 
-// A request does what the API does for a local client.
-static void control(struct driver *driver, control_fn *handler, json_t *body)
+static void respond(struct driver *driver, struct action_result result)
 {
-    struct response response = {0};
-    handler(driver->group, body, &response);
-    json_t *result = response.body != NULL ? json_loads(response.body, 0, NULL) : NULL;
-    const char *error = json_string_value(json_object_get(result, "error"));
-    orders_json_copy_text(driver->orders.response.error, ORDERS_TEXT_BYTES,
-                          error != NULL ? error : "");
-    json_decref(result);
-    json_decref(body);
-    free(response.body);
+    orders_json_copy_text(driver->orders.response.error, ORDERS_TEXT_BYTES, result.reason);
 }
 
 static void move(struct driver *driver)
@@ -111,7 +103,7 @@ static void move(struct driver *driver)
     const struct host_record *issuer = host_table_find(driver->orders.hosts, driver->requester);
     bool is_drill = issuer != NULL && host_reports(issuer, REPORT_DRILLING);
     bool is_here = strcmp(driver->request.node, driver->orders.self->name) == 0;
-    control(driver, control_steady, json_string(driver->request.node));
+    respond(driver, planned_move(driver->group, driver->request.node));
     if (driver->orders.response.error[0] == '\0' && !is_here) {
         char detail[SENTENCE_BYTES] = "";
         sentence_add(detail, "", "ordered on %s", driver->requester);
@@ -133,7 +125,9 @@ static void carry_out(struct driver *driver, const struct orders_view *view)
     if (verb_switches_host(request->verb) && !view->has_key) {
         error = "the group has no key";
     } else if (verb_switches_host(request->verb)) {
-        control(driver, control_enabled, json_boolean(request->verb == VERB_ENABLE));
+        enum participation wanted =
+            request->verb == VERB_ENABLE ? PARTICIPATION_ENABLED : PARTICIPATION_DISABLED;
+        respond(driver, action_participate(driver->group, wanted));
     } else if (driver->orders.mode.kind != MODE_RUNNING) {
         error = "the service is stopped or paused";
     } else if (request->verb == VERB_MOVE) {
@@ -559,6 +553,7 @@ static void on_part(void *self, struct agent_group *group)
 
 static enum status open_orders(struct agent *agent, void **self)
 {
+    agent->move_service = planned_move;
     *self = agent; // each group points to its own state
     return STATUS_OK;
 }
