@@ -8,7 +8,8 @@ static const struct module *const modules[] = {
     &stdout_module,        &topics_module,          &register_module,
     &homeassistant_module, &systemd_module,         &holds_module,
     &hooks_module,         &shard_holder_module,    &health_module,
-    &runners_module,       &orders_module,          &api_module,
+    &runners_module,       &orders_module,          &service_api_module,
+    &strict_api_module,    &peers_route_module,     &api_module,
     &bloc_module,          &epoch_file_module,      &change_log_module,
     &reaper_module,        &service_monitor_module, &monitor_module,
     &verdict_topic_module, &incidents_module,
@@ -24,7 +25,9 @@ enum status modules_open(struct agent *agent)
         agent->modules[i].module = modules[i];
     }
     for (int i = 0; i < MODULE_COUNT && status == STATUS_OK; i++) {
-        status = modules[i]->open(agent, &agent->modules[i].self);
+        if (modules[i]->open != NULL) {
+            status = modules[i]->open(agent, &agent->modules[i].self);
+        }
     }
     return status;
 }

@@ -184,7 +184,7 @@ def reference_topics(world: World) -> None:
 def reference_api(world: World) -> None:
     """doc/api.md lists each route, and each metric with its type."""
     del world
-    api, method = code("src/daemon/api/*.c"), "(GET|PUT|POST|DELETE|PATCH)"
+    api, method = code("src/daemon/api/*.c", "src/service/agent/routes/*.c"), "(GET|PUT|POST|DELETE|PATCH)"
     mentioned = re.findall(rf"`{method} (/[^`?\[ ]*)", (ROOT / "doc/api.md").read_text())
     compare("routes", {(verb, re.sub("[A-Z]+", "*", path)) for verb, path in mentioned},
             set(re.findall(rf'\{{"{method}",\s+"(/[^"]*)"', api)))

@@ -61,7 +61,7 @@ struct reload_report {
     char left[GROUPS_MAX][65]; // groups that were left, for a rejoin or permanently
 };
 
-enum { MODULES_MAX = 32 };
+enum { MODULES_MAX = 40 };
 
 struct agent {
     void *owner; // the daemon
@@ -109,8 +109,9 @@ struct agent {
 
 // A reload replaces the settings, so a module must not keep pointers to them: read them through the
 // agent or the group at each use. `self` is the state that open() has created. While `self` is
-// NULL, no other callback is called. Every callback except open() may be NULL.
+// NULL, no other callback is called. Every member may be NULL.
 struct module {
+    const struct api_extension *api; // api/api.h
     // Creates the module's state in `*self`, or leaves it NULL if the settings do not need the
     // module. Called once `agent->link` exists. Logs its errors.
     enum status (*open)(struct agent *agent, void **self);
@@ -214,6 +215,9 @@ extern const struct module service_monitor_module; // the service's part of the 
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications
 extern const struct module api_module;             // the local API
+extern const struct module service_api_module;     // the service's part of the API
+extern const struct module strict_api_module;      // the strict groups' part of the API
+extern const struct module peers_route_module;     // the directory's part of the API
 extern const struct module epoch_file_module;      // stores the highest fencing token on disk
 extern const struct module change_log_module;      // changes of leader and members, in the log
 extern const struct module reaper_module;          // reaping of child processes

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The local HTTP API (doc/api.md): group status, the event stream and control requests.
+#include "api.h"
+
 #include "api_state.h"
 #include "auth.h"
 #include "control.h"
@@ -8,23 +10,15 @@
 #include "page_route.h"
 #include "register_routes.h"
 #include "reload_route.h"
-#include "service/agent/routes/registration.h"
-#include "service/agent/routes/serve_route.h"
-#include "service/agent/routes/shard_route.h"
-#include "strict_routes.h"
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
-#include "directory/render.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
-#include "service/agent/failover/runners.h"
-#include "service/agent/incidents/incidents.h"
-#include "service/agent/operate/orders_driver.h"
 #include "util/hex.h"
 
 #include <errno.h>
@@ -36,7 +30,7 @@
 
 // A reload holds the old listeners, the new ones and the default socket.
 enum { LISTENERS_MAX = 2 * LISTEN_MAX + 1 };
-enum { CONNECTIONS_MAX = 64, BACKLOG_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
+enum { ROUTES_MAX = 64, CONNECTIONS_MAX = 64, BACKLOG_MAX_BYTES = 65536, PACKET_MAX_BYTES = 4096 };
 
 struct listener {
     struct auth auth;
@@ -55,12 +49,22 @@ struct api {
     struct listener listeners[LISTENERS_MAX];
     const struct listener *default_listener; // the listener at the default endpoint, or NULL
     struct reload_waiter *reload_waiters;
-    struct serve_route serve_route;
+    size_t route_count;
+    struct route paths[ROUTES_MAX]; // for the server
+    struct binding {
+        const struct api_route *route;
+        const struct module_entry *owner;
+    } bindings[ROUTES_MAX];
 };
 
 // --- Queries -------------------------------------------------------------------------------------
 
-static void send_json(struct response *response, json_t *json)
+struct event_stream *api_events(const struct agent *agent)
+{
+    return agent->api->events;
+}
+
+void api_send_json(struct response *response, json_t *json)
 {
     response->body = exact_json_dumps(json, 0);
     json_decref(json);
@@ -124,25 +128,14 @@ static json_t *agent_json(const struct api *api, const struct agent_group *only)
 static void get_groups(void *context, const struct request *request, struct response *response)
 {
     (void)request;
-    send_json(response, agent_json(context, NULL));
+    api_send_json(response, agent_json(context, NULL));
 }
 
-static void get_group(void *context, const struct request *request, struct response *response)
+static void get_group(struct agent_group *group, const struct request *request,
+                      struct response *response)
 {
-    const struct agent_group *group = find_group(context, request->part, response);
-    if (group != NULL) {
-        send_json(response, group_json(context, group));
-    }
-}
-
-static void get_peers(void *context, const struct request *request, struct response *response)
-{
-    const struct agent_group *group = find_group(context, request->part, response);
-    if (group != NULL && group->directory != NULL) {
-        response->body = render_peers(group->directory, group->settings->name, clock_realtime_ms());
-    } else if (group != NULL) {
-        response_error(response, 409, "this node has left the group");
-    }
+    (void)request;
+    api_send_json(response, group_json(group->agent->api, group));
 }
 
 static void add_reason(void *list, const struct actor_reason *reason)
@@ -153,19 +146,18 @@ static void add_reason(void *list, const struct actor_reason *reason)
                                     reason->sentence, "steady", reason->is_steady));
 }
 
-static void get_why(void *context, const struct request *request, struct response *response)
+static void get_why(struct agent_group *group, const struct request *request,
+                    struct response *response)
 {
-    const struct agent_group *group = find_group(context, request->part, response);
-    if (group == NULL) {
-        return;
-    }
-    json_t *state = group_json(context, group), *because = json_array();
+    (void)request;
+    json_t *state = group_json(group->agent->api, group), *because = json_array();
     actor_why(group->actor, add_reason, because);
-    send_json(response,
-              json_pack("{s:O, s:O, s:O, s:O, s:O, s:o}", "group", json_object_get(state, "group"),
-                        "node", json_object_get(state, "node"), "role",
-                        json_object_get(state, "role"), "leader", json_object_get(state, "leader"),
-                        "steady", json_object_get(state, "steady"), "because", because));
+    api_send_json(response,
+                  json_pack("{s:O, s:O, s:O, s:O, s:O, s:o}", "group",
+                            json_object_get(state, "group"), "node", json_object_get(state, "node"),
+                            "role", json_object_get(state, "role"), "leader",
+                            json_object_get(state, "leader"), "steady",
+                            json_object_get(state, "steady"), "because", because));
     json_decref(state);
 }
 
@@ -174,12 +166,13 @@ static void write_text(void *file, const char *text, size_t len)
     fwrite(text, 1, len, file);
 }
 
-static void get_record(void *context, const struct request *request, struct response *response)
+static void get_record(struct agent_group *group, const struct request *request,
+                       struct response *response)
 {
-    const struct agent_group *group = find_group(context, request->part, response);
+    (void)request;
     char *text = NULL;
     size_t len;
-    FILE *file = group != NULL ? open_memstream(&text, &len) : NULL;
+    FILE *file = open_memstream(&text, &len);
     if (file == NULL) {
         return;
     }
@@ -193,6 +186,25 @@ static void get_record(void *context, const struct request *request, struct resp
     response_error(
         response, 503,
         "no record is available: the group has over 2,000 nodes, or the agent is out of memory");
+}
+
+// Returns NULL, or why the runner is refused.
+static const char *add_runner(struct agent_group *group, const struct request *request,
+                              struct stream *stream)
+{
+    const char *refusal = part_absence(PART_SERVICE);
+    FOR_EXTENSIONS (entry, group->agent, add_runner) {
+        refusal = entry->module->api->add_runner(group, request, stream);
+    }
+    return refusal;
+}
+
+static void on_stream_ended(void *context, const struct stream *stream)
+{
+    struct agent *agent = context;
+    FOR_EXTENSIONS (entry, agent, stream_ended) {
+        entry->module->api->stream_ended(agent, stream);
+    }
 }
 
 static void get_events(void *context, const struct request *request, struct response *response)
@@ -221,7 +233,7 @@ static void get_events(void *context, const struct request *request, struct resp
     struct agent_group *followed =
         group != NULL ? group : agent_next_group_or_drained(api->agent, NULL);
     bool is_runner = followed != NULL && request_query(request, "runner") != NULL;
-    const char *refusal = is_runner ? registration_open(followed, request, stream) : NULL;
+    const char *refusal = is_runner ? add_runner(followed, request, stream) : NULL;
     if (has_missed) {
         json_t *state = agent_json(api, group);
         if (refusal != NULL) {
@@ -312,25 +324,21 @@ static void get_ready(void *context, const struct request *request, struct respo
 static void send_leader(struct response *response, bool is_me, const char *leader)
 {
     response->status = is_me ? 200 : 503;
-    send_json(response, json_pack("{s:s?}", "leader", leader));
+    api_send_json(response, json_pack("{s:s?}", "leader", leader));
 }
 
-static void get_leader(void *context, const struct request *request, struct response *response)
+static void get_leader(struct agent_group *group, const struct request *request,
+                       struct response *response)
 {
-    const struct agent_group *group =
-        find_group(context, request_query(request, "group"), response);
-    if (group != NULL) {
-        send_leader(response, agent_group_has_turn(group), api_state_leader(group));
-    }
+    (void)request;
+    send_leader(response, agent_group_has_turn(group), api_state_leader(group));
 }
 
-static void get_steady(void *context, const struct request *request, struct response *response)
+static void get_steady(struct agent_group *group, const struct request *request,
+                       struct response *response)
 {
-    const struct agent_group *group =
-        find_group(context, request_query(request, "group"), response);
-    if (group != NULL) {
-        send_leader(response, agent_group_is_steady(group), api_state_steady(group));
-    }
+    (void)request;
+    send_leader(response, agent_group_is_steady(group), api_state_steady(group));
 }
 
 static void get_metrics(void *context, const struct request *request, struct response *response)
@@ -344,111 +352,26 @@ static void get_metrics(void *context, const struct request *request, struct res
 
 // --- Control requests ----------------------------------------------------------------------------
 
-static void control(struct api *api, const struct request *request, control_fn *handler,
-                    struct response *response)
+static void control(const struct api_route *route, struct agent_group *group,
+                    const struct request *request, struct response *response)
 {
     json_error_t error;
-    struct agent_group *group = find_group(api, request->part, response);
-    if (group == NULL) {
-        return;
-    }
-    if (group->drained && handler != control_enabled && handler != registration_report) {
+    if (group->drained && !route->accepts_drained) {
         response_error(response, 409, "this node has left the group: enable it first");
         return;
     }
-    // Allow U+0000 only in requests that carry application data. The other requests contain names,
-    // which are used as C strings.
-    bool has_value =
-        handler == control_value || handler == control_tell || handler == strict_routes_call;
     json_t *body = json_loadb(request->body, request->body_len,
-                              JSON_DECODE_ANY | (has_value ? JSON_ALLOW_NUL : 0), &error);
+                              JSON_DECODE_ANY | (route->accepts_nul ? JSON_ALLOW_NUL : 0), &error);
     if (body == NULL) {
         response_error(response, 400, "the body must be JSON: %s", error.text);
         return;
     }
-    handler(group, body, response);
+    route->control(group, body, response);
     json_decref(body);
     if (response->body == NULL && response->stream == NULL) {
-        send_json(response, group_json(api, group));
+        api_send_json(response, group_json(group->agent->api, group));
     }
 }
-
-#define CONTROL_ROUTE(name, handler)                                                          \
-    static void name(void *context, const struct request *request, struct response *response) \
-    {                                                                                         \
-        control(context, request, handler, response);                                         \
-    }
-#define CONTROL(name) CONTROL_ROUTE(put_##name, control_##name)
-
-CONTROL(value)
-CONTROL(enabled)
-CONTROL(away)
-CONTROL(handover)
-CONTROL(steady)
-CONTROL(epoch)
-CONTROL(solo)
-CONTROL(drained)
-CONTROL(parameters)
-CONTROL(tell)
-CONTROL(order)
-
-static void get_order(void *context, const struct request *request, struct response *response)
-{
-    struct agent_group *group = find_group(context, request->part, response);
-    if (group != NULL) {
-        control_order(group, NULL, response);
-    }
-}
-CONTROL(notify)
-
-static void get_history(void *context, const struct request *request, struct response *response)
-{
-    const struct agent_group *group = find_group(context, request->part, response);
-    if (group != NULL && group->drained) {
-        response_error(response, 409, "this node has left the group: ask another node");
-    } else if (group != NULL) {
-        send_json(response, incidents_describe(group));
-    }
-}
-
-static void get_strict(void *context, const struct request *request, struct response *response)
-{
-    struct agent_group *group = find_group(context, request->part, response);
-    if (group != NULL) {
-        strict_routes_status(group, response);
-    }
-}
-
-static void get_lock(void *context, const struct request *request, struct response *response)
-{
-    struct agent_group *group = find_group(context, request->part, response);
-    if (group != NULL) {
-        strict_routes_lock(group, request, response);
-    }
-}
-
-static void get_stations(void *context, const struct request *request, struct response *response)
-{
-    register_routes_stations(find_group(context, request->part, response), request, response);
-}
-
-CONTROL_ROUTE(post_forget, register_routes_forget)
-
-CONTROL_ROUTE(put_runner, registration_report)
-
-CONTROL_ROUTE(put_resources, registration_resources)
-
-static void serve_shards(void *context, const struct request *request, struct response *response)
-{
-    const char *name = request_query(request, "group");
-    shard_route_serve(find_group(context, name, response), request, response);
-}
-
-CONTROL_ROUTE(put_obstacle, registration_obstacle)
-
-CONTROL_ROUTE(post_call, strict_routes_call)
-
-CONTROL_ROUTE(post_strict, strict_routes_change)
 
 static void post_reload(void *context, const struct request *request, struct response *response)
 {
@@ -463,64 +386,103 @@ static void post_preview(void *context, const struct request *request, struct re
     reload_route_preview(((struct api *)context)->agent, response);
 }
 
-static void ask_serve(void *context, const struct request *request, struct response *response)
-{
-    struct api *api = context;
-    serve_route_ask(&api->serve_route, api->events, request, response);
-}
-
-static void put_answer(void *context, const struct request *request, struct response *response)
-{
-    serve_route_answer(&((struct api *)context)->serve_route, request, response);
-}
-
 // --- Routes --------------------------------------------------------------------------------------
 
-static const struct route routes[] = {
-    {"GET", "/", page_route_get},
-    {"GET", "/v1/groups", get_groups},
-    {"GET", "/v1/groups/*", get_group},
-    {"GET", "/v1/groups/*/peers", get_peers},
-    {"GET", "/v1/groups/*/stations", get_stations},
-    {"POST", "/v1/groups/*/forget", post_forget},
-    {"GET", "/v1/groups/*/why", get_why},
-    {"GET", "/v1/groups/*/history", get_history},
-    {"POST", "/v1/groups/*/notify", put_notify},
-    {"GET", "/v1/groups/*/record", get_record},
-    {"PUT", "/v1/groups/*/value", put_value},
-    {"PUT", "/v1/groups/*/enabled", put_enabled},
-    {"PUT", "/v1/groups/*/away", put_away},
-    {"PUT", "/v1/groups/*/handover", put_handover},
-    {"PUT", "/v1/groups/*/steady", put_steady},
-    {"PUT", "/v1/groups/*/epoch", put_epoch},
-    {"PUT", "/v1/groups/*/solo", put_solo},
-    {"PUT", "/v1/groups/*/drained", put_drained},
-    {"PUT", "/v1/groups/*/parameters", put_parameters},
-    {"PUT", "/v1/groups/*/runner", put_runner},
-    {"PUT", "/v1/groups/*/obstacle", put_obstacle},
-    {"PUT", "/v1/groups/*/resources", put_resources},
-    {"POST", "/v1/groups/*/order", put_order},
-    {"GET", "/v1/groups/*/order", get_order},
-    {"POST", "/v1/groups/*/tell", put_tell},
-    {"GET", "/v1/groups/*/strict", get_strict},
-    {"POST", "/v1/groups/*/strict", post_strict},
-    {"POST", "/v1/groups/*/call", post_call},
-    {"GET", "/v1/groups/*/lock", get_lock},
-    {"GET", "/v1/events", get_events},
-    {"GET", "/v1/shard-runner", serve_shards},
-    {"PUT", "/v1/shard-runner", serve_shards},
-    {"POST", "/v1/decode", post_decode},
-    {"GET", "/v1/reload", get_reload},
-    {"POST", "/v1/reload", post_reload},
-    {"POST", "/v1/reload/preview", post_preview},
-    {"POST", "/v1/reload/services", ask_serve},
-    {"PUT", "/v1/reload/services", put_answer},
-    {"GET", "/metrics", get_metrics},
-    {"GET", "/live", get_live},
-    {"GET", "/ready", get_ready},
-    {"GET", "/leader", get_leader},
-    {"GET", "/steady", get_steady},
+// The paths of optional parts are reserved here, so that a build without a part can name it.
+static const struct api_route routes[] = {
+    {"GET", "/", .serve = page_route_get},
+    {"GET", "/v1/groups", .serve = get_groups},
+    {"GET", "/v1/groups/*", .query = get_group},
+    {"GET", "/v1/groups/*/peers", .part = PART_DIRECTORY},
+    {"GET", "/v1/groups/*/stations", .query = register_routes_stations},
+    {"POST", "/v1/groups/*/forget", .control = register_routes_forget},
+    {"GET", "/v1/groups/*/why", .query = get_why},
+    {"GET", "/v1/groups/*/history", .part = PART_SERVICE},
+    {"POST", "/v1/groups/*/notify", .part = PART_SERVICE},
+    {"GET", "/v1/groups/*/record", .query = get_record},
+    {"PUT", "/v1/groups/*/value", .control = control_value, .accepts_nul = true},
+    {"PUT", "/v1/groups/*/enabled", .control = control_enabled, .accepts_drained = true},
+    {"PUT", "/v1/groups/*/away", .control = control_away},
+    {"PUT", "/v1/groups/*/handover", .control = control_handover},
+    {"PUT", "/v1/groups/*/steady", .control = control_steady},
+    {"PUT", "/v1/groups/*/epoch", .control = control_epoch},
+    {"PUT", "/v1/groups/*/solo", .control = control_solo},
+    {"PUT", "/v1/groups/*/drained", .control = control_drained},
+    {"PUT", "/v1/groups/*/parameters", .control = control_parameters},
+    {"PUT", "/v1/groups/*/runner", .part = PART_SERVICE},
+    {"PUT", "/v1/groups/*/obstacle", .part = PART_SERVICE},
+    {"PUT", "/v1/groups/*/resources", .part = PART_SERVICE},
+    {"POST", "/v1/groups/*/order", .part = PART_SERVICE},
+    {"GET", "/v1/groups/*/order", .part = PART_SERVICE},
+    {"POST", "/v1/groups/*/tell", .control = control_tell, .accepts_nul = true},
+    {"GET", "/v1/groups/*/strict", .part = PART_STRICT},
+    {"POST", "/v1/groups/*/strict", .part = PART_STRICT},
+    {"POST", "/v1/groups/*/call", .part = PART_STRICT},
+    {"GET", "/v1/groups/*/lock", .part = PART_STRICT},
+    {"GET", "/v1/events", .serve = get_events},
+    {"GET", "/v1/shard-runner", .part = PART_SERVICE},
+    {"PUT", "/v1/shard-runner", .part = PART_SERVICE},
+    {"POST", "/v1/decode", .serve = post_decode},
+    {"GET", "/v1/reload", .serve = get_reload},
+    {"POST", "/v1/reload", .serve = post_reload},
+    {"POST", "/v1/reload/preview", .serve = post_preview},
+    {"POST", "/v1/reload/services", .part = PART_SERVICE},
+    {"PUT", "/v1/reload/services", .part = PART_SERVICE},
+    {"GET", "/metrics", .serve = get_metrics},
+    {"GET", "/live", .serve = get_live},
+    {"GET", "/ready", .serve = get_ready},
+    {"GET", "/leader", .query = get_leader},
+    {"GET", "/steady", .query = get_steady},
+    {0},
 };
+_Static_assert(sizeof routes / sizeof *routes <= ROUTES_MAX, "ROUTES_MAX is too small");
+
+static void dispatch(void *context, const struct request *request, struct response *response)
+{
+    struct api *api = context;
+    const struct binding *binding = &api->bindings[request->route];
+    const struct api_route *route = binding->route;
+    if (part_absence(route->part) != NULL) {
+        response_error(response, 501, "%s", part_absence(route->part));
+        return;
+    }
+    if (route->serve != NULL) {
+        route->serve(binding->owner != NULL ? binding->owner->self : api, request, response);
+        return;
+    }
+    const char *name = request->part[0] != '\0' ? request->part : request_query(request, "group");
+    struct agent_group *group = find_group(api, name, response);
+    if (group == NULL) {
+        return;
+    }
+    if (route->query != NULL) {
+        route->query(group, request, response);
+    } else {
+        control(route, group, request, response);
+    }
+}
+
+static struct binding bind_route(const struct agent *agent, const struct api_route *reserved)
+{
+    FOR_EXTENSIONS (entry, agent, routes) {
+        for (const struct api_route *route = entry->module->api->routes; route->method != NULL;
+             route++) {
+            if (strcmp(route->method, reserved->method) == 0 &&
+                strcmp(route->path, reserved->path) == 0) {
+                return (struct binding){route, entry};
+            }
+        }
+    }
+    return (struct binding){reserved, NULL};
+}
+
+static void bind_routes(struct api *api)
+{
+    for (const struct api_route *route = routes; route->method != NULL; route++) {
+        api->paths[api->route_count] = (struct route){route->method, route->path, dispatch};
+        api->bindings[api->route_count++] = bind_route(api->agent, route);
+    }
+}
 
 // --- Module callbacks ----------------------------------------------------------------------------
 
@@ -640,13 +602,16 @@ static int listen_at(struct api *api, const char *endpoint, char *cause, size_t 
     }
     snprintf(listener->endpoint, sizeof listener->endpoint, "%s", endpoint);
     auth_init(&listener->auth, endpoint, api->agent);
-    listener->site = (struct site){.routes = routes,
-                                   .route_count = sizeof routes / sizeof *routes,
+    listener->site = (struct site){.routes = api->paths,
+                                   .route_count = api->route_count,
                                    .admit = auth_admit,
                                    .admit_context = &listener->auth,
                                    .context = api,
-                                   .connections_max = CONNECTIONS_MAX + strict_routes_clients_max(),
+                                   .connections_max = CONNECTIONS_MAX,
                                    .evicts_idle = true};
+    FOR_EXTENSIONS (entry, api->agent, clients_max) {
+        listener->site.connections_max += entry->module->api->clients_max();
+    }
     return server_open(&listener->server, actor_link_loop(api->agent->link), endpoint,
                        &listener->site, cause, cause_size);
 }
@@ -767,7 +732,8 @@ static enum status open_api(struct agent *agent, void **self)
         return STATUS_ERROR;
     }
     api->agent = agent;
-    api->events = event_stream_new(actor_link_loop(agent->link), registration_close, agent);
+    bind_routes(api);
+    api->events = event_stream_new(actor_link_loop(agent->link), on_stream_ended, agent);
     *self = agent->api = api;
     agent->publish = publish;
     return api->events != NULL ? open_listeners(api) : STATUS_ERROR;

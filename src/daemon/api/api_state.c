@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: MIT
 #include "api_state.h"
 
+#include "api.h"
 #include "daemon/agent/agent.h"
-#include "daemon/config/raw_values.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 #include "daemon/verdict/verdict_facts.h"
 #include "os/clock.h"
-#include "service/agent/failover/runners.h"
-#include "service/agent/failover/shard_holder.h"
-#include "service/agent/incidents/incidents.h"
 
 #include "asyncactor/voting.h"
 
@@ -263,21 +260,17 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
     if (group->agent->settings->is_station) {
         json_object_set_new(object, "station", json_true());
     }
-    json_object_set_new(object, "runners", json_integer(runners_count(group)));
-    json_object_set_new(object, "standbys", runners_of_members(group));
     json_object_set_new(object, "stopping", json_boolean(group->is_stopping));
-    json_object_set_new(object, "shards", shard_holder_json(group));
     json_object_set_new(object, "stations", register_count_stations(group));
     json_object_set_new(object, "places", list_ranks(state));
     json_object_set_new(object, "strict", api_state_strict_json(group));
     json_object_set_new(object, "voting", describe_voting(group));
     copy_keys(parameters, state->setup, setup_keys);
     monitor_describe(group, object);
-    json_object_set_new(object, "last_incident", incidents_describe_last(group));
-    json_t *service = json_object_get(object, "service");
-    json_object_set_new(
-        service, "addresses",
-        raw_values_addresses_of(group->agent->settings->raw_values, group->settings->name));
+    FOR_EXTENSIONS (entry, group->agent, describe) {
+        entry->module->api->describe(group, object);
+    }
+    const json_t *service = json_object_get(object, "service");
     json_object_set_new(object, "uses", describe_uses(group->settings, json_is_object(service)));
     return object;
 }

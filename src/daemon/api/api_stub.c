@@ -23,5 +23,8 @@ static void prepare(void *self, const struct settings *next, struct diagnostics 
 
 const struct module api_module = {.open = open_api, .prepare = prepare};
 
-// Orders need the API, as runners do.
-const struct module orders_module = {.open = open_api};
+// These modules need the API.
+const struct module orders_module = {0};
+const struct module service_api_module = {0};
+const struct module strict_api_module = {0};
+const struct module peers_route_module = {0};

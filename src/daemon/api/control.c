@@ -3,7 +3,6 @@
 
 #include "daemon/agent/actions.h"
 #include "daemon/agent/agent.h"
-#include "service/agent/incidents/incidents.h"
 
 #include "asyncactor/voting.h"
 
@@ -85,15 +84,6 @@ static void move_turn(struct agent_group *group, const json_t *body, struct resp
     } else if (error != ACTOR_OK) {
         response_error(response, BAD_REQUEST,
                        "the successor must be the name of a node that may lead now");
-    }
-}
-
-void control_notify(struct agent_group *group, const json_t *body, struct response *response)
-{
-    if (json_is_null(body) || json_is_string(body)) {
-        incidents_note(group, INCIDENT_TEST, NULL, json_string_value(body));
-    } else {
-        response_error(response, BAD_REQUEST, "the body must be null, or a text for the test");
     }
 }
 

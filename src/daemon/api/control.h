@@ -3,17 +3,10 @@
 #ifndef DAEMON_API_CONTROL_H
 #define DAEMON_API_CONTROL_H
 
-#include "daemon/agent/module.h"
-#include "daemon/http/server.h"
-
-struct json_t;
-
-// Applies the request body. Writes to `response` only on an error.
-typedef void control_fn(struct agent_group *group, const struct json_t *body,
-                        struct response *response);
+#include "api.h"
 
 control_fn control_value, control_enabled, control_away, control_handover, control_steady,
-    control_epoch, control_solo, control_drained, control_parameters, control_tell, control_notify;
+    control_epoch, control_solo, control_drained, control_parameters, control_tell;
 
 // Call before a request ends this node's role. Returns true, with an error, if it runs a paused
 // service.

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 #include "metrics.h"
 
-#include "api_state.h"
+#include "api.h"
 #include "daemon/agent/agent.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 #include "os/clock.h"
-#include "service/agent/incidents/incidents.h"
 
 #include "asyncactor/voting.h"
 
@@ -14,8 +13,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/param.h>
 
 // --- Counting ------------------------------------------------------------------------------------
 
@@ -55,12 +52,11 @@ void metrics_event(struct metrics *metrics, const struct group_state *state,
 
 // --- Printing ------------------------------------------------------------------------------------
 
-static void print_header(FILE *out, const char *name, const char *type, const char *help)
+void metrics_header(FILE *out, const char *name, const char *type, const char *help)
 {
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
-// Prints the metric's name and one escaped label. The caller prints the closing brace.
 static void print_labelled(FILE *out, const char *name, const char *label, const char *text)
 {
     fprintf(out, "actord_%s{%s=\"", name, label);
@@ -70,23 +66,18 @@ static void print_labelled(FILE *out, const char *name, const char *label, const
     fputc('"', out);
 }
 
-static void print_label(FILE *out, const char *name, const struct agent_group *group)
+void metrics_label(FILE *out, const char *name, const struct agent_group *group)
 {
     print_labelled(out, name, "group", group->settings->name);
 }
 
-struct sample {
-    const char *name, *type, *help;
-    double value;
-};
-
 // Returns Prometheus metric number `i` of a group. Past the last metric the name is NULL. A NULL
 // `group` gives the name, type and help only.
-static struct sample sample_of(size_t i, const struct agent_group *group,
-                               const struct metrics *metrics)
+static struct metric_sample sample_of(size_t i, const struct agent_group *group,
+                                      const struct metrics *metrics)
 {
     const struct actor *actor = group != NULL ? group->actor : NULL;
-    const struct sample samples[] = {
+    const struct metric_sample samples[] = {
         {"leader", "gauge", "Whether this node has the turn.",
          actor != NULL && actor_tagged_until(actor) != 0},
         {"steady_leader", "gauge", "Whether this node is the steady leader.",
@@ -113,12 +104,12 @@ static struct sample sample_of(size_t i, const struct agent_group *group,
 
 static void print_groups(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    struct sample sample;
+    struct metric_sample sample;
     for (size_t i = 0; (sample = sample_of(i, NULL, metrics)).name != NULL; i++) {
-        print_header(out, sample.name, sample.type, sample.help);
+        metrics_header(out, sample.name, sample.type, sample.help);
         for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
              group = agent_next_group(agent, group)) {
-            print_label(out, sample.name, group);
+            metrics_label(out, sample.name, group);
             fprintf(out, "} %.15g\n", sample_of(i, group, &metrics[group->number]).value);
         }
     }
@@ -128,16 +119,16 @@ static void print_groups(FILE *out, struct agent *agent, const struct metrics *m
 static void print_verdicts(FILE *out, struct agent *agent)
 {
     const struct agent_group *group = NULL;
-    print_header(out, "verdict", "gauge", "0: ok; 1: degraded; 2: failed; 3: not known yet.");
+    metrics_header(out, "verdict", "gauge", "0: ok; 1: degraded; 2: failed; 3: not known yet.");
     while ((group = agent_next_group_or_drained(agent, group)) != NULL) {
-        print_label(out, "verdict", group);
+        metrics_label(out, "verdict", group);
         fprintf(out, "} %d\n", (int)monitor_level(group));
     }
-    print_header(out, "verdict_cause", "gauge", "1 for each current cause of the verdict.");
+    metrics_header(out, "verdict_cause", "gauge", "1 for each current cause of the verdict.");
     while ((group = agent_next_group_or_drained(agent, group)) != NULL) {
         for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
             if (monitor_has_cause(group, cause)) {
-                print_label(out, "verdict_cause", group);
+                metrics_label(out, "verdict_cause", group);
                 fprintf(out, ",code=\"%s\",state=\"%s\"} 1\n", cause_kind(cause)->code,
                         level_text(cause_kind(cause)->level));
             }
@@ -145,44 +136,25 @@ static void print_verdicts(FILE *out, struct agent *agent)
     }
 }
 
-static void print_incidents(FILE *out, struct agent *agent)
-{
-    const struct agent_group *group = NULL;
-    print_header(out, "incidents_total", "counter",
-                 "Incidents, by the cause that was first known.");
-    while ((group = agent_next_group(agent, group)) != NULL) {
-        for (enum incident_cause cause = 0; cause < INCIDENT_CAUSES; cause++) {
-            print_label(out, "incidents_total", group);
-            fprintf(out, ",cause=\"%s\"} %" PRIu64 "\n", incident_code(cause),
-                    incidents_total(group, cause));
-        }
-    }
-    print_header(out, "incidents_unsent", "gauge", "Incidents that a receiver has yet to accept.");
-    while ((group = agent_next_group(agent, group)) != NULL) {
-        print_label(out, "incidents_unsent", group);
-        fprintf(out, "} %d\n", incidents_unsent(group));
-    }
-}
-
 static void print_stations(FILE *out, struct agent *agent)
 {
     struct agent_group *group = NULL;
-    print_header(out, "stations", "gauge", "Stations in the register, by state.");
+    metrics_header(out, "stations", "gauge", "Stations in the register, by state.");
     while ((group = agent_next_group(agent, group)) != NULL) {
         json_t *counts = register_count_stations(group), *count;
         const char *state;
         json_object_foreach(counts, state, count)
         {
-            print_label(out, "stations", group);
+            metrics_label(out, "stations", group);
             fprintf(out, ",state=\"%s\"} %d\n", state, (int)json_integer_value(count));
         }
         json_decref(counts);
     }
-    print_header(out, "invalid_reports_total", "counter",
-                 "Messages about stations that were ignored as invalid.");
+    metrics_header(out, "invalid_reports_total", "counter",
+                   "Messages about stations that were ignored as invalid.");
     while ((group = agent_next_group(agent, group)) != NULL) {
         if (register_has_stations(group)) {
-            print_label(out, "invalid_reports_total", group);
+            metrics_label(out, "invalid_reports_total", group);
             fprintf(out, "} %" PRIu64 "\n", register_invalid_reports(group));
         }
     }
@@ -190,12 +162,12 @@ static void print_stations(FILE *out, struct agent *agent)
 
 static void print_events(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    print_header(out, "events_total", "counter",
-                 "Number of events, by event name; see doc/events.md.");
+    metrics_header(out, "events_total", "counter",
+                   "Number of events, by event name; see doc/events.md.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         for (int type = 0; type < METRIC_EVENTS; type++) {
-            print_label(out, "events_total", group);
+            metrics_label(out, "events_total", group);
             fprintf(out, ",event=\"%s\"} %" PRIu64 "\n",
                     actor_event_name((enum actor_event_type)type),
                     metrics[group->number].events[type]);
@@ -205,12 +177,12 @@ static void print_events(FILE *out, struct agent *agent, const struct metrics *m
 
 static void print_drops(FILE *out, struct agent *agent)
 {
-    print_header(out, "dropped_messages_total", "counter",
-                 "Messages that were dropped, by reason.");
+    metrics_header(out, "dropped_messages_total", "counter",
+                   "Messages that were dropped, by reason.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         for (unsigned reason = 0; reason < actor_drop_reasons(); reason++) {
-            print_label(out, "dropped_messages_total", group);
+            metrics_label(out, "dropped_messages_total", group);
             fprintf(out, ",reason=\"%s\"} %" PRIu64 "\n", actor_drop_reason(reason),
                     actor_dropped(group->actor, reason));
         }
@@ -219,23 +191,23 @@ static void print_drops(FILE *out, struct agent *agent)
 
 static void print_takeovers(FILE *out, struct agent *agent, const struct metrics *metrics)
 {
-    print_header(out, "takeover_seconds", "histogram",
-                 "Time without a leader after a leader's departure was detected.");
+    metrics_header(out, "takeover_seconds", "histogram",
+                   "Time without a leader after a leader's departure was detected.");
     for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         uint64_t count = 0;
         for (int i = 0; i <= TAKEOVER_BUCKETS; i++) {
             count += metrics[group->number].takeovers[i];
-            print_label(out, "takeover_seconds_bucket", group);
+            metrics_label(out, "takeover_seconds_bucket", group);
             if (i < TAKEOVER_BUCKETS) {
                 fprintf(out, ",le=\"%g\"} %" PRIu64 "\n", bucket_s[i], count);
             } else {
                 fprintf(out, ",le=\"+Inf\"} %" PRIu64 "\n", count);
             }
         }
-        print_label(out, "takeover_seconds_sum", group);
+        metrics_label(out, "takeover_seconds_sum", group);
         fprintf(out, "} %.9g\n", metrics[group->number].takeover_sum_s);
-        print_label(out, "takeover_seconds_count", group);
+        metrics_label(out, "takeover_seconds_count", group);
         fprintf(out, "} %" PRIu64 "\n", count);
     }
 }
@@ -272,125 +244,33 @@ static void print_received_bytes(void *out, const struct actor_transport_state *
 
 static void print_transports(FILE *out, const struct actor_link *link)
 {
-    print_header(out, "transport_up", "gauge",
-                 "Whether this link is up, for a node with several links.");
+    metrics_header(out, "transport_up", "gauge",
+                   "Whether this link is up, for a node with several links.");
     actor_link_transports(link, print_transport_up, out);
-    print_header(out, "transport_outages_total", "counter", "Times that this link went down.");
+    metrics_header(out, "transport_outages_total", "counter", "Times that this link went down.");
     actor_link_transports(link, print_transport_outages, out);
-    print_header(out, "transport_received_total", "counter", "Packets received on this link.");
+    metrics_header(out, "transport_received_total", "counter", "Packets received on this link.");
     actor_link_transports(link, print_transport_received, out);
-    print_header(out, "transport_sent_bytes_total", "counter",
-                 "Bytes sent on this MQTT or UDP link, with IP headers.");
+    metrics_header(out, "transport_sent_bytes_total", "counter",
+                   "Bytes sent on this MQTT or UDP link, with IP headers.");
     actor_link_transports(link, print_sent_bytes, out);
-    print_header(out, "transport_received_bytes_total", "counter",
-                 "Bytes received on this MQTT or UDP link, with IP headers.");
+    metrics_header(out, "transport_received_bytes_total", "counter",
+                   "Bytes received on this MQTT or UDP link, with IP headers.");
     actor_link_transports(link, print_received_bytes, out);
 }
 
 static void print_link(FILE *out, struct agent *agent)
 {
     int64_t proven_ns = actor_link_proven(agent->link);
-    print_header(out, "build_info", "gauge", "The version of this agent.");
+    metrics_header(out, "build_info", "gauge", "The version of this agent.");
     fprintf(out, "actord_build_info{version=\"%s\"} 1\n", actor_version());
-    print_header(out, "link_up", "gauge", "Whether the link is up.");
+    metrics_header(out, "link_up", "gauge", "Whether the link is up.");
     fprintf(out, "actord_link_up %d\n", actor_link_is_up(agent->link));
-    print_header(out, "link_proof_age_seconds", "gauge",
-                 "Age of the last acknowledgement from the transport.");
+    metrics_header(out, "link_proof_age_seconds", "gauge",
+                   "Age of the last acknowledgement from the transport.");
     if (proven_ns != 0) {
         fprintf(out, "actord_link_proof_age_seconds %.6f\n",
                 (double)(clock_boottime_ns() - proven_ns) / 1e9);
-    }
-}
-
-// --- Strict groups -------------------------------------------------------------------------------
-
-static double number_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_boolean(value) ? json_is_true(value) : json_number_value(value);
-}
-
-struct member_counts {
-    double voters, reachable_voters, lag;
-};
-
-// Counts the voters, and finds how far the slowest reachable member lags behind the log. The lag is
-// known only on the leader, whose status has each member's replication progress.
-static struct member_counts count_members(const json_t *status)
-{
-    struct member_counts counts = {0};
-    double committed = number_of(json_object_get(status, "log"), "committed");
-    const json_t *member;
-    size_t i;
-    json_array_foreach(json_object_get(status, "members"), i, member)
-    {
-        bool votes = strcmp(json_string_value(json_object_get(member, "role")), "voter") == 0;
-        bool is_here = json_is_true(json_object_get(member, "here"));
-        counts.voters += votes;
-        counts.reachable_voters +=
-            votes && is_here && !json_is_true(json_object_get(member, "catching_up"));
-        if (is_here && json_object_get(member, "match") != NULL) {
-            counts.lag = MAX(counts.lag, committed - number_of(member, "match"));
-        }
-    }
-    return counts;
-}
-
-// Like sample_of(), but takes the values from a Raft member's JSON status, which may be NULL.
-static struct sample strict_sample_of(size_t i, const json_t *status)
-{
-    const json_t *log = json_object_get(status, "log"),
-                 *flushes = json_object_get(status, "flushes");
-    const struct member_counts members = count_members(status);
-    const struct sample samples[] = {
-        {"strict_term", "gauge", "The Raft term.", number_of(status, "term")},
-        {"strict_quorum", "gauge", "Whether this member is in contact with a leader, or leads.",
-         number_of(status, "quorum")},
-        {"strict_voters", "gauge", "Number of voters.", members.voters},
-        {"strict_voters_reachable", "gauge",
-         "Number of voters that this member reaches, including itself.", members.reachable_voters},
-        {"strict_catching_up", "gauge", "Whether this member has lost data and does not vote yet.",
-         number_of(status, "catching_up")},
-        {"strict_applied_index", "gauge", "Index of the last log entry applied.",
-         number_of(log, "applied")},
-        {"strict_lag_entries", "gauge",
-         "On the leader: committed entries that the slowest reachable member lacks.", members.lag},
-        {"strict_memory_bytes", "gauge", "Memory of the shared objects.",
-         number_of(status, "objects")},
-        {"strict_memory_limit_bytes", "gauge", "Limit on the memory of the shared objects.",
-         number_of(status, "objects_limit")},
-        {"strict_flushes_total", "counter", "Transactions flushed to the store.",
-         number_of(flushes, "count")},
-        {"strict_flush_seconds_total", "counter", "Time spent on transactions of the store.",
-         number_of(flushes, "seconds")},
-        {"strict_flush_running_seconds", "gauge",
-         "Age of the running transaction; 0 if there is none.", number_of(flushes, "running")},
-        {0},
-    };
-    return samples[i];
-}
-
-static void print_strict_groups(FILE *out, struct agent *agent)
-{
-    json_t *statuses[GROUPS_MAX] = {0};
-    struct sample sample;
-    bool has_strict = false;
-    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
-         group = agent_next_group(agent, group)) {
-        statuses[group->number] = group->strict != NULL ? api_state_strict_json(group) : NULL;
-        has_strict |= group->strict != NULL;
-    }
-    for (size_t i = 0; has_strict && (sample = strict_sample_of(i, NULL)).name != NULL; i++) {
-        print_header(out, sample.name, sample.type, sample.help);
-        for (int number = 0; number < GROUPS_MAX; number++) {
-            if (statuses[number] != NULL) {
-                print_label(out, sample.name, &agent->groups[number]);
-                fprintf(out, "} %.16g\n", strict_sample_of(i, statuses[number]).value);
-            }
-        }
-    }
-    for (int number = 0; number < GROUPS_MAX; number++) {
-        json_decref(statuses[number]);
     }
 }
 
@@ -405,13 +285,14 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     print_link(out, agent);
     print_transports(out, agent->link);
     print_verdicts(out, agent);
-    print_incidents(out, agent);
     print_groups(out, agent, metrics);
     print_stations(out, agent);
     print_events(out, agent, metrics);
     print_drops(out, agent);
     print_takeovers(out, agent, metrics);
-    print_strict_groups(out, agent);
+    FOR_EXTENSIONS (entry, agent, print_metrics) {
+        entry->module->api->print_metrics(out, agent);
+    }
     if (fclose(out) != 0) {
         free(text);
         return NULL;

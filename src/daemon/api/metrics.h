@@ -7,6 +7,7 @@
 #include "daemon/agent/module.h"
 
 #include <stdint.h>
+#include <stdio.h>
 
 enum { METRIC_EVENTS = ACTOR_EVENT_BEACONS_BACK + 1, TAKEOVER_BUCKETS = 7 };
 
@@ -26,5 +27,17 @@ void metrics_event(struct metrics *metrics, const struct group_state *state,
 // Renders all metrics. `metrics` is indexed by group number. The caller frees the text. Returns
 // NULL if out of memory.
 char *metrics_text(struct agent *agent, const struct metrics *metrics);
+
+// --- For the metrics of other modules ---
+
+struct metric_sample {
+    const char *name, *type, *help;
+    double value;
+};
+
+void metrics_header(FILE *out, const char *name, const char *type, const char *help);
+
+// Prints the metric's name and the label of the group. The caller prints the closing brace.
+void metrics_label(FILE *out, const char *name, const struct agent_group *group);
 
 #endif

@@ -32,14 +32,11 @@ static const char *parse_filter(const struct request *request, struct station_fi
     return NULL;
 }
 
-void register_routes_stations(const struct agent_group *group, const struct request *request,
+void register_routes_stations(struct agent_group *group, const struct request *request,
                               struct response *response)
 {
     struct station_filter filter;
     const char *error = parse_filter(request, &filter);
-    if (group == NULL) {
-        return;
-    }
     if (error != NULL) {
         response_error(response, 400, "%s", error);
     } else if (group->drained) {

@@ -6,8 +6,7 @@
 #include "daemon/agent/module.h"
 #include "daemon/http/server.h"
 
-// Does nothing if `group` is NULL.
-void register_routes_stations(const struct agent_group *group, const struct request *request,
+void register_routes_stations(struct agent_group *group, const struct request *request,
                               struct response *response);
 
 void register_routes_forget(struct agent_group *group, const struct json_t *body,

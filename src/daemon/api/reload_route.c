@@ -2,7 +2,6 @@
 #include "reload_route.h"
 
 #include "daemon/http/stream.h"
-#include "service/agent/routes/serve_route.h"
 
 #include <jansson.h>
 #include <stdlib.h>

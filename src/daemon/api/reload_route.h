@@ -7,6 +7,9 @@
 #include "daemon/http/server.h"
 #include "event_stream.h"
 
+// The readers of reloads that answer follow a group of this name, which no real group can have.
+#define SERVE_ROUTE_GROUP "//"
+
 struct reload_waiter; // list node; NULL is the empty list
 
 // Requests a reload and adds the HTTP request to the list.

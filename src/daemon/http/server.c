@@ -204,6 +204,7 @@ static void serve(const struct site *site, struct request *request, struct respo
         }
         if (strcmp(route->method, request->method) == 0) {
             allow[0] = '\0';
+            request->route = i;
             route->serve(site->context, request, response);
             return;
         }

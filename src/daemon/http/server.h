@@ -19,6 +19,7 @@ struct request { // valid only during the handler call
     struct MHD_Connection *connection;
     const char *method; // HEAD is reported as GET
     const char *path;
+    size_t route;     // the position of the matching route in the site's table
     char part[72];    // the path segment that matched the route's *
     const char *body; // NUL-terminated
     size_t body_len;

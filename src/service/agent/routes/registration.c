@@ -99,7 +99,7 @@ const char *registration_open(struct agent_group *group, const struct request *r
     return cause;
 }
 
-void registration_close(void *agent, const struct stream *stream)
+void registration_close(struct agent *agent, const struct stream *stream)
 {
     for (struct agent_group *group = NULL; (group = agent_next_group(agent, group)) != NULL;) {
         for (const struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {

@@ -15,8 +15,8 @@ struct stream;
 const char *registration_open(struct agent_group *group, const struct request *request,
                               struct stream *stream);
 
-// Handles the end of any event stream. `agent` is a struct agent.
-void registration_close(void *agent, const struct stream *stream);
+// Handles the end of any event stream.
+void registration_close(struct agent *agent, const struct stream *stream);
 
 // Handles the request in which `actorctl run` reports the state of its command. The body is {"id":
 // ID, "state": WORD}. Has the type control_fn.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "serve_route.h"
 
+#include "daemon/api/reload_route.h"
 #include "daemon/http/stream.h"
 
 #include <jansson.h>

@@ -8,9 +8,6 @@
 
 #include <stdint.h>
 
-// The readers of reloads that answer follow a group of this name, which no real group can have.
-#define SERVE_ROUTE_GROUP "//"
-
 // Zero-initialize before use.
 struct serve_route {
     struct serve_question *questions;

@@ -100,9 +100,6 @@ void shard_route_serve(struct agent_group *group, const struct request *request,
                        struct response *response)
 {
     const char *id = request_query(request, "runner");
-    if (group == NULL) {
-        return;
-    }
     if (!auth_may_change(group->agent, request)) {
         response_error(response, 403, "registration over TCP needs --token-file");
     } else if (id == NULL || id[0] == '\0' || strlen(id) > SHARD_RUNNER_ID_MAX ||

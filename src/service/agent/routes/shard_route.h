@@ -7,7 +7,6 @@
 #include "daemon/agent/module.h"
 #include "daemon/http/server.h"
 
-// Does nothing if `group` is NULL.
 void shard_route_serve(struct agent_group *group, const struct request *request,
                        struct response *response);
 
