@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Expands a manual page template from standard input to standard output. @NAME@ becomes the
 // description of that option; @agent@, @groups@, @tls@ and @service@ describe the keys of that file
-// section. An unknown name is an error, and so is an option that the template omits.
+// section. @needs-service@ marks a passage in a build without service failover. An unknown name is
+// an error, and so is an option that the template omits.
 #include "daemon/config/options.h"
 
 #include <ctype.h>
@@ -35,6 +36,15 @@ static void print_text(const char *text, bool as_key)
     }
 }
 
+static void print_absence(enum part part)
+{
+    if (part_absence(part) != NULL) {
+        printf("\\fBNot available:\\fR ");
+        print_text(part_absence(part), false);
+        printf(".\n");
+    }
+}
+
 static void print_meaning(const struct option_def *setting, bool as_key)
 {
     struct option_help help = option_help(setting);
@@ -44,6 +54,7 @@ static void print_meaning(const struct option_def *setting, bool as_key)
     } else if (as_key) {
         default_value = setting->type == SWITCH ? "false" : "not set";
     }
+    print_absence(setting->part);
     help.text[0] = (char)toupper((unsigned char)help.text[0]);
     print_text(help.text, as_key);
     printf(".\n");
@@ -85,6 +96,7 @@ static void print_service_keys(void)
         printf(".TP\n\\fB");
         print_text(row->key, false);
         printf("\\fR = \\fI%s\\fR\n", row->argument);
+        print_absence(PART_SERVICE);
         print_text(row->help, true);
         printf("\n");
     }
@@ -126,6 +138,8 @@ int main(void)
             is_documented[setting - options_table] = true;
         } else if (strcmp(name, "service") == 0) {
             print_service_keys();
+        } else if (strcmp(name, "needs-service") == 0) {
+            print_absence(PART_SERVICE);
         } else if (!print_list(name)) {
             fprintf(stderr, "manual: unknown option %s\n", name);
             return EXIT_FAILURE;

@@ -2,6 +2,7 @@
 // The output of actord --check: errors, failover bounds and effective settings.
 #include "check.h"
 #include "asyncactor/client.h"
+#include "modules.h"
 
 #include "check_strict.h"
 #include "check_voting.h"
@@ -9,7 +10,6 @@
 #include "daemon/config/raw_values.h"
 #include "mistakes.h"
 #include "preflight.h"
-#include "service/agent/config/services.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
@@ -72,7 +72,8 @@ static void print_group(const struct settings *settings, const struct group_sett
                      group->takeover == ACTOR_TAKEOVER_AT_ONCE;
     int64_t prompt_ns = actor_config_steady_time(config, ACTOR_TIME_FAILOVER_PROMPT);
     int64_t silent_ns = actor_config_steady_time(config, ACTOR_TIME_FAILOVER_SILENT);
-    int64_t watchdog_ns = services_watchdog_wait_ns(settings, group->name);
+    int64_t watchdog_ns = 0;
+    CALL_REVIEWS(add_takeover_wait, settings, group->name, &watchdog_ns);
     silent_ns += watchdog_ns;
     double heartbeat = seconds(actor_config_steady_time(config, ACTOR_TIME_HEARTBEAT));
     struct actor_times times;
@@ -241,7 +242,7 @@ static void print_settings(const struct settings *settings)
         printf("settings of group %s:\n", settings->groups[i].name);
         print_values(settings->raw_values, settings->groups[i].name);
         print_actions(&settings->groups[i]);
-        services_describe(settings, settings->groups[i].name);
+        CALL_REVIEWS(print_group, settings, settings->groups[i].name);
     }
 }
 
@@ -278,10 +279,10 @@ bool check_run(const struct settings *settings)
 {
     struct diagnostics errors = {0}, warnings = {0};
     preflight(settings, &errors, &warnings);
-    services_check(settings, NULL, &errors);
+    CALL_REVIEWS(check, settings, NULL, &errors);
     bool is_valid = errors.count == 0;
     if (is_valid) {
-        services_inspect(settings, &warnings);
+        CALL_REVIEWS(inspect, settings, &warnings);
     }
     log_and_clear(&errors, ACTOR_LOG_ERROR);
     log_and_clear(&warnings, ACTOR_LOG_WARNING);

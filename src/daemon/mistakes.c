@@ -3,11 +3,10 @@
 
 #include "daemon/config/raw_values.h"
 #include "format/url.h"
+#include "modules.h"
 #include "os/endpoint.h"
 #include "os/path.h"
 #include "os/secret_file.h"
-#include "service/agent/config/service_mistakes.h"
-#include "service/agent/config/voting_mistakes.h"
 #include "util/time_units.h"
 
 #include "asyncactor/transport.h"
@@ -436,7 +435,6 @@ void mistakes_find(const struct settings *settings, struct diagnostics *warnings
     }
     for (int i = 0; i < settings->group_count; i++) {
         review_group(&review, &settings->groups[i]);
-        voting_mistakes_find(settings, &settings->groups[i], false, warnings);
-        service_mistakes_find(settings, &settings->groups[i], warnings);
+        CALL_REVIEWS(find_mistakes, settings, &settings->groups[i], warnings);
     }
 }

@@ -2,31 +2,66 @@
 // The table of modules, in the order in which they are called.
 #include "modules.h"
 
-static const struct module *const modules[] = {
-    &tracker_module,       &export_files_module,    &export_redis_module,
-    &export_http_module,   &legacy_sync_module,     &legacy_listener_module,
-    &stdout_module,        &topics_module,          &register_module,
-    &homeassistant_module, &systemd_module,         &holds_module,
-    &hooks_module,         &shard_holder_module,    &health_module,
-    &runners_module,       &orders_module,          &service_api_module,
-    &strict_api_module,    &peers_route_module,     &api_module,
-    &bloc_module,          &epoch_file_module,      &change_log_module,
-    &reaper_module,        &service_monitor_module, &monitor_module,
-    &verdict_topic_module, &incidents_module,
+const struct module *const all_modules[] = {
+#ifndef WITHOUT_DIRECTORY
+    &tracker_module,
+    &export_files_module,
+    &export_redis_module,
+    &export_http_module,
+    &legacy_sync_module,
+    &legacy_listener_module,
+    &peers_route_module,
+#endif
+    &stdout_module,
+    &topics_module,
+    &register_module,
+    &homeassistant_module,
+    &systemd_module,
+#ifndef WITHOUT_SERVICE
+    &holds_module,
+#endif
+    &hooks_module,
+#ifndef WITHOUT_SERVICE
+    &shard_holder_module,
+#endif
+    &health_module,
+#ifndef WITHOUT_SERVICE
+    &runners_module,
+    &orders_module,
+    &service_api_module,
+    &service_monitor_module,
+#endif
+#ifndef WITHOUT_STRICT
+    &strict_api_module,
+#endif
+    &api_module,
+#ifndef WITHOUT_DIRECTORY
+    &bloc_module,
+#endif
+    &epoch_file_module,
+    &change_log_module,
+    &reaper_module,
+    &monitor_module,
+    &verdict_topic_module,
+#ifndef WITHOUT_SERVICE
+    &incidents_module,
+    &service_review_module,
+#endif
+    NULL,
 };
 
-enum { MODULE_COUNT = sizeof modules / sizeof *modules };
+enum { MODULE_COUNT = sizeof all_modules / sizeof *all_modules - 1 };
 _Static_assert((int)MODULE_COUNT <= (int)MODULES_MAX, "MODULES_MAX is too small");
 
 enum status modules_open(struct agent *agent)
 {
     enum status status = STATUS_OK;
     for (int i = 0; i < MODULE_COUNT; i++) {
-        agent->modules[i].module = modules[i];
+        agent->modules[i].module = all_modules[i];
     }
     for (int i = 0; i < MODULE_COUNT && status == STATUS_OK; i++) {
-        if (modules[i]->open != NULL) {
-            status = modules[i]->open(agent, &agent->modules[i].self);
+        if (all_modules[i]->open != NULL) {
+            status = all_modules[i]->open(agent, &agent->modules[i].self);
         }
     }
     return status;
@@ -43,8 +78,8 @@ bool modules_are_stopping(const struct agent_group *group)
 {
     for (int i = 0; i < MODULE_COUNT; i++) {
         const void *self = group->agent->modules[i].self;
-        if (self != NULL && modules[i]->is_stopping != NULL &&
-            modules[i]->is_stopping(self, group)) {
+        if (self != NULL && all_modules[i]->is_stopping != NULL &&
+            all_modules[i]->is_stopping(self, group)) {
             return true;
         }
     }
@@ -62,7 +97,7 @@ bool modules_are_busy(const struct agent *agent)
 {
     for (int i = 0; i < MODULE_COUNT; i++) {
         const void *self = agent->modules[i].self;
-        if (self != NULL && modules[i]->is_busy != NULL && modules[i]->is_busy(self)) {
+        if (self != NULL && all_modules[i]->is_busy != NULL && all_modules[i]->is_busy(self)) {
             return true;
         }
     }
@@ -72,8 +107,8 @@ bool modules_are_busy(const struct agent *agent)
 void modules_stop(struct agent *agent)
 {
     for (int i = 0; i < MODULE_COUNT; i++) {
-        if (agent->modules[i].self != NULL && modules[i]->stop != NULL) {
-            modules[i]->stop(agent->modules[i].self);
+        if (agent->modules[i].self != NULL && all_modules[i]->stop != NULL) {
+            all_modules[i]->stop(agent->modules[i].self);
         }
     }
 }
@@ -81,8 +116,8 @@ void modules_stop(struct agent *agent)
 void modules_free(struct agent *agent)
 {
     for (int i = 0; i < MODULE_COUNT; i++) {
-        if (agent->modules[i].self != NULL && modules[i]->free != NULL) {
-            modules[i]->free(agent->modules[i].self);
+        if (agent->modules[i].self != NULL && all_modules[i]->free != NULL) {
+            all_modules[i]->free(agent->modules[i].self);
         }
     }
 }

@@ -5,6 +5,19 @@
 
 #include "daemon/agent/module.h"
 
+// In the order in which they are called. Ends with NULL.
+extern const struct module *const all_modules[];
+
+// Calls `function` of each struct settings_review that defines it.
+#define CALL_REVIEWS(function, ...)                                                         \
+    do {                                                                                    \
+        for (const struct module *const *called = all_modules; *called != NULL; called++) { \
+            if ((*called)->review != NULL && (*called)->review->function != NULL) {         \
+                (*called)->review->function(__VA_ARGS__);                                   \
+            }                                                                               \
+        }                                                                                   \
+    } while (false)
+
 enum status modules_open(struct agent *agent);
 bool modules_join(struct agent_group *group);
 bool modules_are_stopping(const struct agent_group *group);

@@ -5,6 +5,7 @@
 #include "daemon/api/listener_check.h"
 #include "daemon/config/raw_values.h"
 #include "format/url.h"
+#include "modules.h"
 #include "os/secret_file.h"
 
 #include "asyncactor/transport.h"
@@ -285,6 +286,7 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
     preflight_links(settings, errors);
     warn_about_links(settings, warnings);
     listener_check(settings, errors);
+    CALL_REVIEWS(check_listeners, settings, errors);
     preflight_duplicate_listeners(settings, errors);
     for (int i = 0; i < settings->group_count; i++) {
         preflight_group(&settings->groups[i], NULL, errors);

@@ -14,7 +14,6 @@
 #include "modules.h"
 #include "os/clock.h"
 #include "preflight.h"
-#include "service/agent/config/services.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,6 +100,7 @@ static void check_joins(const struct settings *old, struct settings *next, bool 
     }
     if (restarts || (next->bloc.endpoint != NULL && must_join(old, next, next->groups[0].name))) {
         listener_check(next, errors);
+        CALL_REVIEWS(check_listeners, next, errors);
     }
 }
 
@@ -125,7 +125,7 @@ static void check_settings(const struct settings *current, struct settings *next
     struct diagnostics *errors = &report->errors;
     report->restart_cause = find_restart_cause(current, next);
     check_new_files(current, next, errors);
-    services_check(next, current, errors);
+    CALL_REVIEWS(check, next, current, errors);
     check_joins(current, next, report->restart_cause != NULL, errors);
     preflight_duplicate_listeners(next, errors);
     mistakes_find(next, &report->warnings);

@@ -107,11 +107,31 @@ struct agent {
     } modules[MODULES_MAX + 1];
 };
 
+// What a module knows about settings before any agent runs them. Every member may be NULL.
+struct settings_review {
+    // Adds errors. `running` is NULL, or the settings that a reload would replace.
+    void (*check)(const struct settings *settings, const struct settings *running,
+                  struct diagnostics *errors);
+    // Adds errors of the module's listeners, without opening them.
+    void (*check_listeners)(const struct settings *settings, struct diagnostics *errors);
+    // Warns of settings that are valid, but almost surely not what the operator means.
+    void (*find_mistakes)(const struct settings *settings, const struct group_settings *group,
+                          struct diagnostics *warnings);
+    // The next three serve only `actord --check`, and may block.
+    void (*inspect)(const struct settings *settings, struct diagnostics *warnings);
+    void (*print_group)(const struct settings *settings, const char *group);
+    // Adds the time for which a successor waits after a silent failure.
+    void (*add_takeover_wait)(const struct settings *settings, const char *group, int64_t *wait_ns);
+    // Implements --print-services.
+    void (*print_services)(const struct settings *settings, struct diagnostics *errors);
+};
+
 // A reload replaces the settings, so a module must not keep pointers to them: read them through the
 // agent or the group at each use. `self` is the state that open() has created. While `self` is
 // NULL, no other callback is called. Every member may be NULL.
 struct module {
     const struct api_extension *api; // api/api.h
+    const struct settings_review *review;
     // Creates the module's state in `*self`, or leaves it NULL if the settings do not need the
     // module. Called once `agent->link` exists. Logs its errors.
     enum status (*open)(struct agent *agent, void **self);
@@ -215,6 +235,7 @@ extern const struct module service_monitor_module; // the service's part of the 
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications
 extern const struct module api_module;             // the local API
+extern const struct module service_review_module;  // checks the `service` sections
 extern const struct module service_api_module;     // the service's part of the API
 extern const struct module strict_api_module;      // the strict groups' part of the API
 extern const struct module peers_route_module;     // the directory's part of the API

@@ -102,6 +102,21 @@ static void add_link(void *links, const struct actor_transport_state *state)
                                            (json_int_t)state->received, "heard", heard));
 }
 
+// Lists the parts that this build lacks. Returns NULL if it has all.
+static json_t *absent_parts(void)
+{
+    static const char *const names[] = {
+        [PART_SERVICE] = "service", [PART_STRICT] = "strict", [PART_DIRECTORY] = "directory"};
+    json_t *list = NULL;
+    for (enum part part = PART_SERVICE; part <= PART_DIRECTORY; part++) {
+        if (part_absence(part) != NULL) {
+            list = list != NULL ? list : json_array();
+            json_array_append_new(list, json_string(names[part]));
+        }
+    }
+    return list;
+}
+
 // Returns the agent's status. A non-NULL `only` limits the list to that group.
 static json_t *agent_json(const struct api *api, const struct agent_group *only)
 {
@@ -116,13 +131,13 @@ static json_t *agent_json(const struct api *api, const struct agent_group *only)
     json_t *links = json_array();
     actor_link_transports(agent->link, add_link, links);
     int64_t proven_ns = actor_link_proven(agent->link);
-    return json_pack("{s:s, s:s, s:s, s:f, s:{s:s, s:b, s:s?, s:o}, s:o, s:o}", "node",
+    return json_pack("{s:s, s:s, s:s, s:f, s:{s:s, s:b, s:s?, s:o}, s:o, s:o, s:o*}", "node",
                      actor_link_name(agent->link), "version", actor_version(), "time",
                      utc_text(clock_realtime_ms()).text, "mono", (double)clock_boottime_ns() / 1e9,
                      "link", "url", actor_link_url(agent->link), "up",
                      actor_link_is_up(agent->link), "reason", api->link_error, "proven",
                      proven_ns != 0 ? json_real((double)proven_ns / 1e9) : json_null(), "links",
-                     links, "groups", groups);
+                     links, "groups", groups, "without", absent_parts());
 }
 
 static void get_groups(void *context, const struct request *request, struct response *response)

@@ -3,7 +3,6 @@
 
 #include "daemon/config/raw_values.h"
 #include "daemon/http/http_endpoint.h"
-#include "directory/bloc/bloc_check.h"
 
 #include <errno.h>
 #include <string.h>
@@ -28,9 +27,6 @@ void listener_check(const struct settings *settings, struct diagnostics *errors)
     }
     if (settings->sync_listen != NULL) {
         check_endpoint("sync-listen", settings->sync_listen, errors);
-    }
-    if (settings->bloc.endpoint != NULL) {
-        bloc_check(settings, errors);
     }
 }
 
@@ -133,7 +129,7 @@ static void check_free(const struct settings *next, const struct use *use,
     char cause[256], buffer[32];
     const char *endpoint = strncmp(use->endpoint, "unix:", 5) == 0
                                ? use->endpoint + 5
-                               : bloc_endpoint(use->endpoint, buffer);
+                               : http_endpoint_of_bloc(use->endpoint, buffer);
     int fd = http_endpoint_listen(endpoint, cause, sizeof cause);
     if (fd >= 0) {
         close(fd);

@@ -150,7 +150,8 @@ static const struct {
     const char *title, *names;
 } headings[] = {
     {"Common options", "transport group name profile config check"},
-    {"Membership and stations", "stations watch leave-after states stations-max forget away tag"},
+    {"Membership and stations",
+     "stations watch leave-after states stations-max forget away tag address uuid"},
     {"Events, hooks and log", "on health events topics events-to homeassistant raw log"},
     {"Connection and security",
      "link user password-file ca cert key key-file prefix client-id keepalive"},
@@ -162,7 +163,7 @@ static const struct {
     {"Strict groups",
      "strict strict-expect strict-key strict-listen strict-address strict-voters "
      "strict-observes strict-replace strict-memory strict-changes strict-renamed-from election"},
-    {"Directory of members", "address uuid peers hosts-file redis redis-password-file "
+    {"Directory of members", "peers hosts-file redis redis-password-file "
                              "redis-interval notify sync sync-listen"},
     {"bloc clients", "bloc bloc-timeout bloc-settle"},
 };
@@ -174,15 +175,22 @@ void command_line_print_help(void)
     char name[48];
     int len;
     printf("Usage: actord [OPTION]...\n"
-           "Beacons, membership, leader election and failover for a group of hosts.\n"
+           "Beacons, membership and leader election for a group of hosts.\n"
            "Defaults are in parentheses. A time S is in seconds, or has a unit: 500ms, 20s, 5m, "
            "1h.\n");
     for (size_t i = 0; i < sizeof headings / sizeof *headings; i++) {
-        printf("\n%s:\n", headings[i].title);
+        bool has_title = false;
         for (const char *at = headings[i].names; sscanf(at, "%47s%n", name, &len) == 1; at += len) {
             const struct option_def *setting = option_by_name(name);
-            print_setting(setting);
             is_printed[setting - options_table] = true;
+            if (part_absence(setting->part) != NULL) {
+                continue;
+            }
+            if (!has_title) {
+                printf("\n%s:\n", headings[i].title);
+                has_title = true;
+            }
+            print_setting(setting);
         }
     }
     for (int i = 0; i < options_count; i++) {

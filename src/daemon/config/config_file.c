@@ -2,7 +2,7 @@
 #include "config_file.h"
 
 #include "config_scan.h"
-#include "service/agent/config/service_section.h"
+#include "service_section.h"
 
 #include <confuse.h>
 #include <errno.h>
@@ -139,7 +139,9 @@ static bool report_unknown_key(cfg_t *cfg, const char *name)
     struct homes homes = find_homes(name);
     const char *valid = service_section_keys(cfg_name(cfg));
     const struct option_def *similar = option_most_similar(name);
-    if (advice_on(name) != NULL) {
+    if (strcmp(cfg_name(cfg), "service") == 0 && part_absence(PART_SERVICE) != NULL) {
+        report_error(cfg->line, "service: %s", part_absence(PART_SERVICE));
+    } else if (advice_on(name) != NULL) {
         report_error(cfg->line, "%s", advice_on(name));
     } else if (homes.text[0] != '\0') {
         report_error(cfg->line, "%s belongs %s", name, homes.text);

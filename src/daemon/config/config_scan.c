@@ -2,7 +2,7 @@
 #include "config_scan.h"
 
 #include "format/duration.h"
-#include "service/agent/config/service_section.h"
+#include "service_section.h"
 
 #include <ctype.h>
 #include <stdarg.h>

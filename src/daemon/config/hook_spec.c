@@ -2,6 +2,7 @@
 #include "hook_spec.h"
 
 #include "format/duration.h"
+#include "parts.h"
 #include "spelling.h"
 #include "util/time_units.h"
 
@@ -103,6 +104,9 @@ static const char *add_events(const char *list, size_t len, uint64_t *events)
         error = named == 0 ? unknown_event_error(word) : NULL;
     }
     free(copy);
+    if ((*events >> HOOK_EVENT_INCIDENT & 1) != 0 && part_absence(PART_SERVICE) != NULL) {
+        return format_error("incident: %s", part_absence(PART_SERVICE));
+    }
     return error;
 }
 
@@ -354,6 +358,10 @@ static const char *parse_check(json_t *object, void *to)
     error = error != NULL ? error : parse_count(object, "fall", &check->fall);
     error = error != NULL ? error : parse_switch(object, "optional", &check->is_optional);
     error = error != NULL ? error : parse_switch(object, "exclusive", &check->is_exclusive);
+    if ((check->is_optional || check->is_exclusive) && part_absence(PART_SERVICE) != NULL) {
+        return format_error("%s: %s", check->is_optional ? "optional" : "exclusive",
+                            part_absence(PART_SERVICE));
+    }
     return error != NULL ? error : parse_action(object, &check->task);
 }
 

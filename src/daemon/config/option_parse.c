@@ -213,6 +213,9 @@ const char *option_apply(const struct option_def *setting, struct settings *sett
                          struct group_settings *group, const char *text)
 {
     struct option_value value;
+    if (part_absence(setting->part) != NULL) {
+        return part_absence(setting->part);
+    }
     const char *error = option_parse(setting, text, &value);
     if (error != NULL) {
         return error;

@@ -4,6 +4,7 @@
 #ifndef DAEMON_CONFIG_OPTIONS_H
 #define DAEMON_CONFIG_OPTIONS_H
 
+#include "parts.h"
 #include "settings.h"
 
 #include <stdbool.h>
@@ -27,6 +28,7 @@ typedef const char *option_setter_fn(const struct option_value *value);
 struct option_def {
     const char *name; // --NAME
     enum option_type type;
+    enum part part;
     char letter; // '\0': none
     bool is_per_group;
     bool may_repeat;  // each occurrence adds a value

@@ -144,3 +144,13 @@ void http_endpoint_remove(const char *text)
         unlink(text);
     }
 }
+
+const char *http_endpoint_of_bloc(const char *endpoint, char scratch[32])
+{
+    size_t digits = strncmp(endpoint, "tcp:", 4) == 0 ? strspn(endpoint + 4, "0123456789") : 0;
+    if (digits == 0 || digits > 5 || endpoint[4 + digits] != '\0') {
+        return endpoint;
+    }
+    snprintf(scratch, 32, "0.0.0.0:%s", endpoint + 4);
+    return scratch;
+}

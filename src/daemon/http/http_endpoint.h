@@ -21,4 +21,8 @@ bool http_endpoint_check(const char *text, char *message, size_t message_size);
 // Removes the socket file, if the endpoint is a path.
 void http_endpoint_remove(const char *text);
 
+// Converts the bloc server's notation tcp:PORT to 0.0.0.0:PORT, in `scratch`. Returns `endpoint`
+// unchanged for any other notation.
+const char *http_endpoint_of_bloc(const char *endpoint, char scratch[32]);
+
 #endif

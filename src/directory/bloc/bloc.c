@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A server for clients of bloc, a service that gives each client a unique index for sharding work.
 // All agents of a group provide the service together. Each client polls an agent over HTTP.
-#include "bloc_check.h"
 
 #include "daemon/agent/module.h"
 #include "daemon/base/descriptors.h"
@@ -287,25 +286,19 @@ static unsigned count_connections(const struct agent *agent)
     return (unsigned)count;
 }
 
-const char *bloc_endpoint(const char *endpoint, char scratch[32])
-{
-    size_t digits = strncmp(endpoint, "tcp:", 4) == 0 ? strspn(endpoint + 4, "0123456789") : 0;
-    if (digits == 0 || digits > 5 || endpoint[4 + digits] != '\0') {
-        return endpoint;
-    }
-    snprintf(scratch, 32, "0.0.0.0:%s", endpoint + 4);
-    return scratch;
-}
-
-void bloc_check(const struct settings *settings, struct diagnostics *errors)
+static void check_listener(const struct settings *settings, struct diagnostics *errors)
 {
     struct actor_times times;
     char message[512], endpoint[32];
+    if (settings->bloc.endpoint == NULL) {
+        return;
+    }
     actor_config_times(settings->groups[0].config, &times);
     struct sessions *sessions =
         new_sessions(&settings->bloc, times.gap_ns, message, sizeof message);
-    if (sessions == NULL || !http_endpoint_check(bloc_endpoint(settings->bloc.endpoint, endpoint),
-                                                 message, sizeof message)) {
+    if (sessions == NULL ||
+        !http_endpoint_check(http_endpoint_of_bloc(settings->bloc.endpoint, endpoint), message,
+                             sizeof message)) {
         diagnostics_add(errors, "bloc", "%s: %s", printable_text(settings->bloc.endpoint).text,
                         message);
     }
@@ -336,8 +329,9 @@ static enum status open_bloc(struct agent *agent, void **self)
                                .context = bloc,
                                .connections_max = count_connections(agent),
                                .evicts_idle = true};
-    int error = server_open(&bloc->server, loop, bloc_endpoint(settings->endpoint, endpoint),
-                            &bloc->site, cause, sizeof cause);
+    int error =
+        server_open(&bloc->server, loop, http_endpoint_of_bloc(settings->endpoint, endpoint),
+                    &bloc->site, cause, sizeof cause);
     if (error != 0) {
         snprintf(message, sizeof message, "--bloc %s: %s", settings->endpoint, cause);
         sessions_free(sessions);
@@ -420,7 +414,10 @@ static void free_bloc(void *self)
     free(bloc);
 }
 
-const struct module bloc_module = {.open = open_bloc,
+static const struct settings_review review = {.check_listeners = check_listener};
+
+const struct module bloc_module = {.review = &review,
+                                   .open = open_bloc,
                                    .join = join,
                                    .event = on_event,
                                    .message = on_message,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "service_section.h"
+#include "daemon/config/service_section.h"
 
 #include "daemon/config/hook_spec.h"
 #include "daemon/config/spelling.h"

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: MIT
 // The `service` section of a group: its schema for libconfuse, and its conversion to the definition
-// that `actorctl serve` runs. The checks here do not depend on the host.
-#ifndef SERVICE_AGENT_CONFIG_SERVICE_SECTION_H
-#define SERVICE_AGENT_CONFIG_SERVICE_SECTION_H
+// that `actorctl serve` runs. The checks here do not depend on the host. Service failover
+// implements this interface; a build without it has service_section_stub.c.
+#ifndef DAEMON_CONFIG_SERVICE_SECTION_H
+#define DAEMON_CONFIG_SERVICE_SECTION_H
 
-#include "daemon/config/raw_values.h"
+#include "raw_values.h"
 
 #include <confuse.h>
 
