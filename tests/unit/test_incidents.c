@@ -41,6 +41,10 @@ static struct incident draw_account(void)
     account.cause = (enum incident_cause)draw(3);
     account.ends_role = draw(3) > 0;
     account.is_sent = draw(2) > 0;
+    account.after_ms = draw(4);
+    account.alive_ms = draw(4);
+    account.up_ms = draw(4);
+    account.is_undelivered = draw(4) == 0;
     account.from[0] = "ab"[draw(2)];
     account.to[0] = "\0ab"[account.next];
     incident_copy_text(account.resource, sizeof account.resource, texts[draw(4)]);
@@ -89,6 +93,75 @@ START_TEST(any_order_of_merging_gives_one_history)
         free(tables[i].list);
     }
     free(all.list);
+}
+END_TEST
+
+// --- Time ---
+
+#define NOW_MS 1800000000000
+#define HOUR_MS 3600000LL
+
+static void add_at(struct incident_table *table, int number, json_int_t time_ms)
+{
+    const struct incident entry = {.first = number,
+                                   .last = number,
+                                   .time_ms = time_ms,
+                                   .after_ms = incident_after(table, INT64_MAX),
+                                   .is_sent = true};
+    incident_merge(table, &entry);
+}
+
+START_TEST(order_does_not_depend_on_clocks)
+{
+    struct incident_table table = {0};
+    for (int i = 0; i < 2 * INCIDENTS_MAX; i++) {
+        add_at(&table, i, draw(3) * NOW_MS);
+        ck_assert_int_eq(table.list[0].last, i);
+    }
+    ck_assert_int_eq(table.list[INCIDENTS_MAX - 1].last, INCIDENTS_MAX);
+    free(table.list);
+}
+END_TEST
+
+START_TEST(future_entries_displace_each_other)
+{
+    struct incident_table table = {.horizon_ms = NOW_MS};
+    for (int i = 0; i < 2 * INCIDENTS_MAX; i++) {
+        add_at(&table, i, i < INCIDENTS_MAX / 2 ? NOW_MS : 2 * NOW_MS);
+    }
+    ck_assert_int_eq(table.list[INCIDENTS_MAX - 1].last, 0);
+    free(table.list);
+}
+END_TEST
+
+static void assert_summary(struct incident_table *table, struct incident account, const char *end)
+{
+    account.ends_role = true;
+    json_t *entry = incident_describe(incident_merge(table, &account));
+    const char *summary = json_string_value(json_object_get(entry, "summary"));
+    ck_assert_msg(strstr(summary, end) != NULL, "%s", summary);
+    json_decref(entry);
+}
+
+START_TEST(best_knowledge_dates_an_outage)
+{
+    struct incident_table table = {0};
+    const struct incident standby = {.next = 2,
+                                     .to = "b",
+                                     .time_ms = NOW_MS,
+                                     .outage_ms = -1,
+                                     .alive_ms = NOW_MS - 10 * HOUR_MS,
+                                     .up_ms = NOW_MS};
+    const struct incident leader = {.cause = INCIDENT_REBOOTED,
+                                    .time_ms = NOW_MS,
+                                    .outage_ms = -1,
+                                    .alive_ms = NOW_MS - HOUR_MS};
+    const struct incident observer = {
+        .next = 1, .to = "c", .time_ms = NOW_MS - HOUR_MS, .outage_ms = 3000};
+    assert_summary(&table, standby, "b took over after at most 36000.0 s");
+    assert_summary(&table, leader, "b took over after at most 3600.0 s");
+    assert_summary(&table, observer, "c took over after 3.0 s");
+    free(table.list);
 }
 END_TEST
 
@@ -190,6 +263,10 @@ int main(void)
     TCase *tests = add_case(suite, "history: convergence");
     tcase_add_loop_test(tests, any_order_of_merging_gives_one_history, 0, SEEDS);
     tcase_add_loop_test(tests, exchange_repairs_losses_and_falls_silent, 0, SEEDS);
+    tests = add_case(suite, "history: time");
+    tcase_add_test(tests, order_does_not_depend_on_clocks);
+    tcase_add_test(tests, future_entries_displace_each_other);
+    tcase_add_test(tests, best_knowledge_dates_an_outage);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

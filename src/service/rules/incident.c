@@ -10,9 +10,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TIME_MAX_MS 253402300799999 // the end of the year 9999
+#define TIME_MAX_MS 253402300799999    // the end of the year 9999
+#define AFTER_MAX_MS (2 * TIME_MAX_MS) // leaves room after the latest date
 
 enum { REPEAT_MS = 600000, REPEATS_MAX = 1000000 };
+// No more entries from a clock that is ahead may displace others.
+enum { FUTURE_ENTRIES_MAX = INCIDENTS_MAX / 10 };
 
 static const struct {
     const char *code; // stable
@@ -65,6 +68,64 @@ void incident_copy_text(char *to, size_t size, const char *text)
     to[used] = '\0';
 }
 
+// --- Time ----------------------------------------------------------------------------------------
+
+// Whether no host has seen the role end, so that only its last stored time of life dates that.
+static bool is_estimated(const struct incident *incident)
+{
+    if (incident->cause > INCIDENT_REBOOTED || incident->outage_ms >= 0) {
+        return false;
+    }
+    return incident->alive_ms > 0;
+}
+
+// A crashed agent is normally restarted at once, so its start is the better estimate.
+static bool is_prompt_restart(const struct incident *incident)
+{
+    return is_estimated(incident) && incident->cause == INCIDENT_AGENT_CRASHED &&
+           incident->time_ms - incident->alive_ms < INCIDENT_ALIVE_MS;
+}
+
+static json_int_t began_ms(const struct incident *incident)
+{
+    if (is_estimated(incident) && !is_prompt_restart(incident)) {
+        return incident->alive_ms;
+    }
+    return incident->time_ms;
+}
+
+// Returns a negative number if the outage is unknown or has not ended.
+static json_int_t total_outage_ms(const struct incident *incident)
+{
+    if (incident->to[0] == '\0' || is_prompt_restart(incident)) {
+        return -1;
+    }
+    if (incident->outage_ms >= 0 || incident->up_ms == 0) {
+        return incident->outage_ms;
+    }
+    // Without a time of life, such an entry is dated at the next start.
+    if (incident->cause <= INCIDENT_REBOOTED && incident->alive_ms == 0) {
+        return -1;
+    }
+    return incident->up_ms - began_ms(incident);
+}
+
+static json_int_t position_ms(const struct incident *incident)
+{
+    json_int_t time_ms = began_ms(incident);
+    return MAX(time_ms, incident->after_ms);
+}
+
+json_int_t incident_after(const struct incident_table *table, int64_t began_ns)
+{
+    FOR_INCIDENTS (item, table) {
+        if (item->learned_ns <= began_ns) {
+            return MIN(position_ms(item) + 1, AFTER_MAX_MS);
+        }
+    }
+    return 0;
+}
+
 // --- Merging -------------------------------------------------------------------------------------
 
 // The ends of a host's roles form one series, and its other incidents one for each cause.
@@ -99,7 +160,8 @@ void incident_collapse(const struct incident_table *table, struct incident *inci
         incident->cause >= INCIDENT_MOVE) {
         return;
     }
-    if (previous->last >= incident->last || incident->time_ms - previous->time_ms > REPEAT_MS) {
+    if (previous->last >= incident->last ||
+        llabs(incident->time_ms - previous->time_ms) > REPEAT_MS) {
         return;
     }
     if (strcmp(previous->resource, incident->resource) == 0 &&
@@ -144,6 +206,11 @@ static void absorb(struct incident *into, const struct incident *old)
             memcpy(into->resource, old->resource, sizeof into->resource);
             memcpy(into->detail, old->detail, sizeof into->detail);
         }
+        if (old->next == into->next) {
+            into->up_ms = MAX(into->up_ms, old->up_ms);
+        } else if (!has_better_successor(into, old)) {
+            into->up_ms = old->up_ms;
+        }
         if (has_better_successor(old, into)) {
             into->next = old->next;
             into->outage_ms = old->outage_ms;
@@ -152,7 +219,12 @@ static void absorb(struct incident *into, const struct incident *old)
         into->time_ms = MIN(into->time_ms, old->time_ms);
         into->count = MAX(into->count, old->count);
         into->is_sent |= old->is_sent;
+        into->after_ms = MAX(into->after_ms, old->after_ms);
+        into->alive_ms = MAX(into->alive_ms, old->alive_ms);
+        into->is_undelivered |= old->is_undelivered;
         into->ticket = old->ticket;
+        into->is_abandoned = old->is_abandoned;
+        into->learned_ns = old->learned_ns;
     }
     into->first = first;
 }
@@ -160,8 +232,11 @@ static void absorb(struct incident *into, const struct incident *old)
 // All hosts must drop the same entry from a full table, so the order of arrival decides no tie.
 static bool is_older(const struct incident *a, const struct incident *b)
 {
-    if (a->time_ms != b->time_ms) {
-        return a->time_ms < b->time_ms;
+    if (position_ms(a) != position_ms(b)) {
+        return position_ms(a) < position_ms(b);
+    }
+    if (began_ms(a) != began_ms(b)) {
+        return began_ms(a) < began_ms(b);
     }
     if (a->last != b->last) {
         return a->last < b->last;
@@ -170,6 +245,32 @@ static bool is_older(const struct incident *a, const struct incident *b)
         return b->ends_role;
     }
     return a->cause != b->cause ? a->cause < b->cause : strcmp(a->from, b->from) < 0;
+}
+
+// Returns the entry that an overfull table drops.
+static struct incident *find_surplus(const struct incident_table *table,
+                                     const struct incident *added)
+{
+    struct incident *oldest = table->list, *oldest_future = table->list;
+    int future = 0;
+    FOR_INCIDENTS (item, table) {
+        // A wrong clock must not cost a notification.
+        if (item == added && !item->is_sent) {
+            continue;
+        }
+        oldest = item;
+        if (table->horizon_ms != 0 && item->time_ms > table->horizon_ms) {
+            oldest_future = item;
+            future++;
+        }
+    }
+    return future > FUTURE_ENTRIES_MAX ? oldest_future : oldest;
+}
+
+static void remove_entry(struct incident_table *table, struct incident *entry)
+{
+    table->count--;
+    memmove(entry, entry + 1, (size_t)(table->list + table->count - entry) * sizeof *entry);
 }
 
 struct incident *incident_merge(struct incident_table *table, const struct incident *account)
@@ -182,43 +283,71 @@ struct incident *incident_merge(struct incident_table *table, const struct incid
     table->list = list;
     while ((old = incident_find(table, &merged)) != NULL) {
         absorb(&merged, old);
-        table->count--;
-        memmove(old, old + 1, (size_t)(list + table->count - old) * sizeof *old);
+        remove_entry(table, old);
     }
     int at = table->count;
     for (; at > 0 && is_older(&list[at - 1], &merged); at--) {
         list[at] = list[at - 1];
     }
-    // A clock that is far behind must not cost a notification.
-    if (at == INCIDENTS_MAX && !merged.is_sent) {
-        at--;
-    }
     list[at] = merged;
-    table->count = MIN(table->count + 1, INCIDENTS_MAX);
-    return &list[at];
+    if (++table->count <= INCIDENTS_MAX) {
+        return &list[at];
+    }
+    remove_entry(table, find_surplus(table, &list[at]));
+    list[INCIDENTS_MAX] = merged; // the result, if the new entry itself was dropped
+    struct incident *entry = incident_find(table, &merged);
+    return entry != NULL ? entry : &list[INCIDENTS_MAX];
+}
+
+static uint32_t hash_numbers(uint64_t hash, const json_int_t *numbers, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        hash = murmur_mix(hash + (uint64_t)numbers[i]);
+    }
+    return (uint32_t)hash;
 }
 
 uint32_t incident_hash(const struct incident *incident)
 {
     const json_int_t numbers[] = {incident->first,   incident->last,      incident->next,
                                   incident->time_ms, incident->outage_ms, incident->is_sent};
-    uint64_t hash = fnv1a_text(incident_code(incident->cause));
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
-        hash = murmur_mix(hash + (uint64_t)numbers[i]);
-    }
-    return (uint32_t)hash;
+    return hash_numbers(fnv1a_text(incident_code(incident->cause)), numbers,
+                        sizeof numbers / sizeof *numbers);
+}
+
+uint32_t incident_extra_hash(const struct incident *incident)
+{
+    const json_int_t numbers[] = {incident->after_ms, incident->alive_ms, incident->up_ms,
+                                  incident->is_undelivered};
+    return hash_numbers(incident_hash(incident), numbers, sizeof numbers / sizeof *numbers);
 }
 
 // --- JSON ----------------------------------------------------------------------------------------
 
-#define ENCODING "[IIIII i bb sssss]"
+#define ENCODING "IIIII i bb sssss"
+
+// The positions of the optional members.
+enum { AT_AFTER = 13, AT_ALIVE, AT_UP, AT_UNDELIVERED };
 
 json_t *incident_encode(const struct incident *incident)
 {
-    return json_pack(ENCODING, incident->first, incident->last, incident->next, incident->time_ms,
-                     incident->outage_ms, incident->count, incident->ends_role, incident->is_sent,
-                     incident_code(incident->cause), incident->from, incident->to,
-                     incident->resource, incident->detail);
+    return json_pack("[" ENCODING " IIIb]", incident->first, incident->last, incident->next,
+                     incident->time_ms, incident->outage_ms, incident->count, incident->ends_role,
+                     incident->is_sent, incident_code(incident->cause), incident->from,
+                     incident->to, incident->resource, incident->detail, incident->after_ms,
+                     incident->alive_ms, incident->up_ms, incident->is_undelivered);
+}
+
+json_int_t incident_position(const json_t *json)
+{
+    json_int_t time_ms = json_integer_value(json);
+    return time_ms >= 0 && time_ms <= AFTER_MAX_MS ? time_ms : 0;
+}
+
+json_int_t incident_time(const json_t *json)
+{
+    json_int_t time_ms = incident_position(json);
+    return time_ms <= TIME_MAX_MS - INCIDENT_ALIVE_MS ? time_ms : 0;
 }
 
 bool incident_decode(json_t *json, struct incident *incident)
@@ -226,7 +355,7 @@ bool incident_decode(json_t *json, struct incident *incident)
     const char *code, *from, *to, *resource, *detail;
     int ends_role, is_sent;
     *incident = (struct incident){0};
-    if (json_unpack(json, ENCODING, &incident->first, &incident->last, &incident->next,
+    if (json_unpack(json, "[" ENCODING "]", &incident->first, &incident->last, &incident->next,
                     &incident->time_ms, &incident->outage_ms, &incident->count, &ends_role,
                     &is_sent, &code, &from, &to, &resource, &detail) != 0) {
         return false;
@@ -238,6 +367,10 @@ bool incident_decode(json_t *json, struct incident *incident)
     }
     incident->ends_role = ends_role;
     incident->is_sent = is_sent;
+    incident->after_ms = incident_position(json_array_get(json, AT_AFTER));
+    incident->alive_ms = incident_time(json_array_get(json, AT_ALIVE));
+    incident->up_ms = incident_time(json_array_get(json, AT_UP));
+    incident->is_undelivered = json_is_true(json_array_get(json, AT_UNDELIVERED));
     incident->time_ms = MIN(MAX(incident->time_ms, 0), TIME_MAX_MS);
     incident->outage_ms = MIN(MAX(incident->outage_ms, -1), INT64_MAX / 2 / NS_PER_MS);
     incident->count = MIN(MAX(incident->count, 1), REPEATS_MAX);
@@ -256,8 +389,8 @@ static const char *or_null(const char *text)
 json_t *incident_describe(const struct incident *incident)
 {
     char summary[SENTENCE_BYTES] = "", about[SENTENCE_BYTES] = "";
-    bool has_outage = incident->outage_ms >= 0 && incident->to[0] != '\0';
-    double outage_s = (double)incident->outage_ms / 1000;
+    double outage_s = (double)total_outage_ms(incident) / 1000;
+    bool has_outage = outage_s >= 0;
     const char *phrase = causes[incident->cause].phrase;
     if (incident->cause == INCIDENT_STOP && incident->ends_role) {
         phrase = "stopped the service as ordered"; // the order has an entry of its own
@@ -275,14 +408,15 @@ json_t *incident_describe(const struct incident *incident)
                      strcmp(incident->to, incident->from) == 0 ? "leads again" : "took over");
     }
     if (has_outage) {
-        sentence_add(summary, " ", "after %.1f s", outage_s);
+        sentence_add(summary, " ", "after %s%.1f s", is_estimated(incident) ? "at most " : "",
+                     outage_s);
     }
     if (incident->count > 1) {
         sentence_add(summary, "; ", "%d times so far", incident->count);
     }
     json_t *id = json_sprintf("%lld-%08x", incident->last, fnv1a32_text(incident->from));
     return json_pack("{s:o, s:s, s:s, s:s?, s:b, s:s, s:s?, s:s?, s:o?, s:i, s:o?, s:s}", "id", id,
-                     "began", utc_text(incident->time_ms).text, "from", incident->from, "to",
+                     "began", utc_text(began_ms(incident)).text, "from", incident->from, "to",
                      or_null(incident->to), "planned", causes[incident->cause].is_planned, "cause",
                      incident_code(incident->cause), "resource", or_null(incident->resource),
                      "detail", or_null(incident->detail), "outage",

@@ -15,8 +15,9 @@ enum {
     PACKET_BYTES = 1100,
     BUCKETS = 16,
     ROUNDS = 3,
-    FIRST_ROUND_MS = 500, // each further round waits four times as long
-    SHARE_MS = 50,        // between two entries, and the random delay for each other member
+    CLOCK_ERROR_MS = 3600000, // a date that is further ahead comes from a wrong clock
+    FIRST_ROUND_MS = 500,     // each further round waits four times as long
+    SHARE_MS = 50,            // between two entries, and the random delay for each other member
 };
 
 // Takes `json`. Returns false if it does not fit into a packet.
@@ -61,7 +62,8 @@ static void set_rounds(struct exchange *exchange, const struct agent_group *grou
 
 void exchange_compare(struct exchange *exchange, const struct agent_group *group)
 {
-    if (exchange->table.count > 0 && exchange->rounds < ROUNDS) {
+    bool may_differ = exchange->table.count > 0 || exchange->has_ignored;
+    if (may_differ && exchange->rounds < ROUNDS) {
         set_rounds(exchange, group, ROUNDS);
     }
 }
@@ -69,11 +71,13 @@ void exchange_compare(struct exchange *exchange, const struct agent_group *group
 static struct incident *merge(struct exchange *exchange, const struct incident *account)
 {
     const struct incident *old = incident_find(&exchange->table, account);
-    uint32_t old_hash = old != NULL ? incident_hash(old) : 0;
+    uint32_t old_hash = old != NULL ? incident_extra_hash(old) : 0;
     bool is_new = old == NULL || old->last < account->last;
+    exchange->table.horizon_ms = clock_realtime_ms() + CLOCK_ERROR_MS;
     struct incident *entry = incident_merge(&exchange->table, account);
     if (entry != NULL) {
-        exchange->is_unsaved |= incident_hash(entry) != old_hash;
+        exchange->is_unsaved |= incident_extra_hash(entry) != old_hash;
+        entry->learned_ns = is_new ? clock_boottime_ns() : entry->learned_ns;
         exchange->totals[entry->cause] += is_new && !entry->is_sent;
     }
     return entry;
@@ -94,12 +98,13 @@ static size_t bucket_of(const struct incident *entry)
     return murmur_mix((uint64_t)entry->last) % BUCKETS;
 }
 
-static json_t *digest_of(const struct incident_table *table)
+static json_t *digest_of(const struct incident_table *table, bool is_extra)
 {
     uint32_t sums[BUCKETS] = {0};
     json_t *digest = json_array();
     FOR_INCIDENTS (item, table) {
-        sums[bucket_of(item)] ^= incident_hash(item);
+        sums[bucket_of(item)] ^=
+            is_extra ? (uint16_t)incident_extra_hash(item) : incident_hash(item);
     }
     for (int i = 0; i < BUCKETS; i++) {
         json_array_append_new(digest, json_integer(sums[i]));
@@ -107,12 +112,29 @@ static json_t *digest_of(const struct incident_table *table)
     return digest;
 }
 
-// A response gets no response, so hosts that cannot agree fall silent.
-static void compare(struct exchange *exchange, const struct agent_group *group,
-                    const json_t *theirs, bool is_response)
+// Marks the entries of the differing buckets. Returns whether there is a difference.
+static bool mark_differences(const struct incident_table *table, const json_t *theirs,
+                             bool is_extra)
 {
-    json_t *ours = digest_of(&exchange->table);
-    if (!json_equal(ours, theirs)) {
+    json_t *ours = digest_of(table, is_extra);
+    bool differs = !json_equal(ours, theirs);
+    FOR_INCIDENTS (item, table) {
+        size_t i = bucket_of(item);
+        item->is_unshared |= !json_equal(json_array_get(ours, i), json_array_get(theirs, i));
+    }
+    json_decref(ours);
+    return differs;
+}
+
+// A response gets no response, so hosts that cannot agree fall silent. `extra` may be NULL.
+static void compare(struct exchange *exchange, const struct agent_group *group,
+                    const json_t *digest, const json_t *extra, bool is_response)
+{
+    bool differs = mark_differences(&exchange->table, digest, false);
+    if (extra != NULL) {
+        differs |= mark_differences(&exchange->table, extra, true);
+    }
+    if (differs) {
         exchange->owes_response |= !is_response;
         exchange->share_ns = after_ms(group, 0);
     } else if (is_response) {
@@ -120,11 +142,12 @@ static void compare(struct exchange *exchange, const struct agent_group *group,
     } else if (exchange->rounds > 0) {
         set_rounds(exchange, group, exchange->rounds - 1);
     }
-    FOR_INCIDENTS (item, &exchange->table) {
-        size_t i = bucket_of(item);
-        item->is_unshared |= !json_equal(json_array_get(ours, i), json_array_get(theirs, i));
-    }
-    json_decref(ours);
+}
+
+bool exchange_is_entry(const char *payload, size_t len)
+{
+    return len > PREFIX_LEN && memcmp(payload, prefix, PREFIX_LEN) == 0 &&
+           payload[PREFIX_LEN] != '{';
 }
 
 bool exchange_receive(struct exchange *exchange, const struct agent_group *group,
@@ -137,7 +160,7 @@ bool exchange_receive(struct exchange *exchange, const struct agent_group *group
     struct incident account, *entry;
     int is_response;
     if (json_unpack(json, "{so sb}", "digest", &digest, "response", &is_response) == 0) {
-        compare(exchange, group, digest, is_response);
+        compare(exchange, group, digest, json_object_get(json, "extra"), is_response);
     } else if (incident_decode(json, &account) && (entry = merge(exchange, &account)) != NULL) {
         entry->is_unshared = false;
         exchange->share_ns = after_ms(group, SHARE_MS); // the sender may have more
@@ -149,8 +172,13 @@ bool exchange_receive(struct exchange *exchange, const struct agent_group *group
 static void send_digest(const struct exchange *exchange, const struct agent_group *group,
                         bool is_response)
 {
-    send_json(group,
-              json_pack("{so sb}", "digest", digest_of(&exchange->table), "response", is_response));
+    json_t *json = json_pack("{so so sb}", "digest", digest_of(&exchange->table, false), "extra",
+                             digest_of(&exchange->table, true), "response", is_response);
+    if (!send_json(group, json_incref(json))) {
+        json_object_del(json, "extra");
+        send_json(group, json_incref(json));
+    }
+    json_decref(json);
 }
 
 int64_t exchange_run(struct exchange *exchange, const struct agent_group *group)

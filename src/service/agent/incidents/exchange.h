@@ -14,6 +14,7 @@ struct exchange {
     uint64_t totals[INCIDENT_CAUSES]; // incidents that this agent has learned of, by first cause
     int rounds;                       // digests that remain to be sent
     bool owes_response;
+    bool has_ignored;           // the owner has ignored an entry, whose sender may join later
     int64_t round_ns, share_ns; // when the next digest and the next entries are due
 };
 
@@ -23,6 +24,9 @@ void exchange_add(struct exchange *exchange, const struct agent_group *group,
 
 // Starts a comparison with the other hosts.
 void exchange_compare(struct exchange *exchange, const struct agent_group *group);
+
+// Whether the message may add to the history. A digest does not.
+bool exchange_is_entry(const char *payload, size_t len);
 
 // Returns whether the message belongs to the exchange.
 bool exchange_receive(struct exchange *exchange, const struct agent_group *group,

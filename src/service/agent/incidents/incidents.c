@@ -5,6 +5,7 @@
 #include "daemon/agent/stored_record.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/atomic_file.h"
+#include "daemon/config/raw_values.h"
 #include "daemon/verdict/monitor.h"
 #include "notifier.h"
 #include "os/clock.h"
@@ -36,7 +37,7 @@ struct group_history {
     int64_t changed_ns; // when the leader or the mode last changed
     enum mode_kind mode;
     enum incident_cause unshard_cause; // of the last `unshard`, until the next `shards`
-    int64_t rewrite_ns;
+    int64_t written_ns;
     bool awaits_verdict;             // a condition may have ended, which no event would report
     uint64_t noted[INCIDENT_CAUSES]; // the hash of each condition's last sentence; 0: none
 };
@@ -56,6 +57,7 @@ static struct incident new_entry(const struct group_history *history, enum incid
 {
     struct incident entry = {
         .time_ms = clock_realtime_ms(), .outage_ms = -1, .count = 1, .cause = cause};
+    entry.after_ms = incident_after(&history->exchange.table, INT64_MAX);
     entry.last = entry.time_ms;
     FOR_INCIDENTS (item, &history->exchange.table) {
         if (!item->ends_role && item->last >= entry.last && item->last < INT64_MAX) {
@@ -67,6 +69,12 @@ static struct incident new_entry(const struct group_history *history, enum incid
                        node != NULL ? node : actor_link_name(history->group->agent->link));
     incident_copy_text(entry.detail, sizeof entry.detail, detail);
     return entry;
+}
+
+static bool has_work(const struct agent_group *group)
+{
+    return group->settings->hook_count > 0 || group->retains_lease ||
+           shard_holder_has_program(group);
 }
 
 // --- The verdict ---------------------------------------------------------------------------------
@@ -125,10 +133,8 @@ static void follow_verdict(struct group_history *history)
     const struct agent_group *group = history->group;
     const char *sentences[INCIDENT_CAUSES] = {0};
     // Without a connection, each member of a large group would add an entry.
-    bool has_work =
-        group->settings->hook_count > 0 || group->retains_lease || shard_holder_has_program(group);
     if (monitor_level(group) == LEVEL_UNKNOWN || group->is_departing ||
-        !(group->is_steady || has_work)) {
+        !(group->is_steady || has_work(group))) {
         return;
     }
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
@@ -145,15 +151,28 @@ static void follow_verdict(struct group_history *history)
 
 // --- Storing and notifying -----------------------------------------------------------------------
 
+// Returns when to write the file although no entry has changed, or INT64_MAX.
+static int64_t rewrite_ns(const struct group_history *history)
+{
+    if (stored_record_state(&history->record) != STORED_RECORD_ON_DISK) {
+        return history->written_ns + REWRITE_NS;
+    }
+    // The time of life dates a power cut of all hosts. A standby stores it too, because the leader
+    // may never return.
+    bool is_concerned = history->group->is_steady || has_work(history->group);
+    if (is_concerned && tenures_are_alive(&history->tenures)) {
+        return history->written_ns + INCIDENT_ALIVE_MS * NS_PER_MS;
+    }
+    return INT64_MAX;
+}
+
 // Returns when to call again.
 static int64_t save(struct group_history *history, int64_t now_ns)
 {
-    enum stored_record_state state = stored_record_state(&history->record);
-    bool is_saved = state == STORED_RECORD_ON_DISK && !history->exchange.is_unsaved;
-    if (is_saved || state == STORED_RECORD_NO_DIRECTORY) {
+    if (stored_record_state(&history->record) == STORED_RECORD_NO_DIRECTORY) {
         return INT64_MAX;
     }
-    if (history->exchange.is_unsaved || now_ns >= history->rewrite_ns) {
+    if (history->exchange.is_unsaved || now_ns >= rewrite_ns(history)) {
         json_t *list = json_array();
         FOR_INCIDENTS (item, &history->exchange.table) {
             json_array_append_new(list, incident_encode(item));
@@ -163,9 +182,9 @@ static int64_t save(struct group_history *history, int64_t now_ns)
         stored_record_write(&history->record, value);
         json_decref(value);
         history->exchange.is_unsaved = false;
-        history->rewrite_ns = now_ns + REWRITE_NS;
+        history->written_ns = now_ns;
     }
-    return history->rewrite_ns;
+    return rewrite_ns(history);
 }
 
 static bool is_sender(const struct group_history *history, int64_t now_ns)
@@ -376,13 +395,42 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     }
 }
 
+struct member_search {
+    const char *name;
+    bool is_found;
+};
+
+static void match_member(void *context, const struct actor_other *other)
+{
+    struct member_search *search = context;
+    search->is_found |= strcmp(other->name, search->name) == 0;
+}
+
+// Without a key, any client of the broker or host of the network can send a message.
+static bool is_stranger(const struct group_history *history, const char *sender)
+{
+    if (raw_values_text(history->group->agent->settings->raw_values, "key-file") != NULL) {
+        return false;
+    }
+    // The account of a leader may arrive after its leave.
+    if (strcmp(sender, history->tenures.current.node) == 0 ||
+        strcmp(sender, history->tenures.previous.node) == 0) {
+        return false;
+    }
+    struct member_search search = {.name = sender};
+    actor_others(history->group->actor, match_member, &search);
+    return !search.is_found;
+}
+
 static void on_message(void *self, struct agent_group *group, const char *sender,
                        const void *payload, size_t len)
 {
+    struct group_history *history = history_of(group);
     (void)self;
-    (void)sender;
-    if (exchange_receive(&history_of(group)->exchange, group, payload, len)) {
-        wake(history_of(group));
+    if (exchange_is_entry(payload, len) && is_stranger(history, sender)) {
+        history->exchange.has_ignored = true;
+    } else if (exchange_receive(&history->exchange, group, payload, len)) {
+        wake(history);
     }
 }
 

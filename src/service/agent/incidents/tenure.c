@@ -33,6 +33,32 @@ static struct incident end_of(const struct tenure *tenure)
     return end;
 }
 
+// Records the latest time at which this node knows the tenure to have lasted.
+static void note_alive(const struct tenures *tenures, struct tenure *tenure)
+{
+    if (tenure->is_watched) {
+        int64_t alive_ns = tenure->down_ns != 0 ? tenure->down_ns : INT64_MAX;
+        tenure->alive_ms = end_of(tenure).time_ms;
+        tenure->after_ms = incident_after(&tenures->exchange->table, alive_ns);
+    }
+}
+
+// The first account gives the entry its place, because a later one may know what has followed.
+static void add_end(const struct tenures *tenures, struct tenure *tenure, struct incident *end)
+{
+    const struct incident *entry = incident_find(&tenures->exchange->table, end);
+    note_alive(tenures, tenure);
+    if (entry == NULL || entry->last < end->last) {
+        end->after_ms = tenure->after_ms;
+    }
+    end->alive_ms = tenure->alive_ms;
+    // A host without a battery for its clock boots in the past, and the earliest date would stand.
+    if (!tenure->is_watched && end->time_ms < end->alive_ms) {
+        end->time_ms = end->alive_ms + INCIDENT_ALIVE_MS;
+    }
+    exchange_add(tenures->exchange, tenures->group, end);
+}
+
 static void note_down(struct tenure *tenure, int64_t down_ns)
 {
     if (tenure->is_watched && tenure->down_ns == 0) {
@@ -49,9 +75,16 @@ static bool is_service_up(const struct tenures *tenures)
 
 // --- The old leader ------------------------------------------------------------------------------
 
-json_t *tenures_encode(const struct tenures *tenures)
+bool tenures_are_alive(const struct tenures *tenures)
 {
-    return json_pack("{ss sI ss sb}", "node", tenures->current.node, "epoch",
+    return tenures->current.is_watched && tenures->current.down_ns == 0;
+}
+
+json_t *tenures_encode(struct tenures *tenures)
+{
+    note_alive(tenures, &tenures->current);
+    return json_pack("{sI sI ss sI ss sb}", "alive", tenures->current.alive_ms, "after",
+                     tenures->current.after_ms, "node", tenures->current.node, "epoch",
                      tenures->current.epoch, "boot", tenures->boot, "leads",
                      tenures->group->is_steady && !tenures->group->settings->declares_shards);
 }
@@ -72,10 +105,15 @@ void tenures_restore(struct tenures *tenures, json_t *stored)
         return;
     }
     incident_copy_text(tenures->current.node, sizeof tenures->current.node, node);
+    tenures->current.alive_ms = incident_time(json_object_get(stored, "alive"));
+    tenures->current.after_ms = incident_position(json_object_get(stored, "after"));
+    if (json_object_get(stored, "after") == NULL) { // release 0.5.0 has written the file
+        tenures->current.after_ms = incident_after(&tenures->exchange->table, INT64_MAX);
+    }
     if (leads && tenures->boot[0] != '\0') {
         struct incident end = end_of(&tenures->current);
         end.cause = strcmp(boot, tenures->boot) == 0 ? INCIDENT_AGENT_CRASHED : INCIDENT_REBOOTED;
-        exchange_add(tenures->exchange, tenures->group, &end);
+        add_end(tenures, &tenures->current, &end);
     }
 }
 
@@ -139,7 +177,7 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
         exchange_add(tenures->exchange, tenures->group, &tenures->exit);
     }
     incident_collapse(&tenures->exchange->table, &end);
-    exchange_add(tenures->exchange, tenures->group, &end);
+    add_end(tenures, &tenures->current, &end);
     tenures->exit_ns = tenures->order_until_ns = 0;
 }
 
@@ -241,10 +279,12 @@ static void follow_takeover(struct tenures *tenures, int64_t now_ns)
     memcpy(end.to, tenures->current.node, sizeof end.to);
     if (tenures->up_ns != 0 && previous->down_ns != 0) {
         end.outage_ms = MAX(tenures->up_ns - previous->down_ns, 0) / NS_PER_MS;
+    } else if (tenures->up_ns != 0 && !previous->is_watched) {
+        end.up_ms = clock_realtime_ms() - (now_ns - tenures->up_ns) / NS_PER_MS;
     }
     const struct incident *entry = incident_find(&tenures->exchange->table, &end);
     if (tenures->up_ns != 0 || entry == NULL || (entry->last == end.last && entry->next == 0)) {
-        exchange_add(tenures->exchange, group, &end);
+        add_end(tenures, previous, &end);
     }
     if (tenures->up_ns != 0 || !group->is_steady) {
         *previous = (struct tenure){0};
@@ -296,6 +336,7 @@ bool tenures_event(struct tenures *tenures, const struct actor_event *event)
         note_leave(tenures, &tenures->current, event);
         note_leave(tenures, &tenures->previous, event);
     } else if (event->type == ACTOR_EVENT_LINK_DOWN && !is_own) {
+        note_alive(tenures, &tenures->current);
         tenures->current.is_watched = false;
     }
     return tenures->group->state.steady.has_changed;

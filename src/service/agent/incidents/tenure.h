@@ -12,6 +12,7 @@ struct tenure {
     bool is_watched; // this node has been running and connected since it learned of the tenure
     bool is_silent, has_left;
     int64_t down_ns; // when its service stopped; 0: it has not, or the time is unknown
+    json_int_t alive_ms, after_ms; // see struct incident; they stand still unless `is_watched`
 };
 
 // Zero-initialize, and set the first two members.
@@ -31,7 +32,10 @@ struct tenures {
 // Restores the result of tenures_encode(), which may be NULL, and records a role that has ended
 // without a trace.
 void tenures_restore(struct tenures *tenures, json_t *stored);
-json_t *tenures_encode(const struct tenures *tenures);
+json_t *tenures_encode(struct tenures *tenures);
+
+// Whether the result of tenures_encode() advances with the time.
+bool tenures_are_alive(const struct tenures *tenures);
 
 // Returns whether to call tenures_run().
 bool tenures_event(struct tenures *tenures, const struct actor_event *event);
