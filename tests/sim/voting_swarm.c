@@ -31,7 +31,7 @@ enum { WORLDS = 200, HOSTS = 5 };
 enum breach { OVERLAP, EPOCH, LATE, UNPROVOKED, STATUS, VIOLATIONS };
 static const char *const violations[] = {"overlap", "epoch", "late", "unprovoked", "status"};
 
-struct verdict {
+struct judgement {
     double at[VIOLATIONS]; // the time of the first violation of each kind, or 0
     int starts;
 };
@@ -50,7 +50,7 @@ struct run {
     double loss;
     int64_t latency_ns, repaired_ns;
     // The referee.
-    struct verdict verdict;
+    struct judgement verdict;
     int64_t until_ns[HOSTS], epoch, started_ns, ended_ns;
     bool is_active[HOSTS], has_restarted[HOSTS];
     bool is_excused;    // the witness is unsuitable, and both voters have reported that
@@ -705,7 +705,7 @@ static struct world_config draw_world(struct run *r, const struct kind *kind)
     return config;
 }
 
-static struct verdict play(const struct kind *kind, uint64_t seed, FILE *trace)
+static struct judgement play(const struct kind *kind, uint64_t seed, FILE *trace)
 {
     struct run r = {.prng = {seed * 16 + (uint64_t)(kind - kinds)}, .trace = trace};
     r.hosts = kind->sizes[below(&r, 4)];
@@ -754,7 +754,8 @@ static struct verdict play(const struct kind *kind, uint64_t seed, FILE *trace)
 
 // --- The command line ----------------------------------------------------------------------------
 
-static bool print_violations(const struct kind *kind, uint64_t seed, const struct verdict *verdict)
+static bool print_violations(const struct kind *kind, uint64_t seed,
+                             const struct judgement *verdict)
 {
     bool has_any = false;
     for (int i = 0; i < VIOLATIONS; i++) {
@@ -771,7 +772,7 @@ static bool run_kind(const struct kind *kind, uint64_t first, uint64_t runs)
 {
     uint64_t broken = 0, starts = 0;
     for (uint64_t seed = first; seed < first + runs; seed++) {
-        const struct verdict verdict = play(kind, seed, NULL);
+        const struct judgement verdict = play(kind, seed, NULL);
         broken += print_violations(kind, seed, &verdict);
         starts += (uint64_t)verdict.starts;
     }
@@ -784,7 +785,7 @@ static bool run_kind(const struct kind *kind, uint64_t first, uint64_t runs)
 static bool seek(const char *violation, const struct kind *kind, uint64_t runs)
 {
     for (uint64_t seed = 1; seed <= runs; seed++) {
-        const struct verdict verdict = play(kind, seed, NULL);
+        const struct judgement verdict = play(kind, seed, NULL);
         for (int i = 0; i < VIOLATIONS; i++) {
             if (verdict.at[i] > 0 && strcmp(violations[i], violation) == 0) {
                 printf("%s %" PRIu64 ": %s at %.3f s\n", kind->name, seed, violation,
@@ -812,7 +813,7 @@ int main(int argc, char **argv)
     struct campaign campaign;
     if (argc == 4 && strcmp(argv[1], "-t") == 0) {
         uint64_t seed = campaign_number(argv[3]);
-        const struct verdict verdict = play(find_kind(argv[2]), seed, stdout);
+        const struct judgement verdict = play(find_kind(argv[2]), seed, stdout);
         return print_violations(find_kind(argv[2]), seed, &verdict);
     }
     if (argc == 5 && strcmp(argv[1], "-i") == 0) {
