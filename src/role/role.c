@@ -210,35 +210,35 @@ bool role_control_has_lapsed(const struct role_control *control, const struct ro
     return !control->is_running && now_ns >= deadline_term_ns(&deadline);
 }
 
-struct order role_control_next(struct role_control *control, const struct role *role,
-                               int64_t now_ns)
+struct directive role_control_next(struct role_control *control, const struct role *role,
+                                   int64_t now_ns)
 {
-    struct order order = {.deadline = deadline_of(control, role),
-                          .is_lock = role->kind == ROLE_LOCK,
-                          .slot = role->slot,
-                          .view = role->view,
-                          .fence = role->fence,
-                          .epoch = role->epoch};
+    struct directive directive = {.deadline = deadline_of(control, role),
+                                  .is_lock = role->kind == ROLE_LOCK,
+                                  .slot = role->slot,
+                                  .view = role->view,
+                                  .fence = role->fence,
+                                  .epoch = role->epoch};
     bool may_run = role->is_held && !control->is_leaving && !control->is_restarting;
     // Restart the command when the epoch (fencing token) changes, because other systems would
     // reject requests that carry the old one.
     bool is_stale = control->epoch != 0 && role->epoch != 0 && role->epoch != control->epoch;
     if (!control->is_running) {
         if (may_run && !role_control_has_lapsed(control, role, now_ns)) {
-            order.kind = ORDER_START;
+            directive.kind = DIRECTIVE_START;
             control->is_running = true;
             control->epoch = role->epoch;
         }
     } else if (!control->is_ending && (!may_run || is_stale)) {
-        order.kind = ORDER_STOP;
+        directive.kind = DIRECTIVE_STOP;
         control->is_ending = true;
     } else if (role->until_ns != control->deadline.until_ns) {
-        order.kind = ORDER_RENEW;
+        directive.kind = DIRECTIVE_RENEW;
     }
-    if (order.kind != ORDER_NONE) {
-        control->deadline = order.deadline;
+    if (directive.kind != DIRECTIVE_NONE) {
+        control->deadline = directive.deadline;
     }
-    return order;
+    return directive;
 }
 
 void role_control_ended(struct role_control *control)

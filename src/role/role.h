@@ -4,7 +4,7 @@
 #ifndef ROLE_ROLE_H
 #define ROLE_ROLE_H
 
-#include "ctl/run/supervisor.h"
+#include "directive.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -65,10 +65,10 @@ struct role_control {
 bool role_control_has_lapsed(const struct role_control *control, const struct role *role,
                              int64_t now_ns);
 
-// Returns the next order (start, renew or stop), which the caller must send to the supervisor. Call
-// repeatedly until it returns ORDER_NONE.
-struct order role_control_next(struct role_control *control, const struct role *role,
-                               int64_t now_ns);
+// Returns the next directive (start, renew or stop), which the caller must send to the supervisor.
+// Call repeatedly until it returns DIRECTIVE_NONE.
+struct directive role_control_next(struct role_control *control, const struct role *role,
+                                   int64_t now_ns);
 
 // Records that the command and all its descendants have exited.
 void role_control_ended(struct role_control *control);

@@ -323,7 +323,7 @@ static void run_command(struct game *g, int host, uint32_t shard)
         shard_job_grant(job, shards_epoch(engine, shard), shards_until_ns(engine), g->gap_ns);
     }
     shard_job_renew(job, now_ns, shards_until_ns(engine), g->gap_ns);
-    bool is_stopped = shard_job_next(job, true, now_ns).kind == ORDER_STOP;
+    bool is_stopped = shard_job_next(job, true, now_ns).kind == DIRECTIVE_STOP;
     if (job->control.is_running && (is_stopped || shard == g->failing)) {
         shard_job_ended(job, is_stopped, now_ns);
     }

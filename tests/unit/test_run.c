@@ -181,11 +181,11 @@ END_TEST
 
 // --- The duty ------------------------------------------------------------------------------------
 
-static struct order ck_order(int64_t at_ms, enum order_type kind)
+static struct directive ck_directive(int64_t at_ms, enum directive_type kind)
 {
-    struct order order = role_control_next(&duty, &role, ns(at_ms));
-    ck_assert_int_eq(order.kind, kind);
-    return order;
+    struct directive directive = role_control_next(&duty, &role, ns(at_ms));
+    ck_assert_int_eq(directive.kind, kind);
+    return directive;
 }
 
 static void hold_until(int64_t ms)
@@ -196,24 +196,24 @@ static void hold_until(int64_t ms)
 
 START_TEST(a_command_runs_while_the_role_lasts)
 {
-    ck_order(0, ORDER_NONE);
+    ck_directive(0, DIRECTIVE_NONE);
     hold_until(2000);
-    ck_assert_int_eq(ck_order(1000, ORDER_START).deadline.until_ns, ns(2000));
-    ck_order(1000, ORDER_NONE);
+    ck_assert_int_eq(ck_directive(1000, DIRECTIVE_START).deadline.until_ns, ns(2000));
+    ck_directive(1000, DIRECTIVE_NONE);
     hold_until(3000);
-    ck_assert_int_eq(ck_order(1500, ORDER_RENEW).deadline.until_ns, ns(3000));
+    ck_assert_int_eq(ck_directive(1500, DIRECTIVE_RENEW).deadline.until_ns, ns(3000));
     role.is_held = false;
-    ck_assert_int_eq(ck_order(2500, ORDER_STOP).deadline.until_ns, ns(3000));
-    ck_order(2500, ORDER_NONE);
+    ck_assert_int_eq(ck_directive(2500, DIRECTIVE_STOP).deadline.until_ns, ns(3000));
+    ck_directive(2500, DIRECTIVE_NONE);
     hold_until(5000); // again, before the command has ended
-    ck_order(2600, ORDER_RENEW);
-    ck_order(2600, ORDER_NONE);
+    ck_directive(2600, DIRECTIVE_RENEW);
+    ck_directive(2600, DIRECTIVE_NONE);
     role_control_ended(&duty);
-    ck_order(2700, ORDER_START);
+    ck_directive(2700, DIRECTIVE_START);
     duty.is_leaving = true;
-    ck_order(2800, ORDER_STOP);
+    ck_directive(2800, DIRECTIVE_STOP);
     role_control_ended(&duty);
-    ck_order(2900, ORDER_NONE);
+    ck_directive(2900, DIRECTIVE_NONE);
 }
 END_TEST
 
@@ -221,9 +221,9 @@ START_TEST(any_grace_starts_a_command_but_a_lapsing_lease_does_not)
 {
     duty.grace_ns = ns(86400000);
     hold_until(1000);
-    ck_order(625, ORDER_NONE);
+    ck_directive(625, DIRECTIVE_NONE);
     hold_until(2000);
-    ck_order(1624, ORDER_START);
+    ck_directive(1624, DIRECTIVE_START);
 }
 END_TEST
 
@@ -231,7 +231,7 @@ START_TEST(the_grace_is_a_gap_unless_it_is_given)
 {
     duty.grace_ns = -1;
     hold_until(2000);
-    ck_assert_int_eq(ck_order(1000, ORDER_START).deadline.grace_ns, ns(1500));
+    ck_assert_int_eq(ck_directive(1000, DIRECTIVE_START).deadline.grace_ns, ns(1500));
 }
 END_TEST
 
@@ -240,11 +240,11 @@ START_TEST(the_grace_of_a_turn_comes_before_its_end)
     role.kind = ROLE_TURN;
     duty.grace_ns = ns(6000);
     tell("{\"event\": \"tag\", \"until\": 8}");
-    struct order order = ck_order(0, ORDER_START);
-    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(1950));
+    struct directive directive = ck_directive(0, DIRECTIVE_START);
+    ck_assert_int_eq(deadline_term_ns(&directive.deadline), ns(1950));
     duty = (struct role_control){.grace_ns = ns(60000)}; // longer than the turn
-    order = ck_order(0, ORDER_START);
-    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(3950));
+    directive = ck_directive(0, DIRECTIVE_START);
+    ck_assert_int_eq(deadline_term_ns(&directive.deadline), ns(3950));
 }
 END_TEST
 
@@ -253,24 +253,24 @@ START_TEST(the_grace_of_a_turn_counts_from_its_planned_end)
     role.kind = ROLE_TURN;
     duty.grace_ns = ns(2000);
     tell("{\"event\": \"tag\", \"until\": 4, \"ends\": 8}");
-    struct order order = ck_order(0, ORDER_START);
-    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(3625));
+    struct directive directive = ck_directive(0, DIRECTIVE_START);
+    ck_assert_int_eq(deadline_term_ns(&directive.deadline), ns(3625));
     tell("{\"event\": \"renew\", \"until\": 7.5, \"ends\": 8, \"reason\": \"until\"}");
-    order = ck_order(0, ORDER_RENEW);
-    ck_assert_int_eq(deadline_term_ns(&order.deadline), ns(5950));
+    directive = ck_directive(0, DIRECTIVE_RENEW);
+    ck_assert_int_eq(deadline_term_ns(&directive.deadline), ns(5950));
 }
 END_TEST
 
 START_TEST(a_new_epoch_restarts_the_command)
 {
     tell_state("{\"group\": \"g\", \"steady_until\": 3, \"epoch\": 9007199254740991}");
-    ck_assert_int_eq(ck_order(0, ORDER_START).epoch, 9007199254740991);
+    ck_assert_int_eq(ck_directive(0, DIRECTIVE_START).epoch, 9007199254740991);
     tell("{\"event\": \"steady\", \"until\": 4, \"epoch\": 9007199254740991}");
-    ck_order(0, ORDER_RENEW);
+    ck_directive(0, DIRECTIVE_RENEW);
     tell("{\"event\": \"steady\", \"until\": 4, \"epoch\": 9007199254740992}");
-    ck_order(0, ORDER_STOP);
+    ck_directive(0, DIRECTIVE_STOP);
     role_control_ended(&duty);
-    ck_assert_int_eq(ck_order(0, ORDER_START).epoch, 9007199254740992);
+    ck_assert_int_eq(ck_directive(0, DIRECTIVE_START).epoch, 9007199254740992);
 }
 END_TEST
 

@@ -101,8 +101,8 @@ static struct shard_job running_job(void)
 {
     struct shard_job job = {.control.grace_ns = -1};
     shard_job_grant(&job, 7, 13 * S, S);
-    ck_assert_int_eq(shard_job_next(&job, false, 10 * S).kind, ORDER_NONE);
-    ck_assert_int_eq(shard_job_next(&job, true, 10 * S).kind, ORDER_START);
+    ck_assert_int_eq(shard_job_next(&job, false, 10 * S).kind, DIRECTIVE_NONE);
+    ck_assert_int_eq(shard_job_next(&job, true, 10 * S).kind, DIRECTIVE_START);
     return job;
 }
 
@@ -110,7 +110,7 @@ START_TEST(shard_is_reported_only_after_its_command_has_ended)
 {
     struct shard_job job = running_job();
     shard_job_revoke(&job);
-    ck_assert_int_eq(shard_job_next(&job, true, 11 * S).kind, ORDER_STOP);
+    ck_assert_int_eq(shard_job_next(&job, true, 11 * S).kind, DIRECTIVE_STOP);
     shard_job_renew(&job, 12 * S, 15 * S, S);
     ck_assert_int_eq(shard_job_next(&job, true, 12 * S).deadline.until_ns, 15 * S);
     ck_assert(!shard_job_owes_report(&job));
@@ -125,8 +125,8 @@ START_TEST(expired_deadline_is_not_extended)
     shard_job_renew(&job, 13 * S, 16 * S, S);
     ck_assert_int_eq(job.role.until_ns, 13 * S);
     shard_job_grant(&job, 8, 18 * S, S);
-    struct order order = shard_job_next(&job, true, 15 * S);
-    ck_assert(order.kind == ORDER_STOP && order.deadline.until_ns == 13 * S);
+    struct directive directive = shard_job_next(&job, true, 15 * S);
+    ck_assert(directive.kind == DIRECTIVE_STOP && directive.deadline.until_ns == 13 * S);
 }
 END_TEST
 
@@ -147,8 +147,8 @@ START_TEST(failed_command_restarts_with_backoff)
     for (int64_t delay_ns = S / 2; delay_ns <= S; delay_ns *= 2) {
         ck_assert(shard_job_ended(&job, false, now_ns) && !blames_host(1, &job));
         now_ns += delay_ns;
-        ck_assert_int_eq(shard_job_next(&job, true, now_ns - 1).kind, ORDER_NONE);
-        ck_assert_int_eq(shard_job_next(&job, true, now_ns).kind, ORDER_START);
+        ck_assert_int_eq(shard_job_next(&job, true, now_ns - 1).kind, DIRECTIVE_NONE);
+        ck_assert_int_eq(shard_job_next(&job, true, now_ns).kind, DIRECTIVE_START);
     }
     struct shard_job stable = job;
     ck_assert(shard_job_ended(&job, false, now_ns) && blames_host(1, &job));
@@ -173,7 +173,7 @@ START_TEST(crash_loop_lasts_until_a_stable_run_or_the_loss_of_the_shard)
         ck_assert(!shard_job_is_in_crash_loop(&job, now_ns));
         shard_job_ended(&job, false, now_ns);
         now_ns = job.retry_ns;
-        ck_assert_int_eq(shard_job_next(&job, true, now_ns).kind, ORDER_START);
+        ck_assert_int_eq(shard_job_next(&job, true, now_ns).kind, DIRECTIVE_START);
     }
     ck_assert(shard_job_is_in_crash_loop(&job, now_ns + 10 * S - 1));
     ck_assert(!shard_job_is_in_crash_loop(&job, now_ns + 10 * S));

@@ -119,9 +119,9 @@ static void show_role(struct role_view *view, const struct role *role)
 // Tells the supervisor process to start the command, stop it or move its deadline, as needed. If a
 // start or stop cannot be sent, the supervisor has stopped reading, so it is killed, and the
 // command with it.
-static void send_orders(struct runner *runner)
+static void send_directives(struct runner *runner)
 {
-    struct order order;
+    struct directive directive;
     const struct task *task = &runner->settings->task;
     if (task->view != NULL) {
         show_role(task->view, &runner->role);
@@ -143,16 +143,16 @@ static void send_orders(struct runner *runner)
     if (task->follows_epoch) {
         runner->control.epoch = runner->role.epoch;
     }
-    while ((order = role_control_next(&runner->control, &runner->role, clock_boottime_ns())).kind !=
-           ORDER_NONE) {
+    while ((directive = role_control_next(&runner->control, &runner->role, clock_boottime_ns()))
+               .kind != DIRECTIVE_NONE) {
         // Give the supervisor process a copy of the current agent connection, which it watches and
         // keeps open while the command runs. When that connection closes, the agent releases the
         // lock or, if this process has registered with it, assumes that the command has stopped.
-        bool holds = order.is_lock ? order.kind == ORDER_START : runner->has_response;
-        order.is_registered = runner->registration.group[0] != '\0';
-        bool is_sent =
-            supervisor_order(&runner->supervisor, &order, holds ? runner->subscription.fd : -1);
-        if (!is_sent && order.kind != ORDER_RENEW) {
+        bool holds = directive.is_lock ? directive.kind == DIRECTIVE_START : runner->has_response;
+        directive.is_registered = runner->registration.group[0] != '\0';
+        bool is_sent = supervisor_direct(&runner->supervisor, &directive,
+                                         holds ? runner->subscription.fd : -1);
+        if (!is_sent && directive.kind != DIRECTIVE_RENEW) {
             kill(runner->supervisor.pid, SIGKILL);
         }
     }
@@ -175,7 +175,7 @@ static void enforce_deadline(struct runner *runner, bool polls)
         cgroup_kill(&runner->cgroup);
         process_tree_signal(runner->supervisor.pid, runner->group, SIGKILL);
         task_clean_up(&runner->settings->task);
-        supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
+        supervisor_direct(&runner->supervisor, &(struct directive){.kind = DIRECTIVE_KILL}, -1);
         deadline_next_action(&runner->control.deadline, now_ns, &next_ns);
     }
     timer_set_at(runner->timer_fd, polls ? MIN(next_ns, now_ns + READY_POLL_NS) : next_ns);
@@ -216,7 +216,7 @@ static void update_command(struct runner *runner)
         runner_registration_update(&runner->registration, &runner->agent, has_role, was_ready,
                                    runner->control.is_running);
     }
-    send_orders(runner);
+    send_directives(runner);
     timer_set_at(runner->timer_fd, TIMER_NEVER);
     if (runner->control.is_running) {
         enforce_deadline(runner, !was_ready);
@@ -318,7 +318,7 @@ static void on_event(void *context, const json_t *event)
         handle_unlock(runner, event);
     }
     if (!runner->role.is_held) {
-        send_orders(runner);
+        send_directives(runner);
     }
 }
 
@@ -452,7 +452,8 @@ static void read_reports(struct runner *runner)
             note_down(runner);
         }
         if (report.kind == REPORT_ENDED) {
-            supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_RENEW}, -1);
+            supervisor_direct(&runner->supervisor, &(struct directive){.kind = DIRECTIVE_RENEW},
+                              -1);
             handle_command_end(runner, &report);
         }
     }
@@ -470,7 +471,7 @@ static void read_signal(struct runner *runner)
         return;
     }
     if (runner->control.is_leaving) {
-        supervisor_order(&runner->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
+        supervisor_direct(&runner->supervisor, &(struct directive){.kind = DIRECTIVE_KILL}, -1);
     }
     runner->control.is_leaving = true;
     note_down(runner);

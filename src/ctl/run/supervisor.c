@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Implements the supervisor process, and the functions with which its parent (the runner) sends it
-// orders and reads its reports.
+// directives and reads its reports.
 #include "supervisor.h"
 
 #include "orphan.h"
@@ -31,12 +31,13 @@ struct watch {
     // The socket to the parent process, a signalfd for SIGCHLD, and a timerfd for the deadline.
     int runner, children, timer_fd;
     int held; // agent connection, kept open while the command runs; or -1
-    // Since the agent connection or the runner was lost, no order extends the deadline beyond this.
+    // Since the agent connection or the runner was lost, no directive extends the deadline beyond
+    // this.
     int64_t limit_ns;
     bool has_runner;
-    bool is_busy;       // true from ORDER_START until REPORT_ENDED is sent
-    struct order start; // last start order; `kind` is ORDER_NONE once run or cancelled
-    pid_t pid;          // the command's pid; 0: the command has exited
+    bool is_busy;           // true from DIRECTIVE_START until REPORT_ENDED is sent
+    struct directive start; // last start directive; `kind` is DIRECTIVE_NONE once run or cancelled
+    pid_t pid;              // the command's pid; 0: the command has exited
     struct deadline deadline;
     int64_t killed_ns; // the time of the first SIGKILL; 0: none yet
     bool has_warned;
@@ -107,14 +108,14 @@ static void start_command(struct watch *watch)
         watch->pid = 0;
         send_report(watch, (struct report){.kind = REPORT_STARTED});
     }
-    watch->start.kind = ORDER_NONE;
+    watch->start.kind = DIRECTIVE_NONE;
 }
 
 // --- Stopping ------------------------------------------------------------------------------------
 
 static void terminate(struct watch *watch)
 {
-    watch->start.kind = ORDER_NONE;
+    watch->start.kind = DIRECTIVE_NONE;
     if (watch->deadline.term_sent_ns != 0) {
         return;
     }
@@ -169,8 +170,8 @@ static void report_end(struct watch *watch)
     }
     send_report(watch, watch->report);
     if (awaits_runner) {
-        struct pollfd order = {.fd = watch->runner, .events = POLLIN};
-        watch->is_overdue = poll(&order, 1, ACKNOWLEDGE_MS) == 0;
+        struct pollfd directive = {.fd = watch->runner, .events = POLLIN};
+        watch->is_overdue = poll(&directive, 1, ACKNOWLEDGE_MS) == 0;
         release_connection(watch);
     }
     watch->is_overdue = false;
@@ -230,7 +231,7 @@ static void check_connection(struct watch *watch)
     }
 }
 
-// Keeps the connection that came with an order. An open one shows that the agent is alive.
+// Keeps the connection that came with a directive. An open one shows that the agent is alive.
 static void replace_connection(struct watch *watch, int connection)
 {
     if (watch->held >= 0) {
@@ -242,11 +243,11 @@ static void replace_connection(struct watch *watch, int connection)
     }
 }
 
-static void execute_order(struct watch *watch, const struct order *order)
+static void execute_directive(struct watch *watch, const struct directive *directive)
 {
-    if (order->kind == ORDER_START) {
-        watch->start = *order;
-        watch->deadline = order->deadline;
+    if (directive->kind == DIRECTIVE_START) {
+        watch->start = *directive;
+        watch->deadline = directive->deadline;
         watch->report = (struct report){.kind = REPORT_ENDED, .status = TASK_NOT_STARTED << 8};
         watch->is_busy = true;
         watch->has_warned = false;
@@ -254,22 +255,22 @@ static void execute_order(struct watch *watch, const struct order *order)
         watch->limit_ns = TIMER_NEVER;
         return;
     }
-    if (order->kind == ORDER_KILL) {
+    if (directive->kind == DIRECTIVE_KILL) {
         watch->deadline.grace_ns = 0;
     } else {
-        watch->deadline.until_ns = MIN(order->deadline.until_ns, watch->limit_ns);
-        watch->deadline.gap_ns = order->deadline.gap_ns;
-        watch->deadline.notice_ns = order->deadline.notice_ns;
+        watch->deadline.until_ns = MIN(directive->deadline.until_ns, watch->limit_ns);
+        watch->deadline.gap_ns = directive->deadline.gap_ns;
+        watch->deadline.notice_ns = directive->deadline.notice_ns;
     }
-    if (order->kind != ORDER_RENEW && watch->is_busy) {
+    if (directive->kind != DIRECTIVE_RENEW && watch->is_busy) {
         terminate(watch);
     }
 }
 
-static ssize_t receive_order(struct watch *watch, struct order *order)
+static ssize_t receive_directive(struct watch *watch, struct directive *directive)
 {
     union control control;
-    struct iovec data = {.iov_base = order, .iov_len = sizeof *order};
+    struct iovec data = {.iov_base = directive, .iov_len = sizeof *directive};
     struct msghdr message = {.msg_iov = &data,
                              .msg_iovlen = 1,
                              .msg_control = &control,
@@ -283,13 +284,13 @@ static ssize_t receive_order(struct watch *watch, struct order *order)
     return len;
 }
 
-// Reads all pending orders before starting the command: a later order may cancel the start.
-static void read_orders(struct watch *watch)
+// Reads all pending directives before starting the command: a later directive may cancel the start.
+static void read_directives(struct watch *watch)
 {
-    struct order order;
+    struct directive directive;
     ssize_t len = 0;
-    while ((len = receive_order(watch, &order)) > 0) {
-        execute_order(watch, &order);
+    while ((len = receive_directive(watch, &directive)) > 0) {
+        execute_directive(watch, &directive);
     }
     if (len == 0 || errno != EAGAIN) {
         watch->has_runner = false;
@@ -297,12 +298,13 @@ static void read_orders(struct watch *watch)
             orphan_announce();
         }
         limit_deadline(watch); // nothing reads the agent's events any more
-        execute_order(watch, &(struct order){.kind = ORDER_STOP, .deadline = watch->deadline});
+        execute_directive(watch,
+                          &(struct directive){.kind = DIRECTIVE_STOP, .deadline = watch->deadline});
     }
     if (!watch->is_busy) {
-        release_connection(watch); // it came with an order for a command that has ended since
+        release_connection(watch); // it came with a directive for a command that has ended since
     }
-    if (watch->start.kind == ORDER_START) {
+    if (watch->start.kind == DIRECTIVE_START) {
         start_command(watch);
     }
 }
@@ -336,7 +338,7 @@ static void run_loop(struct watch *watch)
         timer_set_at(watch->timer_fd, TIMER_NEVER);
         (void)!read(watch->children, &unused, sizeof unused);
         if (watch->has_runner) {
-            read_orders(watch);
+            read_directives(watch);
         }
         if (watch->is_busy) {
             reap(watch);
@@ -392,10 +394,11 @@ bool supervisor_start(struct supervisor *supervisor, const struct task *task, st
     return supervisor->pid > 0;
 }
 
-bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd)
+bool supervisor_direct(const struct supervisor *supervisor, const struct directive *directive,
+                       int held_fd)
 {
     union control control = {0};
-    struct iovec data = {.iov_base = (void *)order, .iov_len = sizeof *order};
+    struct iovec data = {.iov_base = (void *)directive, .iov_len = sizeof *directive};
     struct msghdr message = {.msg_iov = &data, .msg_iovlen = 1};
     if (held_fd >= 0) {
         control.header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof held_fd),
@@ -406,7 +409,7 @@ bool supervisor_order(const struct supervisor *supervisor, const struct order *o
         message.msg_controllen = sizeof control;
     }
     bool is_sent = sendmsg(supervisor->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
-    if (!is_sent || order->kind != ORDER_RENEW) {
+    if (!is_sent || directive->kind != DIRECTIVE_RENEW) {
         kill(supervisor->pid, SIGCONT); // resume the supervisor in case SIGSTOP has suspended it
     }
     return is_sent;

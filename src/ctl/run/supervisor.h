@@ -6,34 +6,18 @@
 #define CTL_SUPERVISOR_H
 
 #include "cgroup.h"
-#include "role/deadline.h"
+#include "role/directive.h"
 #include "task.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
-enum order_type {
-    ORDER_NONE,
-    ORDER_START, // start the command; sent only while it is not running
-    ORDER_RENEW, // the command's deadline has moved, earlier or later
-    ORDER_STOP,  // send SIGTERM, and SIGKILL after the grace period
-    ORDER_KILL   // send SIGKILL now; the only order without a deadline
-};
-
-struct order {
-    enum order_type kind;
-    struct deadline deadline;
-    bool is_lock;       // the command runs under a lock, which lasts while the agent is connected
-    bool is_registered; // the agent waits for the command to stop, or for the connection to close
-    int64_t slot, view, fence, epoch; // passed to the command in ACTOR_* environment variables
-};
-
 enum report_type {
     REPORT_STARTED, // the command runs; not sent if the leadership or lock ended before the start
     REPORT_REAPED,  // the command's own process has ended, so its pid may be reused
-    REPORT_ENDED // all the command's processes have ended; follows every ORDER_START, and any order
-                 // acknowledges it
+    REPORT_ENDED // all the command's processes have ended; follows every DIRECTIVE_START, and any
+                 // directive acknowledges it
 };
 
 struct report {
@@ -53,9 +37,10 @@ struct supervisor {
 bool supervisor_start(struct supervisor *supervisor, const struct task *task,
                       struct cgroup *cgroup);
 
-// Sends an order to the supervisor, and returns false on failure. `held_fd` is the connection to
+// Sends a directive to the supervisor, and returns false on failure. `held_fd` is the connection to
 // the agent, or -1; the supervisor keeps a duplicate of it open until the command has ended.
-bool supervisor_order(const struct supervisor *supervisor, const struct order *order, int held_fd);
+bool supervisor_direct(const struct supervisor *supervisor, const struct directive *directive,
+                       int held_fd);
 
 // Reads a report without blocking. Returns false if none is pending; `has_ended` then shows whether
 // the supervisor has exited.

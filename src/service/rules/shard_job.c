@@ -47,7 +47,7 @@ void shard_job_disconnect(struct shard_job *job, int64_t now_ns)
     job->ended_epoch = 0;
 }
 
-struct order shard_job_next(struct shard_job *job, bool may_start, int64_t now_ns)
+struct directive shard_job_next(struct shard_job *job, bool may_start, int64_t now_ns)
 {
     struct role role = job->role;
     // The command of an earlier epoch keeps its deadline, and is stopped for being stale.
@@ -55,9 +55,9 @@ struct order shard_job_next(struct shard_job *job, bool may_start, int64_t now_n
         role.until_ns = job->control.deadline.until_ns;
     }
     role.is_held &= job->control.is_running || (may_start && now_ns >= job->retry_ns);
-    struct order order = role_control_next(&job->control, &role, now_ns);
-    job->started_ns = order.kind == ORDER_START ? now_ns : job->started_ns;
-    return order;
+    struct directive directive = role_control_next(&job->control, &role, now_ns);
+    job->started_ns = directive.kind == DIRECTIVE_START ? now_ns : job->started_ns;
+    return directive;
 }
 
 bool shard_job_ended(struct shard_job *job, bool was_terminated, int64_t now_ns)

@@ -27,7 +27,7 @@ void shard_job_restart(struct shard_job *job);
 void shard_job_disconnect(struct shard_job *job, int64_t now_ns);
 
 // As role_control_next(). No command starts unless `may_start`.
-struct order shard_job_next(struct shard_job *job, bool may_start, int64_t now_ns);
+struct directive shard_job_next(struct shard_job *job, bool may_start, int64_t now_ns);
 
 // Records that all processes of the command have ended. Returns whether that was a failure, after
 // which the command restarts at `retry_ns`.

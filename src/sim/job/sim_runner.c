@@ -52,12 +52,13 @@ void sim_supervisor_end_task(struct part *part)
     host_wake_at(part->host, part_now_ns(part));
 }
 
-static void execute_order(struct part *part, const struct order *order, uint32_t connection)
+static void execute_directive(struct part *part, const struct directive *directive,
+                              uint32_t connection)
 {
     struct sim_supervisor *watch = &part->supervisor;
-    if (order->kind == ORDER_START) {
+    if (directive->kind == DIRECTIVE_START) {
         *watch = (struct sim_supervisor){.is_busy = true,
-                                         .deadline = order->deadline,
+                                         .deadline = directive->deadline,
                                          .limit_ns = JOB_NEVER,
                                          .held = connection};
         sim_task_start(part);
@@ -70,9 +71,9 @@ static void execute_order(struct part *part, const struct order *order, uint32_t
         watch->held = connection;
         watch->limit_ns = connection == part->open_connection ? JOB_NEVER : watch->limit_ns;
     }
-    watch->deadline.until_ns = MIN(order->deadline.until_ns, watch->limit_ns);
-    watch->deadline.gap_ns = order->deadline.gap_ns;
-    if (order->kind == ORDER_STOP) {
+    watch->deadline.until_ns = MIN(directive->deadline.until_ns, watch->limit_ns);
+    watch->deadline.gap_ns = directive->deadline.gap_ns;
+    if (directive->kind == DIRECTIVE_STOP) {
         terminate(part);
     }
 }
@@ -105,16 +106,17 @@ void sim_supervisor_run(struct part *part)
 
 // --- The runner ----------------------------------------------------------------------------------
 
-static void send_orders(struct part *part)
+static void send_directives(struct part *part)
 {
     struct sim_runner *runner = &part->runner;
-    struct order order;
+    struct directive directive;
     if (part_is_declared(part)) {
         runner->control.epoch = runner->role.epoch; // the keeper outlasts a new epoch
     }
-    while ((order = role_control_next(&runner->control, &runner->role, part_now_ns(part))).kind !=
-           ORDER_NONE) {
-        execute_order(part, &order, runner->has_response ? runner->connection : 0);
+    while (
+        (directive = role_control_next(&runner->control, &runner->role, part_now_ns(part))).kind !=
+        DIRECTIVE_NONE) {
+        execute_directive(part, &directive, runner->has_response ? runner->connection : 0);
     }
 }
 
@@ -148,7 +150,7 @@ static void read_event(struct part *part, const struct mail *mail)
     json_decref(event);
     runner->owes_stop |= strcmp(mail->name, "unsteady") == 0;
     if (!runner->role.is_held) {
-        send_orders(part);
+        send_directives(part);
     }
 }
 
@@ -240,7 +242,7 @@ void sim_runner_run(struct part *part)
     if (!runner->control.is_leaving) {
         update_registration(part);
     }
-    send_orders(part);
+    send_directives(part);
     if (runner->control.is_leaving && !runner->control.is_running) {
         exit_with(part, RUNNER_LEFT);
     }

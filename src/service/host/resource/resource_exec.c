@@ -105,19 +105,19 @@ static void init_command(struct resource *resource)
 static enum resource_status start_command(struct resource *resource)
 {
     const struct task task = {.run = resource_run_command, .context = resource};
-    const struct order order = {.kind = ORDER_START,
-                                .deadline = no_deadline,
-                                .slot = resource->view->slot,
-                                .view = resource->view->view,
-                                .fence = resource->view->fence,
-                                .epoch = resource->view->epoch};
+    const struct directive directive = {.kind = DIRECTIVE_START,
+                                        .deadline = no_deadline,
+                                        .slot = resource->view->slot,
+                                        .view = resource->view->view,
+                                        .fence = resource->view->fence,
+                                        .epoch = resource->view->epoch};
     struct cgroup none = {.fd = -1};
     struct supervisor supervisor; // not in shared memory, where the child would overwrite its pid
     if (!supervisor_start(&supervisor, &task, &none)) {
         return resource_explain(resource, RESOURCE_FAILED, "%s", strerror(errno));
     }
     resource->supervisor = supervisor;
-    return supervisor_order(&supervisor, &order, -1) ? RESOURCE_RUNNING : RESOURCE_FAILED;
+    return supervisor_direct(&supervisor, &directive, -1) ? RESOURCE_RUNNING : RESOURCE_FAILED;
 }
 
 // Returns whether all processes of the command have ended, and then dismisses the supervisor.
@@ -156,24 +156,24 @@ static enum resource_status probe_command(struct resource *resource)
                           : resource_explain(resource, RESOURCE_ABSENT, "%s", defect);
 }
 
-static enum resource_status end_command(struct resource *resource, enum order_type kind)
+static enum resource_status end_command(struct resource *resource, enum directive_type kind)
 {
     if (has_ended(resource)) {
         return RESOURCE_STOPPED;
     }
-    supervisor_order(&resource->supervisor, &(struct order){.kind = kind, .deadline = no_deadline},
-                     -1);
+    supervisor_direct(&resource->supervisor,
+                      &(struct directive){.kind = kind, .deadline = no_deadline}, -1);
     return RESOURCE_CHANGING;
 }
 
 static enum resource_status stop_command(struct resource *resource)
 {
-    return end_command(resource, ORDER_STOP);
+    return end_command(resource, DIRECTIVE_STOP);
 }
 
 static enum resource_status kill_command(struct resource *resource)
 {
-    return end_command(resource, ORDER_KILL);
+    return end_command(resource, DIRECTIVE_KILL);
 }
 
 const struct resource_kind exec_kind = {.name = "exec",

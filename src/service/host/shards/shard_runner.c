@@ -4,6 +4,7 @@
 #include "ctl/client/find_socket.h"
 #include "ctl/client/subscribe.h"
 #include "ctl/run/process_tree.h"
+#include "ctl/run/supervisor.h"
 #include "os/path.h"
 #include "os/timer.h"
 #include "service/rules/shard_job.h"
@@ -190,7 +191,7 @@ static void read_reports(struct slot *slot)
     while (slot->supervisor.pid > 0 && supervisor_report(&slot->supervisor, &report, &has_ended)) {
         slot->group = report.pid;
         if (report.kind == REPORT_ENDED) {
-            supervisor_order(&slot->supervisor, &(struct order){.kind = ORDER_RENEW}, -1);
+            supervisor_direct(&slot->supervisor, &(struct directive){.kind = DIRECTIVE_RENEW}, -1);
             if (shard_job_ended(&slot->job, report.was_terminated, clock_boottime_ns())) {
                 note_failure(slot->runner, slot, report.status);
             }
@@ -203,24 +204,25 @@ static void read_reports(struct slot *slot)
     }
 }
 
-// Sends the orders that are due, and returns when the slot needs attention next.
+// Sends the directives that are due, and returns when the slot needs attention next.
 static int64_t update_slot(struct slot *slot, int *starts)
 {
     struct shard_runner *runner = slot->runner;
     struct shard_job *job = &slot->job;
-    struct order order;
+    struct directive directive;
     int64_t now_ns = clock_boottime_ns(), next_ns = TIMER_NEVER;
-    while ((order = shard_job_next(job, !runner->is_leaving && *starts < STARTS_AT_ONCE, now_ns))
-               .kind != ORDER_NONE) {
-        bool is_start = order.kind == ORDER_START;
+    while (
+        (directive = shard_job_next(job, !runner->is_leaving && *starts < STARTS_AT_ONCE, now_ns))
+            .kind != DIRECTIVE_NONE) {
+        bool is_start = directive.kind == DIRECTIVE_START;
         *starts += is_start;
-        order.is_registered = true;
+        directive.is_registered = true;
         if (slot->supervisor.pid == 0 && !open_supervisor(slot)) {
             shard_job_ended(job, false, now_ns);
             note_failure(runner, slot, RUN_ERROR << 8);
-        } else if (!supervisor_order(&slot->supervisor, &order,
-                                     is_start ? runner->subscription.fd : -1) &&
-                   order.kind != ORDER_RENEW) {
+        } else if (!supervisor_direct(&slot->supervisor, &directive,
+                                      is_start ? runner->subscription.fd : -1) &&
+                   directive.kind != DIRECTIVE_RENEW) {
             kill(slot->supervisor.pid, SIGKILL); // it has stopped reading
         }
     }
@@ -235,7 +237,7 @@ static int64_t update_slot(struct slot *slot, int *starts)
         job->control.is_ending = true;
         cgroup_kill(&slot->cgroup);
         process_tree_signal(slot->supervisor.pid, slot->group, SIGKILL);
-        supervisor_order(&slot->supervisor, &(struct order){.kind = ORDER_KILL}, -1);
+        supervisor_direct(&slot->supervisor, &(struct directive){.kind = DIRECTIVE_KILL}, -1);
         deadline_next_action(&job->control.deadline, now_ns, &next_ns);
     }
     return next_ns;

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: MIT
+// What a runner tells the supervisor of its command.
+#ifndef ROLE_DIRECTIVE_H
+#define ROLE_DIRECTIVE_H
+
+#include "deadline.h"
+
+#include <stdbool.h>
+
+enum directive_type {
+    DIRECTIVE_NONE,
+    DIRECTIVE_START, // start the command; sent only while it is not running
+    DIRECTIVE_RENEW, // the command's deadline has moved, earlier or later
+    DIRECTIVE_STOP,  // send SIGTERM, and SIGKILL after the grace period
+    DIRECTIVE_KILL   // send SIGKILL now; the only directive without a deadline
+};
+
+struct directive {
+    enum directive_type kind;
+    struct deadline deadline;
+    bool is_lock;       // the command runs under a lock, which lasts while the agent is connected
+    bool is_registered; // the agent waits for the command to stop, or for the connection to close
+    int64_t slot, view, fence, epoch; // passed to the command in ACTOR_* environment variables
+};
+
+#endif
