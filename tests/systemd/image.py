@@ -133,6 +133,6 @@ def source_system(keep: pathlib.Path) -> pathlib.Path:
     root = minimal_system(keep)
     satisfy(root, GUEST_PACKAGES)
     listed = (ROOT / "packages").read_text()
-    sections = re.findall(r"^\[(?:build|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", listed, re.MULTILINE)
+    sections = re.findall(r"^\[(?:build|build-[a-z]+|demo|demo-mqtt|test)\].*\n((?:\w.*\n)*)", listed, re.MULTILINE)
     satisfy(root, ", ".join(re.findall(r"^[a-z]\S*", "".join(sections), re.MULTILINE)), "--download-only")
     return root

@@ -29,6 +29,36 @@ def configure_and_install(guest: Guest) -> None:
     """Needs a guest without a build. Ends with the README's agent, on a broker of that guest."""
     guest.run("cp -a /shared/actord .")
     type_in_clone(guest, manual.block("readme-source"))
-    guest.run("apt-get install -y --no-install-recommends mosquitto; echo 127.0.0.1 broker.example >>/etc/hosts")
+    run_beacon_example(guest)
+
+
+def install_core(guest: Guest) -> None:
+    guest.run("cp -a /shared/actord .")
+    type_in_clone(guest, manual.block("install-core"))
+    for module in ("expat", "hiredis", "libmnl", "libsystemd", "sqlite3"):
+        check(not guest.succeeds(f"pkg-config --exists {module}"), f"the system has {module}")
+    run_beacon_example(guest)
+    guest.shut_down()
+    guest.boot()
+    wait("the agent after a reboot", 60, lambda: guest.succeeds("actorctl check"))
+    guest.run("systemctl reload actord; ! systemctl --all --state=failed,not-found | grep actord")
+
+
+def run_beacon_example(guest: Guest) -> None:
+    guest.run("apt-get install -y --no-install-recommends mosquitto mosquitto-clients")
+    guest.run("echo 127.0.0.1 broker.example >>/etc/hosts")
     guest.run(manual.block("readme-start"))
+    source, command = manual.blocks("readme-member")
+    guest.write("/root/member.c", source)
+
+    def start(unit: str, script: str) -> None:
+        guest.write(f"/root/{unit}.sh", script)
+        guest.run(f"systemd-run --unit={unit} --same-dir -p StandardOutput=file:/root/{unit}.out sh {unit}.sh")
+
+    start("subscriber", manual.block("beacons-subscribe"))
     wait("a working agent", 60, lambda: guest.succeeds("actorctl is-leader --turn"))
+    start("program", command)
+    wait("the program's callback", 60, lambda: guest.succeeds(f"grep 'join: {guest.name}' program.out"))
+    wait("its join", 60, lambda: guest.succeeds("grep 'join.*member.: *.program' subscriber.out"))
+    guest.run("actorctl members | grep program; systemctl stop program")
+    wait("its leave", 60, lambda: guest.succeeds("grep 'leave.*member.: *.program' subscriber.out"))
