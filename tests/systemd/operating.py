@@ -10,9 +10,9 @@ from clock import check
 from guest import Guest, wait
 from processes import ROOT
 from services import ADDRESS, Pair
-from tutorial import LISTENER, adapt, await_full_redundancy
+from tutorial import await_full_redundancy, type_blocks
 
-PREVIOUS = "0.4.0"
+PREVIOUS = "0.5.0"
 OUTAGE_MAX_S = 3
 NGINX_LOG = """[Service]
 ExecStartPre=/bin/sh -c 'echo start %H >>/shared/nginx.log'
@@ -22,12 +22,8 @@ CLIENT = f"while :; do echo $EPOCHREALTIME $(curl -sm 1 http://{ADDRESS}/) >>/sh
 
 def previous_tutorial(pair: Pair) -> None:
     """the previous release's tutorial, with its package, sets up a voting pair with nginx"""
-    pair.witness.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
-    pair.witness.run("systemctl restart mosquitto")
-    pair.everywhere(f"cp /shared/{PREVIOUS}/*.deb .; echo 192.0.2.3 broker.example >>/etc/hosts")
-    for fence in manual.FENCED.finditer(image.released_file(PREVIOUS, "doc/tutorial.md")):
-        if fence[3].startswith("# on both hosts"):
-            pair.everywhere(adapt(fence[3]))
+    fences = manual.FENCED.finditer(image.released_file(PREVIOUS, "doc/tutorial.md"))
+    type_blocks(pair, [fence[3] for fence in fences], f"/shared/{PREVIOUS}/*.deb")
     pair.everywhere(f"actord --version | grep -F {PREVIOUS}")
 
 

@@ -21,6 +21,7 @@ import readme
 import notification
 import services
 import tutorial
+import upgrading
 from clock import Failure, Skip, check, now
 from guest import Guest, wait
 from lan import Lan
@@ -414,6 +415,11 @@ def configure_and_make(site: Site) -> None:
     readme.configure_and_install(site.guests[1])
 
 
+def core_alone(site: Site) -> None:
+    """doc/install.md, typed literally: the core alone, and then the README's agent, subscriber and program"""
+    readme.install_core(site.guests[0])
+
+
 PACKAGE_STEPS = (
     earlier_tutorial,
     rolling_upgrade,
@@ -436,6 +442,7 @@ PACKAGE_STEPS = (
 PARTS = {
     "tutorial": tutorial.STEPS,
     "operating": operating.STEPS,
+    "upgrade": upgrading.STEPS,
     "package": PACKAGE_STEPS,
     "services": services.STEPS,
     "database": database.STEPS,
@@ -444,13 +451,14 @@ PARTS = {
     "fleet": fleet.STEPS,
     "members": members.STEPS,
     "readme": (quick_start, from_source, configure_and_make),
+    "core": (core_alone,),
 }
 
 
 def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Site:
     directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="systemd-", dir="/var/tmp")))
     (directory / "shared").mkdir()
-    if part in ("package", "operating"):
+    if part in ("package", "operating", "upgrade"):
         versions = ("0.2.0", "0.3.0") if part == "package" else (operating.PREVIOUS,)
         packages = {version: image.released_package(keep, version) for version in versions}
         packages["new"] = image.current_package(keep)
@@ -471,7 +479,7 @@ def boot_site(stack: contextlib.ExitStack, keep: pathlib.Path, part: str) -> Sit
         packages = {"new": image.current_package(keep)}
         system = image.extended_system(keep, packages["new"], part, database.PACKAGES)
     else:
-        packages, system = {}, image.source_system(keep)
+        packages, system = {}, image.source_system(keep / "core" if part == "core" else keep)
         image.clone(directory / "shared" / "actord")
     for age, package in packages.items():
         (directory / "shared" / age).mkdir()
@@ -491,7 +499,7 @@ def run_part(keep: pathlib.Path, part: str) -> bool:
     with contextlib.ExitStack() as stack:
         try:
             site = boot_site(stack, keep, part)
-            is_pair = part in ("services", "notification", "tutorial", "beacons", "fleet", "database", "operating")
+            is_pair = part not in ("package", "members", "readme", "core")
             subject = services.Pair(site.guests, site.lan, site.packages["new"]) if is_pair else site
             for step in PARTS[part]:
                 name, start = step.__doc__, now()

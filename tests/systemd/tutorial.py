@@ -28,14 +28,18 @@ def type_block(guest: Guest, commands: str, expected: str) -> None:
 
 def type_tutorial(pair: Pair) -> None:
     """doc/tutorial.md, typed literally, prints what the page shows"""
+    type_blocks(pair, manual.blocks("tutorial"), pair.package)
+
+
+def type_blocks(pair: Pair, blocks: list[str], package: str) -> None:
     first, second = pair.guests
     pair.witness.write("/etc/nginx/conf.d/alerts.conf", WEBHOOK)
     pair.witness.run("systemctl reload nginx")
-    pair.everywhere(f"cp {pair.package} .; echo 192.0.2.3 broker.example alerts.example >>/etc/hosts")
+    pair.everywhere(f"cp {package} .; echo 192.0.2.3 broker.example alerts.example >>/etc/hosts")
     # The guests have no SSH, so a copy goes through /shared.
     first.run("""echo 'cp -p "$2" /shared' | install /dev/stdin /usr/local/bin/scp""")
     places = {"# on both hosts": pair.guests, "# on h1": [first], "# on the broker": [pair.witness]}
-    for block, following in itertools.pairwise([*map(adapt, manual.blocks("tutorial")), ""]):
+    for block, following in itertools.pairwise([*map(adapt, blocks), ""]):
         if not block.startswith("# on "):
             continue
         for guest in places[block.splitlines()[0]]:
