@@ -221,6 +221,14 @@ AS_IF([test "x$with_sanitizers" != xno], [
 AC_SUBST([HOUSE_CFLAGS])
 AC_SUBST([HOUSE_LDFLAGS])
 
+# The version and the switches are compiler flags and lists of files, whose changes make does not notice.
+# So a directory that is configured again links anew, and also compiles anew if a macro has changed.
+AC_CONFIG_COMMANDS_PRE([AS_IF([test -f Makefile && test -f libtool], [
+    rm -f lib*.la
+    AS_IF([grep -qxF "DEFS = $DEFS" Makefile], [],
+        [find doc examples src tests transports \( -name '*.o' -o -name '*.lo' \) -exec rm -f {} + 2>/dev/null])
+])])
+
 AC_SUBST([PC_REQUIRES]) # what a program needs that is linked statically, beside what all need
 AC_CONFIG_FILES([Makefile asyncactor.pc asyncactor-config.cmake asyncactor-config-version.cmake])
 AC_OUTPUT
