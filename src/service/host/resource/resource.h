@@ -93,9 +93,8 @@ static inline int64_t resource_time_ns(const struct resource *resource, const ch
 // Returns `timeout_ns`, or the longer time that an OCF agent advertises for the action.
 int64_t resource_timeout_ns(const struct resource *resource, const char *action);
 
-// Returns whether the user and the program of a command or check are usable, and records the cause
-// if not. After an OCF resource, which may mount it, the program is not examined. Changes the user.
-bool resource_may_execute(struct resource *resource, bool follows_ocf);
+// Changes to the user of a command or check, if it has one. On failure, sets `cause`.
+bool resource_assume_user(struct resource *resource);
 
 // Records the cause, and returns `status`.
 __attribute__((format(printf, 3, 4))) enum resource_status

@@ -53,26 +53,18 @@ static const char *program_of(const struct resource *resource)
     return json_string_value(json_array_get(json_object_get(resource->definition, "exec"), 0));
 }
 
-bool resource_may_execute(struct resource *resource, bool follows_ocf)
+bool resource_assume_user(struct resource *resource)
 {
-    const char *user = resource_text(resource, "user"), *program = program_of(resource);
-    const char *defect = NULL;
+    const char *user = resource_text(resource, "user");
     if (user != NULL && getpwnam(user) == NULL) {
         resource_explain(resource, RESOURCE_ABSENT, "there is no user %s", user);
         return false;
     }
     if (!become_user(resource)) {
-        defect = "`serve` must run as root to change the user";
-    } else if (program == NULL || follows_ocf) {
-        return true;
-    } else if (strchr(program, '/') != NULL && access(program, X_OK) != 0 && errno == EACCES &&
-               path_program_defect(program) == NULL) {
-        defect = "its user may not execute the program";
-    } else if (resource->kind == &check_kind) { // a command has a probe for the other defects
-        defect = path_program_defect(program);
+        resource_explain(resource, RESOURCE_ABSENT, "`serve` must run as root to change the user");
+        return false;
     }
-    resource_explain(resource, RESOURCE_ABSENT, "%s", defect != NULL ? defect : "");
-    return defect == NULL;
+    return true;
 }
 
 // --- The command ---------------------------------------------------------------------------------

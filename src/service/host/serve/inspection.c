@@ -2,6 +2,7 @@
 #include "inspection.h"
 
 #include "digests.h"
+#include "loadable.h"
 #include "os/clock.h"
 #include "os/ip_prefix.h"
 
@@ -16,6 +17,7 @@
 
 #define VALIDATE_S 60               // between two tests of a service without `ready`
 #define RETEST_NS (10 * NS_PER_S)   // after a failed test, so that a repair shows soon
+#define PROGRAMS_NS (10 * NS_PER_S) // between two looks at the programs
 #define COMPARE_NS (30 * NS_PER_S)  // between two readings of the files
 #define READ_MAX_NS (10 * NS_PER_S) // for each file or directory
 
@@ -117,11 +119,12 @@ static void run_test(struct service *service, struct resource *resource, const c
     }
 }
 
-// Ends the round if the command or a check could not be started. Changes the user.
-static void test_programs(struct service *service, const json_t *resources)
+// Ends the round if the command or a check could not be started. Changes the user. Unless the
+// service is up, a program that follows an OCF resource may be on a disk that is not mounted.
+static void test_programs(const json_t *resources, bool is_up, char unready[SERVICE_FINDING_BYTES])
 {
     static struct resource resource;
-    char *unready = service->draft.unready, subject[32] = "exec";
+    char subject[32] = "exec";
     bool follows_ocf = false;
     int checks = 0;
     snprintf(unready, SERVICE_FINDING_BYTES, "the search for its user and programs has timed out");
@@ -129,14 +132,19 @@ static void test_programs(struct service *service, const json_t *resources)
     for (size_t i = 0; i < json_array_size(resources); i++) {
         resource.definition = json_array_get(resources, i);
         resource.kind = &exec_kind;
-        follows_ocf |= resource_text(&resource, "provider") != NULL;
+        follows_ocf |= !is_up && resource_text(&resource, "provider") != NULL;
         if (strcmp(resource_text(&resource, "kind"), "check") == 0) {
             resource.kind = &check_kind;
             snprintf(subject, sizeof subject, "check number %d", ++checks);
         }
-        if (!resource_may_execute(&resource, follows_ocf)) {
-            snprintf(unready, SERVICE_FINDING_BYTES, "%s cannot run (%.120s)", subject,
-                     resource.cause);
+        const char *program =
+            json_string_value(json_array_get(json_object_get(resource.definition, "exec"), 0));
+        const char *defect = resource_assume_user(&resource) ? NULL : resource.cause;
+        if (defect == NULL && program != NULL && !follows_ocf) {
+            defect = loadable_defect(program);
+        }
+        if (defect != NULL) {
+            snprintf(unready, SERVICE_FINDING_BYTES, "%s cannot run (%.120s)", subject, defect);
             _exit(0);
         }
     }
@@ -156,7 +164,7 @@ static _Noreturn void run_tests(struct service *service, const json_t *definitio
         run_test(service, &resource, subject,
                  follows_addresses ? RESOURCE_ABSENT : RESOURCE_FAILED);
     }
-    test_programs(service, json_object_get(definition, "resources"));
+    test_programs(json_object_get(definition, "resources"), false, service->draft.unready);
     for (size_t i = 0; i < json_array_size(checks); i++) {
         resource.kind = &check_kind;
         resource.definition = json_array_get(checks, i);
@@ -220,6 +228,26 @@ static void update_test(struct inspection *inspection, struct service *service, 
         if (fork_round(round, interval_of(checks))) {
             run_tests(service, inspection->definition);
         }
+    }
+}
+
+// A running service outlives its program, so the leader looks too. On a standby, a change brings
+// the next test forward.
+static void update_programs(struct inspection *inspection, struct service *service, bool is_up)
+{
+    char *defect = service->draft.programs;
+    if (collect_round(&inspection->programs) && inspection->is_broken != (defect[0] != '\0')) {
+        inspection->is_broken = defect[0] != '\0';
+        inspection->test.due_ns = 0;
+        inspection->results++;
+        if (is_up && inspection->is_broken) {
+            service_log(service, "the next start would fail: %s", defect);
+        }
+    }
+    if (is_due(&inspection->programs) && fork_round(&inspection->programs, PROGRAMS_NS)) {
+        test_programs(json_object_get(inspection->definition, "resources"), is_up, defect);
+        defect[0] = '\0';
+        _exit(0);
     }
 }
 
@@ -308,10 +336,11 @@ void inspection_update(struct inspection *inspection, struct service *service, b
     unsigned requests = service->view.test_requests;
     if (definition != NULL || requests != inspection->requests) {
         inspection->requests = requests;
-        inspection->test.due_ns = inspection->comparison.due_ns = 0;
+        inspection->test.due_ns = inspection->programs.due_ns = inspection->comparison.due_ns = 0;
     }
     if (definition != NULL && !json_equal(definition, inspection->definition)) {
         abort_round(&inspection->test);
+        abort_round(&inspection->programs);
         abort_round(&inspection->comparison);
     }
     if (definition != NULL) {
@@ -321,6 +350,7 @@ void inspection_update(struct inspection *inspection, struct service *service, b
         inspection->results++;
     }
     if (inspection->definition != NULL) {
+        update_programs(inspection, service, is_up);
         update_test(inspection, service, is_up);
         update_comparison(inspection, service);
     }
@@ -329,6 +359,7 @@ void inspection_update(struct inspection *inspection, struct service *service, b
 void inspection_close(struct inspection *inspection)
 {
     abort_round(&inspection->test);
+    abort_round(&inspection->programs);
     abort_round(&inspection->comparison);
     json_decref(inspection->definition);
     json_decref(inspection->digests);

@@ -123,8 +123,9 @@ void resource_report_update(struct resource_report *report, struct service *serv
     char unready[SERVICE_FINDING_BYTES];
     memcpy(unready, inspection->unready, sizeof unready);
     send_report(service->agent,
-                json_pack("{s:i, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b, s:I}", "watchdog",
-                          watchdog_s, "paused", is_paused, "resources",
+                json_pack("{s:i, s:b, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b, s:I}", "watchdog",
+                          watchdog_s, "paused", is_paused, "broken",
+                          inspection->is_broken && running == count, "resources",
                           list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
                           (json_int_t)inspection->generation, "tests", inspection->tests, "unready",
                           unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests",

@@ -32,7 +32,7 @@ struct service {
     atomic_uint terms;      // the number of keepers so far
     atomic_uint unanswered; // repeated reports since the keeper last went through its loop
     struct {                // the results of an inspection's children (inspection.h)
-        char unready[SERVICE_FINDING_BYTES];
+        char unready[SERVICE_FINDING_BYTES], programs[SERVICE_FINDING_BYTES];
         struct file_digest {
             uint32_t digest;
             int error;
