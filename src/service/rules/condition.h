@@ -17,6 +17,16 @@ enum obstacle {
     OBSTACLES
 };
 
+// Defects that would show only at the host's next start or connection. They move nothing. The
+// values travel between hosts.
+enum latent_defect {
+    LATENT_FILES = 1 << 0,
+    LATENT_TLS = 1 << 1,
+    LATENT_CERTIFICATE = 1 << 2,
+    LATENT_STATE = 1 << 3,
+    LATENT_PROGRAM = 1 << 4, // the service runs there, but could not be started again
+};
+
 enum { CONDITION_TEXT_MAX = 200, CONDITION_DIGESTS_MAX = 48 };
 
 // Texts are empty where they do not apply.
@@ -25,6 +35,7 @@ struct condition {
     int check;        // the number of a required health check that fails; 0: none
     int tests;        // changes when a requested test of readiness has ended; 0: there is no test
     int watchdog_s;   // the timeout of its watchdog; 0: it has none
+    int latent;       // a bit mask of enum latent_defect
     bool needs_lease; // a resource would stay active if the lease ran out; not announced
     bool is_failing;  // the service keeps failing there
     bool is_starting; // the host leads, and not all resources of its service run

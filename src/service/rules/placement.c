@@ -98,12 +98,24 @@ static bool is_serving(const struct placement *placement, int64_t now_ns)
            !lacks_runners(placement, MAX(placement_most_runners(placement, now_ns), 1));
 }
 
+bool placement_has_failed_start(const struct placement *placement)
+{
+    return (placement->self->troubles & TROUBLE_FAILED_START) != 0;
+}
+
+void placement_restore_failed_start(struct placement *placement)
+{
+    placement->self->troubles |= TROUBLE_FAILED | TROUBLE_FAILED_START;
+    placement->is_restored = true;
+}
+
 void placement_forgive(struct placement *placement)
 {
     placement->self->troubles &= ~(TROUBLE_FAILED | TROUBLE_FAILED_START);
     placement->failures = 0;
     placement->self->backoff_end_ns = 0;
     placement->has_counted = placement->was_interrupted = false;
+    placement->is_restored = false;
 }
 
 static void forgive_if_stable(struct placement *placement, int64_t now_ns)
@@ -186,6 +198,10 @@ void placement_command_ended(struct placement *placement, bool has_failed, bool 
     placement->was_interrupted = !placement->has_run;
     placement->self->troubles |= TROUBLE_FAILED | (may_start ? 0 : TROUBLE_FAILED_START);
     placement->self->backoff_end_ns = now_ns + (BACKOFF_NS << (placement->failures - 1));
+    placement->is_restored = false;
+    if (!placement_has_failed_start(placement)) {
+        failure_series_note(&placement->series, now_ns);
+    }
 }
 
 // --- Decisions -----------------------------------------------------------------------------------

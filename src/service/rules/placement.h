@@ -5,6 +5,7 @@
 #ifndef SERVICE_RULES_PLACEMENT_H
 #define SERVICE_RULES_PLACEMENT_H
 
+#include "failure_series.h"
 #include "host_table.h"
 #include "util/time_units.h"
 
@@ -36,12 +37,14 @@ struct placement {
     bool has_counted;     // `failures` already counts the current leadership term
     bool has_run;         // the service has been up for 10 s since it was last started here
     bool was_interrupted; // the last start ended early, and the service has not run for 10 s since
+    bool is_restored;     // the last failure is a failed start from before this agent began
     bool is_ranked;       // the members have had the time to report their optional checks
     int64_t serving_ns;   // since when this node has led and run all its commands, or 0
     int64_t up_ns;        // since when all resources have run too, or 0
     int64_t passing_ns;   // this node was elected although it is not ready, and passes the role on
                           // until then
     int64_t degraded_ns;  // since when some commands cannot run here, ignoring short recoveries
+    struct failure_series series; // of all hosts, without their failed starts
 };
 
 #define FOR_MEMBERS(member, placement)        \
@@ -69,6 +72,11 @@ void placement_set_runners(struct placement *placement, int runners, int64_t now
 // placement_set_runners() next.
 void placement_command_ended(struct placement *placement, bool has_failed, bool is_external,
                              int64_t now_ns);
+
+// A failed start outlasts the agent, because a reboot repairs nothing. The driver stores the result
+// of the first function, and if that was true calls the second after its next start.
+bool placement_has_failed_start(const struct placement *placement);
+void placement_restore_failed_start(struct placement *placement);
 
 // Forgets the failures and the backoff of this node.
 void placement_forgive(struct placement *placement);

@@ -40,13 +40,26 @@ static void count_runners(struct placer *placer, const struct runner_table *tabl
     placement_set_runners(&placer->placement, count, group->now_ns);
 }
 
+static bool seems_repaired(const struct placer *placer, const struct group_view *group)
+{
+    // Ignore the signs after a boot, in which `serve` starts and `ready` may recover by themselves.
+    if (placer->placement.is_restored) {
+        return false;
+    }
+    // A new `serve` counts, but not the end of the old one, which precedes every reboot.
+    if (group->generation != placer->generation) {
+        return group->generation != 0;
+    }
+    bool was_unready = placer->placement.self->condition.unready[0] != '\0';
+    return was_unready && group->condition.unready[0] == '\0' && !group->is_steady;
+}
+
 // Updates this node's record. A sign that the operator has repaired the host ends its failures.
 static void examine_self(struct placer *placer, const struct runner_table *table,
                          const struct group_view *group)
 {
     struct host_record *self = placer->placement.self;
-    bool has_recovered = self->condition.unready[0] != '\0' && group->condition.unready[0] == '\0';
-    if (group->generation != placer->generation || (has_recovered && !group->is_steady)) {
+    if (seems_repaired(placer, group)) {
         placement_forgive(&placer->placement);
     }
     placer->generation = group->generation;
@@ -199,12 +212,27 @@ static void update_record(struct host_record *member, const struct announcement 
     member->new_until_ns = heard->is_new ? now_ns + newcomer_ns(group) : 0;
 }
 
+// Each failure extends its host's backoff by more than a delay of the announcement would.
+static void note_failure(struct placer *placer, const char *node, const struct announcement *heard,
+                         int64_t now_ns)
+{
+    const struct host_record *member = placement_find(&placer->placement, node);
+    if (member == NULL || !member->has_announced || (heard->troubles & TROUBLE_FAILED_START) != 0) {
+        return;
+    }
+    int64_t known_ns = MAX(member->backoff_end_ns - now_ns, 0);
+    if (heard->backoff_ms * NS_PER_MS >= known_ns + SERIES_MERGE_NS) {
+        failure_series_note(&placer->placement.series, now_ns);
+    }
+}
+
 static void receive_announcement(struct placer *placer, const struct group_view *group,
                                  const struct placer_input *input)
 {
     const struct announcement *heard = &input->announcement;
     placer->is_elected = false;
     bool had_runners = leader_has_runners(placer, group);
+    note_failure(placer, input->node, heard, group->now_ns);
     update_record(placement_add(&placer->placement, input->node, group->now_ns), heard, group);
     placer->placement.others = placement_most_runners(&placer->placement, group->now_ns);
     if (had_runners && !leader_has_runners(placer, group) && placer->announced > 0) {
@@ -555,8 +583,9 @@ void placer_step(struct placer *placer, struct runner_table *table, const struct
         break;
     case PLACER_COMMAND_FINISHED:
     case PLACER_COMMAND_FAILED:
+        // A drill that fails counts as a failed start, whatever has ended it.
         placement_command_ended(&placer->placement, input->type == PLACER_COMMAND_FAILED,
-                                input->is_external, group->now_ns);
+                                input->is_external && !group->is_drilling, group->now_ns);
         count_runners(placer, table, group);
         announce_now(placer);
         break;

@@ -152,6 +152,7 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     state->reported = (struct condition){.tests = number_of(report, "tests", INT32_MAX),
                                          .digest_count = (int)json_array_size(state->digests)};
     state->reported.has_restart_policy = json_is_true(json_object_get(report, "autostart"));
+    state->reported.latent = json_is_true(json_object_get(report, "broken")) ? LATENT_PROGRAM : 0;
     read_text(report, "unready", state->reported.unready);
     json_array_foreach(state->digests, i, item)
     {
@@ -226,6 +227,10 @@ struct condition service_state_condition(const struct service_state *state,
     condition.is_failing |=
         context->placement->failures > 1 && context->now_ns < self->backoff_end_ns;
     condition.check = self->runners > 0 ? context->check : 0;
+    // A plain member announces nothing, or one expiring CA would make a whole fleet send.
+    if (is_expected || context->retains_lease || context->holds_shards) {
+        condition.latent |= context->latent;
+    }
     condition.is_disabled = context->is_disabled;
     condition.obstacle_kind = obstacle_of(context);
     const char *sentence = obstacles[condition.obstacle_kind];
@@ -347,6 +352,7 @@ void condition_write(const struct condition *condition, json_t *object)
                          condition->stuck, "pending", condition->pending, "unready",
                          condition->unready, "digests", digests);
     json_object_set_new(all, "watchdog", json_integer(condition->watchdog_s));
+    json_object_set_new(all, "latent", json_integer(condition->latent));
     const char *key;
     json_object_foreach(all, key, value)
     {
@@ -369,6 +375,7 @@ struct condition condition_read(const json_t *object)
                                   .digest_count = (int)MIN(count, CONDITION_DIGESTS_MAX)};
     condition.has_restart_policy = json_is_true(json_object_get(object, "autostart"));
     condition.watchdog_s = number_of(object, "watchdog", WATCHDOG_TIMEOUT_MAX_S);
+    condition.latent = number_of(object, "latent", INT32_MAX);
     read_text(object, "cause", condition.obstacle);
     read_text(object, "stuck", condition.stuck);
     read_text(object, "pending", condition.pending);
@@ -405,7 +412,8 @@ uint64_t condition_hash(const struct condition *condition)
     const int numbers[] = {condition->watchdog_s,  condition->lacks,
                            condition->check,       condition->tests,
                            condition->is_failing,  condition->is_starting,
-                           condition->is_disabled, condition->has_restart_policy};
+                           condition->is_disabled, condition->has_restart_policy,
+                           condition->latent};
     const char *const texts[] = {condition->obstacle, condition->stuck, condition->pending,
                                  condition->unready};
     uint64_t hash = 0; // both functions keep it 0 for an input of 0

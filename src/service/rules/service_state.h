@@ -62,6 +62,7 @@ struct service_context {
     struct runner_summary runners;
     const char *obstacle; // as reported by a runner; "": none
     int check;            // as in struct condition
+    int latent;           // the same, as far as the agent finds them
     bool is_declared;     // the configuration has a `service` section
     bool never_leads, is_disabled, is_unhealthy;
     bool is_enabled; // it is neither disabled, unhealthy nor departing

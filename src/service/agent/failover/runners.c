@@ -5,6 +5,7 @@
 
 #include "clean_stop.h"
 #include "daemon/agent/agent.h"
+#include "daemon/agent/stored_record.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/http/stream.h"
@@ -28,6 +29,10 @@ static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 // A planned move waits this long for the successor's test: an OCF action may take 60 s.
 #define TEST_WAIT_NS (70 * NS_PER_S)
 
+#define REWRITE_NS (30 * NS_PER_S) // after a write to the state directory has failed
+
+enum { FAILURE_FORMAT = 1 };
+
 struct group_runners {
     struct placer placer;
     struct service_state service;
@@ -38,6 +43,9 @@ struct group_runners {
         int tests; // of its condition, when it was asked to test itself
         int64_t until_ns;
     } move;
+    struct stored_record failure; // true after a failed start
+    bool has_stored_failure;
+    int64_t stored_ns;
     struct host_record records[]; // not cleared, so that unused ones take no physical memory
 };
 
@@ -200,6 +208,30 @@ static void hand_over(struct agent_group *group, const struct placer_effects *ef
          (struct placer_input){is_accepted ? PLACER_ACCEPTED : PLACER_REFUSED, .node = node});
 }
 
+static void store_failure(struct group_runners *state, int64_t now_ns)
+{
+    bool has_failed = placement_has_failed_start(&state->placer.placement);
+    bool must_repeat = stored_record_state(&state->failure) == STORED_RECORD_FAILED &&
+                       now_ns >= state->stored_ns + REWRITE_NS;
+    if (has_failed != state->has_stored_failure || must_repeat) {
+        state->has_stored_failure = has_failed;
+        state->stored_ns = now_ns;
+        stored_record_write(&state->failure, json_boolean(has_failed));
+    }
+}
+
+static void load_failure(struct group_runners *state, const struct agent_group *group,
+                         bool *has_memory)
+{
+    json_t *stored =
+        stored_record_open(&state->failure, group, "failure", FAILURE_FORMAT, has_memory);
+    state->has_stored_failure = json_is_true(stored);
+    if (state->has_stored_failure) {
+        placement_restore_failed_start(&state->placer.placement);
+    }
+    json_decref(stored);
+}
+
 static void step(struct agent_group *group, struct placer_input input)
 {
     struct runner_table *table = &group->agent->runners->table;
@@ -207,6 +239,7 @@ static void step(struct agent_group *group, struct placer_input input)
     const struct group_view view = view_of(group, leader);
     struct placer_effects effects;
     placer_step(placer_of(group), table, &view, &input, &effects);
+    store_failure(state_of(group), view.now_ns);
     for (int i = 0; i < table->used; i++) {
         if (effects.unresponsive[i]) {
             log_printf(ACTOR_LOG_WARNING,
@@ -634,6 +667,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     memset(state, 0, sizeof *state);
     placer_init(&state->placer, actor_link_name(group->agent->link), state->records,
                 HOST_TABLE_MAX);
+    load_failure(state, group, has_memory);
     if (runner_table_next(&runners->table, group->settings->name, -1) >= 0) {
         agent_group_retain_lease(group);
     }
@@ -652,7 +686,19 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     if (runners_count(group) > 0) {
         service_state_add_runner(service);
     }
-    notify(group, (struct placer_input){.type = PLACER_RELOAD});
+}
+
+// A reload also ends the failures of a group that it has joined again, or if it restarts the agent.
+static void on_reloaded(void *self, const struct reload_report *report)
+{
+    struct agent *agent = ((struct runners *)self)->agent;
+    if (report->errors.count > 0) {
+        return;
+    }
+    for (struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
+         group = agent_next_group(agent, group)) {
+        notify(group, (struct placer_input){.type = PLACER_RELOAD});
+    }
 }
 
 static void on_part(void *self, struct agent_group *group)
@@ -660,6 +706,7 @@ static void on_part(void *self, struct agent_group *group)
     struct runners *runners = self;
     if (state_of(group) != NULL) {
         service_state_free(&state_of(group)->service);
+        stored_record_close(&state_of(group)->failure);
     }
     runners->groups[group->number] = NULL;
 }
@@ -748,6 +795,7 @@ const struct module runners_module = {.open = open_runners,
                                       .retained = on_retained,
                                       .is_stopping = is_stopping,
                                       .reload = on_reload,
+                                      .reloaded = on_reloaded,
                                       .part = on_part,
                                       .stop = stop,
                                       .free = free_runners};

@@ -79,6 +79,12 @@ static struct host_report report_of(struct driver *driver)
     static const int disk_flags[] = {[STORED_RECORD_ON_DISK] = REPORT_STORED,
                                      [STORED_RECORD_FAILED] = REPORT_NO_DISK,
                                      [STORED_RECORD_NO_DIRECTORY] = REPORT_NO_DISK};
+    // A failed start ends the proof of an earlier drill.
+    if ((driver->orders.self->troubles & TROUBLE_FAILED_START) != 0 &&
+        driver->own.drill.time_s != 0) {
+        driver->own.drill = (struct drill_result){0};
+        driver->orders.is_dirty = true;
+    }
     struct host_report report = driver->own;
     report.prefer = actor_config_prefer(driver->group->settings->config);
     report.optional_failures = MAX(driver->group->optional_failures, 0);
