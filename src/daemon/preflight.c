@@ -165,8 +165,7 @@ static void check_readable(const struct settings *settings, const char *name, en
     check_path(name, raw_values_text(settings->raw_values, name), content, warnings);
 }
 
-// Checks the files named by the query options of a --link or --witness URL, such as ?ca=FILE.
-static void check_link_files(const char *name, const char *url, struct diagnostics *warnings)
+void preflight_url_files(const char *url, url_file_fn *visit, void *context)
 {
     static const char *const keys[] = {"password-file=", "ca=", "cert=", "key="};
     char path[PATH_MAX];
@@ -178,10 +177,26 @@ static void check_link_files(const char *name, const char *url, struct diagnosti
             const char *text = at + 1 + strlen(keys[i]);
             if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")},
                            URL_STRICT)) {
-                check_path(name, path, i == 0 ? PASSWORD : PEM, warnings);
+                visit(context, path, i == 0);
             }
         }
     }
+}
+
+struct link_check {
+    const char *name;
+    struct diagnostics *warnings;
+};
+
+static void check_link_file(void *context, const char *path, bool is_password)
+{
+    const struct link_check *check = context;
+    check_path(check->name, path, is_password ? PASSWORD : PEM, check->warnings);
+}
+
+static void check_link_files(const char *name, const char *url, struct diagnostics *warnings)
+{
+    preflight_url_files(url, check_link_file, &(struct link_check){name, warnings});
 }
 
 static void check_writable(const char *name, const char *path, struct diagnostics *warnings)

@@ -21,4 +21,8 @@ void preflight_files(const struct settings *settings, struct diagnostics *warnin
 void preflight_group(const struct group_settings *group, const struct settings *running,
                      struct diagnostics *errors);
 
+// Visits the files named by the query options of a --link or --witness URL, such as ?ca=FILE.
+typedef void url_file_fn(void *context, const char *path, bool is_password);
+void preflight_url_files(const char *url, url_file_fn *visit, void *context);
+
 #endif

@@ -544,6 +544,7 @@ static void include(struct files *files, const char *from, const char *entry)
     int directory = pattern[0] == '/' || slash == NULL ? 0 : (int)(slash - from) + 1;
     snprintf(path, sizeof path, "%.*s%s", directory, from, pattern);
     snprintf(where, sizeof where, "%s:%ld", from, line);
+    json_array_append_new(files->raw_values->sources, json_string(path));
     bool is_pattern = strpbrk(pattern, "*?[") != NULL;
     int error = glob(path, is_pattern ? 0 : GLOB_NOCHECK, on_glob_error, &found);
     if (error != 0 && error != GLOB_NOMATCH) {
@@ -610,5 +611,7 @@ void config_file_read(struct raw_values *raw_values, const char *path,
                       struct diagnostics *diagnostics)
 {
     struct files files = {.raw_values = raw_values, .diagnostics = diagnostics};
+    json_decref(raw_values->sources);
+    raw_values->sources = json_pack("[s]", path);
     read_file(&files, path, "configuration");
 }

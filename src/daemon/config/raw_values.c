@@ -90,6 +90,7 @@ void raw_values_free(struct raw_values *raw_values)
     }
     diagnostics_clear(&raw_values->warnings);
     free(raw_values->all);
+    json_decref(raw_values->sources);
     free(raw_values);
 }
 
@@ -135,6 +136,7 @@ bool raw_values_load(struct raw_values *raw_values, FILE *file)
     size_t sizes[FIELDS] = {0};
     int next = 0;
     bool is_valid = true;
+    raw_values->is_loaded = true;
     while (is_valid && getdelim(&fields[next], &sizes[next], '\0', file) > 0) {
         next = (next + 1) % FIELDS;
         is_valid = next != 0 || load_record(raw_values, fields);

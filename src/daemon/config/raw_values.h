@@ -34,6 +34,8 @@ struct raw_values {
     bool is_for_services;
     char unsafe_file[PRINTABLE_MAX_BYTES]; // a file that other users can write; "": none
     struct diagnostics warnings;           // about the syntax of the files
+    struct json_t *sources;                // the file and the patterns that it includes, or NULL
+    bool is_loaded;                        // by raw_values_load(), which restores no `sources`
 };
 
 // The setting of a group's `service` section, whose value is JSON (service_section.h). It is not in

@@ -62,7 +62,8 @@ static _Noreturn void exec_child(const struct child_options *options, int input_
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (getppid() == parent) {
-        execvpe(options->words[0], options->words, options->environment);
+        execvpe(options->program != NULL ? options->program : options->words[0], options->words,
+                options->environment);
     }
     int error = errno;
     ssize_t written = write(error_fd, &error, sizeof error);
@@ -219,7 +220,9 @@ static pid_t fork_program(const struct child_options *options, int input_fd, int
 
 static int start(struct child *child, const struct child_options *options)
 {
-    int failure[2] = {-1, -1}, input_fd = make_input(options->input);
+    int failure[2] = {-1, -1};
+    int input_fd = options->input_fd != 0 ? fcntl(options->input_fd, F_DUPFD_CLOEXEC, 0)
+                                          : make_input(options->input);
     if (input_fd >= 0 && pipe2(failure, O_CLOEXEC | O_NONBLOCK) == 0) {
         child->pid = fork_program(options, input_fd, failure[1]);
     }

@@ -17,6 +17,8 @@ struct child_options {
     bool is_silent;           // discard all output; `input` must be NULL
     int64_t timeout_ms;       // time until the process group gets SIGTERM
     int64_t grace_ms;         // time from SIGTERM to SIGKILL
+    const char *program;      // NULL: the first word
+    int input_fd;             // unless 0, replaces `input`; the caller keeps it
 };
 
 enum child_outcome {
