@@ -30,6 +30,7 @@ const struct module *const all_modules[] = {
     &orders_module,
     &service_api_module,
     &service_monitor_module,
+    &state_watch_module,
 #endif
 #ifndef WITHOUT_STRICT
     &strict_api_module,
@@ -41,6 +42,8 @@ const struct module *const all_modules[] = {
     &epoch_file_module,
     &change_log_module,
     &reaper_module,
+    &changed_files_module,
+    &certificates_module,
     &monitor_module,
     &verdict_topic_module,
 #ifndef WITHOUT_SERVICE

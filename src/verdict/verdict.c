@@ -86,6 +86,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_CHECK_FAILING] = {"check-failing", LEVEL_DEGRADED, false,
                              "`journalctl -u actord` names the check; repair what it tests, or try "
                              "it with `sudo -u actord`"},
+    [CAUSE_SERVICE_UNSTABLE] =
+        {"service-unstable", LEVEL_DEGRADED, true,
+         "`actorctl history` lists the failures; repair the service, and this ends by itself"},
     [CAUSE_HOST_UNABLE] = {"host-unable", LEVEL_DEGRADED, false,
                            "read `journalctl -u actord-serve` or the log of your runner; repair "
                            "the service, or start the runner"},
@@ -115,6 +118,20 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
                            "compare that link's URL on all hosts, and check the firewalls"},
     [CAUSE_LOCAL_BROKER] = {"local-broker", LEVEL_DEGRADED, false,
                             "move the broker to another host, or add a second `link`"},
+    [CAUSE_PROGRAM_BROKEN] =
+        {"program-broken", LEVEL_DEGRADED, false,
+         "install the program again; `journalctl -u actord-serve` there names the defect"},
+    [CAUSE_FILES_CHANGED] =
+        {"files-changed", LEVEL_DEGRADED, false,
+         "on that host, correct what `actord --check` reports, and run `actorctl reload`"},
+    [CAUSE_STATE_UNWRITABLE] =
+        {"state-unwritable", LEVEL_DEGRADED, false,
+         "repair that disk or make room on it; until then, a reboot loses orders and `disable`"},
+    [CAUSE_TLS_FAILING] =
+        {"tls-failing", LEVEL_DEGRADED, false,
+         "correct the certificate or key before any restart, and run `actorctl reload`"},
+    [CAUSE_CERTIFICATE_EXPIRING] = {"certificate-expiring", LEVEL_DEGRADED, true,
+                                    "renew it; `actorctl reload` then checks it at once"},
     [CAUSE_STATIONS_UNHEARD] = {"stations-unheard", LEVEL_DEGRADED, false,
                                 "let the broker accept a second connection of this agent, with the "
                                 "topics of doc/acl/stations.acl"},

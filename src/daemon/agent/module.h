@@ -65,6 +65,7 @@ enum { MODULES_MAX = 40 };
 
 struct agent {
     void *owner; // the daemon
+    char **argv; // with its passwords
     void (*end)(struct agent *agent, enum status status);
     // With `drained`, leaves the group and gives up this node's member index; otherwise rejoins the
     // group. Returns false if the rejoin fails.
@@ -232,6 +233,9 @@ extern const struct module runners_module;         // follows commands that run 
 extern const struct module orders_module;          // stop, pause, move and the other orders
 extern const struct module monitor_module;         // keeps each group's verdict current
 extern const struct module service_monitor_module; // the service's part of the verdict
+extern const struct module changed_files_module;   // checks files for the next start
+extern const struct module certificates_module;    // checks TLS for the next connection
+extern const struct module state_watch_module;     // checks a service's state directory
 extern const struct module verdict_topic_module;   // the verdict as a retained MQTT topic
 extern const struct module incidents_module;       // the history, and notifications
 extern const struct module api_module;             // the local API

@@ -97,6 +97,9 @@ struct host_record placer_describe(const struct placer *placer, const struct run
     } else if (member != NULL) {
         host = *member;
         host.runners = host_runners(member, group->now_ns);
+        if (group->now_ns >= member->expires_ns) {
+            host.condition.latent = 0;
+        }
     }
     memcpy(host.name, node, MIN(strlen(node), sizeof host.name - 1));
     host.wants_service =
@@ -180,8 +183,9 @@ static void announce(struct placer *placer, const struct runner_table *table,
     placer->cause = group->cause;
     placer->troubles = placer->placement.self->troubles;
     placer->sent_ns = now_ns;
+    bool is_periodic = count > 0 || group->condition.latent != 0;
     placer->announce_ns = placer->repeats ? now_ns + group->gap_ns / 2
-                          : count > 0     ? now_ns + period_ns
+                          : is_periodic   ? now_ns + period_ns
                                           : PLACEMENT_NEVER;
     placer->repeats = false;
 }

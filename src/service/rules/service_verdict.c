@@ -266,6 +266,51 @@ static void assess_moves(const struct service_facts *service, struct causes *cau
     }
 }
 
+// --- The next start ------------------------------------------------------------------------------
+
+static const struct {
+    enum latent_defect defect;
+    enum cause cause;
+    const char *text; // follows the host's name
+} latent_kinds[] = {
+    {LATENT_FILES, CAUSE_FILES_CHANGED, "has a changed file that would break its next start"},
+    {LATENT_TLS, CAUSE_TLS_FAILING, "would fail its next TLS handshake"},
+    {LATENT_CERTIFICATE, CAUSE_CERTIFICATE_EXPIRING, "uses a certificate that expires soon"},
+    {LATENT_STATE, CAUSE_STATE_UNWRITABLE, "cannot write its state directory"},
+    {LATENT_PROGRAM, CAUSE_PROGRAM_BROKEN, "runs the service, but could not start it again"},
+};
+
+enum { LATENT_KINDS = sizeof latent_kinds / sizeof *latent_kinds };
+
+int service_verdict_latent(const struct causes *causes)
+{
+    int defects = 0;
+    for (int i = 0; i < LATENT_KINDS; i++) {
+        if (causes->sentences[latent_kinds[i].cause][0] != '\0') {
+            defects |= (int)latent_kinds[i].defect;
+        }
+    }
+    return defects;
+}
+
+static void assess_outlook(const struct service_facts *service, struct causes *causes)
+{
+    if (service->is_unstable) {
+        causes_add(causes, CAUSE_SERVICE_UNSTABLE, "the service starts, but fails again and again");
+    }
+    FOR_HOSTS(host, service)
+    {
+        // This host's modules have described their own findings in more detail.
+        int defects = host->condition.latent & (host == service->hosts ? LATENT_PROGRAM : ~0);
+        for (int i = 0; i < LATENT_KINDS; i++) {
+            if ((defects & (int)latent_kinds[i].defect) != 0) {
+                causes_add(causes, latent_kinds[i].cause, "%s %s", host->name,
+                           latent_kinds[i].text);
+            }
+        }
+    }
+}
+
 // --- Differences ---------------------------------------------------------------------------------
 
 bool verdict_is_compared(const struct service_facts *service, const struct host_record *host)
@@ -358,6 +403,7 @@ void service_verdict_apply(struct service_facts *service, struct facts *group)
         assess_shards(service, &group->reported);
         assess_own_host(service, &group->reported);
         assess_moves(service, &group->reported);
+        assess_outlook(service, &group->reported);
         assess_differences(service, &group->reported);
     }
 }

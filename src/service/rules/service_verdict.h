@@ -10,6 +10,7 @@ struct service_facts {
     int preempts_below;                 // with `preempt`, this node's priority; otherwise 0
     enum hindrance withheld;            // why it would not preempt now
     bool is_preemption_delayed;         // it has a `preempt-delay`
+    bool is_unstable;                   // see failure_series.h
     int shards, shard_members;          // the count, and the hosts that are ready for them
     char vacant_shard[SENTENCE_BYTES];  // lists the shards without an owner
     char failing_shard[SENTENCE_BYTES]; // lists those whose command keeps failing
@@ -29,6 +30,9 @@ struct service_facts {
 // Call once, before verdict_assess(). Overwrites the group's members from the hosts, and adds the
 // service's causes. `group` then refers to `service`.
 void service_verdict_apply(struct service_facts *service, struct facts *group);
+
+// Returns this host's defects (enum latent_defect) among the causes that its modules have added.
+int service_verdict_latent(const struct causes *causes);
 
 // Like verdict_summarize(), with what the service adds.
 void service_verdict_summarize(const struct service_facts *service, char sentence[SENTENCE_BYTES]);

@@ -37,6 +37,7 @@ struct group_runners {
     struct placer placer;
     struct service_state service;
     char obstacle[CONDITION_TEXT_MAX + 1];
+    int latent;
     int stale_tests; // this host is not ready while its condition has this value of `tests`
     struct planned_move {
         char node[65];
@@ -106,6 +107,7 @@ struct service_context runners_context(const struct agent_group *group)
         .placement = &state_of(group)->placer.placement,
         .runners = runner_table_summarize(&group->agent->runners->table, group->settings->name),
         .obstacle = state_of(group)->obstacle,
+        .latent = state_of(group)->latent,
         .check = check != NULL && !check->is_optional ? group->failing_check : 0,
         .is_declared = raw_values_service_of(raw_values, group->settings->name) != NULL &&
                        !group->settings->declares_shards,
@@ -430,6 +432,7 @@ json_t *runners_of_members(const struct agent_group *group)
             condition_write(&member->condition, entry);
             json_object_del(entry, "digests");
             json_object_del(entry, "tests");
+            json_object_del(entry, "latent");
             json_object_set_new(members, member->name, entry);
         }
     }
@@ -476,6 +479,14 @@ const struct service_state *runners_service(const struct agent_group *group)
 void runners_reconsider(struct agent_group *group)
 {
     notify(group, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+}
+
+void runners_set_latent(struct agent_group *group, int defects)
+{
+    if (state_of(group)->latent != defects) {
+        state_of(group)->latent = defects;
+        runners_reconsider(group);
+    }
 }
 
 void runners_set_obstacle(struct agent_group *group, const char *cause)

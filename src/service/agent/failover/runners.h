@@ -89,4 +89,7 @@ const char *runners_tested_successor(const struct agent_group *group);
 // there is none.
 bool runners_hand_over(struct agent_group *group);
 
+// Announces the defects (enum latent_defect) that the agent has found on this host.
+void runners_set_latent(struct agent_group *group, int defects);
+
 #endif

@@ -27,6 +27,7 @@ struct service_monitor {
     } groups[GROUPS_MAX];
     // From the last add_facts():
     const struct agent_group *group;
+    int latent;
     struct service_facts service;
     struct host_record hosts[HOSTS_MAX];
 };
@@ -116,9 +117,12 @@ static void add_facts(const struct agent_group *group, struct facts *facts)
     struct service_monitor *monitor = monitor_of(group);
     const struct group_settings *settings = group->settings;
     monitor->group = group;
+    monitor->latent = service_verdict_latent(&facts->reported);
     monitor->service = (struct service_facts){
         .hosts = monitor->hosts,
         .preempts_below = settings->preempts ? actor_config_prefer(settings->config) : 0,
+        .is_unstable =
+            failure_series_lasts(&runners_context(group).placement->series, facts->now_ns),
         .withheld = runners_withheld_preemption(group),
         .is_preemption_delayed = settings->preempt_delay_ns > 0};
     for (int i = 0; i < facts->member_count; i++) {
@@ -171,6 +175,7 @@ static bool assessed(struct agent_group *group, const struct verdict *verdict)
     if (node != NULL) {
         runners_ask(group, node);
     }
+    runners_set_latent(group, monitor_of(group)->latent);
     // Read the files again before a difference counts, because the same edit may be here already.
     int64_t since_ns = verdict->states[CAUSE_HOSTS_DIFFER].since_ns;
     if (since_ns > followed->confirmed_ns && now_ns - since_ns >= CONFIRM_AFTER_NS) {
