@@ -159,6 +159,7 @@ class Fleet:
         self.stop_seconds = 0.0  # that the job needs after SIGTERM
         self.grace: float | None = None  # of the runners
         self.broker_settings = ""
+        self.witness_url = ""  # replaces that of the plain broker
         self.has_check = False
         self.processes: list[subprocess.Popen[bytes]] = []
         self.lan = Lan(size + (0 if row.broker_on_leader else len(row.brokers)))
@@ -237,7 +238,7 @@ class Fleet:
             *("-g", "g", "-t", url, "--listen", str(member.socket)),
             *(("--link", self.url(member, self.row.second)) if self.row.second else ()),
             *(word for voter in self.members if self.row.votes for word in ("--voters", voter.name)),
-            *(("--witness", self.url(member, "mqtt")) if self.row.witness else ()),
+            *(("--witness", self.witness_url or self.url(member, "mqtt")) if self.row.witness else ()),
             *("--events", "--raw", "--log", "info"),
             *(option.format(**fields) for option in self.row.options),
         ]

@@ -113,7 +113,7 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
     if options.mode == "sample":
         cells = [cell for cell in cells + trials.votes() if cell.name in SAMPLE] + trials.short_episodes()
     elif options.mode == "predict":
-        cells = trials.episodes() + trials.resource_episodes() + shard_service.episodes()
+        cells = trials.episodes() + trials.lasting_episodes() + trials.resource_episodes() + shard_service.episodes()
     elif options.mode == "voting":
         cells = trials.votes()
     elif options.mode == "soak":

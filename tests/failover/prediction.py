@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The verdict as a prediction: plant latent defects on standbys, wait, read every verdict, and apply one fault.
+"""The verdict as a prediction: plant latent defects on standbys, perhaps reboot one, read every verdict, and apply
+one fault.
 
 If all verdicts were ok, the service must be back within its bound. If nothing was planted, all must be ok."""
 
@@ -17,6 +18,8 @@ from collections.abc import Callable, Iterator
 
 import causes
 import voting
+from case_latent import redate
+from case_tls import Authority
 from clock import Failure, now
 from faults import Outcome, failover, kill_agent, measure, silence_host
 from fleet import FORMING, Fleet, Member, program
@@ -26,10 +29,12 @@ ADDRESS = "10.77.0.99"
 START = 0.5  # seconds for the resources to stop on one host and to start on another
 FROZEN = 4.0  # seconds until a runner is found frozen
 DETOUR = 10.0  # seconds for the role to pass through a host that has reported its own defect
+REBOOT = 20.0  # seconds until a host is a full standby again, or is missed
 WARNED = "warned"
 
 # Each host has a folder $HOME with `app`, `conf` and `tool`. `app` needs the right `conf`, and the OCF agent `tool`.
 APP = """#!/bin/sh
+[ ! -e "$HOME/flaky" ] || (sleep 15; kill -KILL $$) &
 [ ! -e "$HOME/crashes" ] && [ ! -e "$HOME/broken" ] && grep -q right "$HOME/conf" && exec "$@"
 """
 AGENT = """#!/bin/sh
@@ -66,6 +71,8 @@ class Episode:
     def __init__(self, fleet: Fleet, has_ocf: bool) -> None:
         self.fleet, self.has_ocf = fleet, has_ocf
         self.frozen: list[int] = []
+        self.cleanup = contextlib.ExitStack()
+        self.authority: Authority
         install(fleet.directory / "resource.d/test/Agent", AGENT)
         for member in fleet.members:
             home = self.home(member)
@@ -73,6 +80,8 @@ class Episode:
             (home / "conf").write_text("right")
             (home / "tool").touch()
             member.variables = (f"HOME={home}", f"PATH={home}:{os.environ['PATH']}", f"OCF_ROOT={fleet.directory}")
+            (home / "state").mkdir()
+            member.variables += (f"STATE_DIRECTORY={home}/state",)
             self.declare(member)
 
     def home(self, member: Member) -> pathlib.Path:
@@ -98,6 +107,24 @@ class Episode:
         pids = list(family(member.runner.pid))
         self.frozen += pids
         send(pids, signal.SIGSTOP)
+
+    def reboot(self, member: Member) -> None:
+        pids = [member.agent.pid, *family(member.runner.pid)]
+        send(pids, signal.SIGSTOP)
+        send(pids, signal.SIGKILL)
+        member.agent.wait()
+        member.runner.wait()
+        self.fleet.start_agent(member, self.fleet.setup.build)
+        self.fleet.start_runner(member, self.fleet.setup.build)
+
+    def secure_witness(self) -> None:
+        fleet, address = self.fleet, self.fleet.broker_hosts["mqtt"].address
+        self.authority = Authority(fleet.directory, "ca")
+        certificate, key = self.authority.certify("broker")
+        certificate.with_suffix(".ext").write_text(f"subjectAltName = IP:{address}\n")
+        redate(self.authority, "broker", -60, 86400)
+        fleet.broker_settings = f"certfile {certificate}\nkeyfile {key}\n"
+        fleet.witness_url = f"mqtts://{address}:1883?ca={self.authority.certificate}"
 
     def verdict(self, member: Member) -> str:
         command = [self.fleet.setup.build / "actorctl", "-s", member.socket, "check"]
@@ -137,6 +164,23 @@ def undone(episode: Episode, member: Member) -> None:
     episode.redeclare(member, ADDRESS)
 
 
+def make_flaky(episode: Episode, _: Member) -> None:
+    for member in episode.fleet.members:
+        (episode.home(member) / "flaky").touch()
+    crash_job(episode.fleet, episode.fleet.leader())
+
+
+def protect_state(episode: Episode, member: Member) -> None:
+    state = episode.home(member) / "state"
+    subprocess.run(["mount", "--bind", "-o", "ro", state, state], check=True)
+    episode.cleanup.callback(subprocess.run, ["umount", "--lazy", state], check=True)
+
+
+def expire_witness(episode: Episode, _: Member) -> None:
+    redate(episode.authority, "broker", -60, -1)
+    episode.fleet.broker.send_signal(signal.SIGHUP)
+
+
 def filter_witness(member: Member, kind: str, action: str) -> None:
     chain = f"type {kind} hook output priority 0; tcp dport 1883 {action};"
     member.host.run("nft", "-f", "-", given=f"table ip witness {{ chain {kind}s {{ {chain} }}; }}\n")
@@ -168,12 +212,14 @@ class Defect:
     plant: Callable[[Episode, Member], object]
     seconds: float  # until the verdict must show it, and any backoff has expired
     needs_ocf: bool | None = None  # None: either will do
+    reaches_leader: bool = False  # the leader must warn, even if it has another standby
 
 
 WITNESS_DEFECTS = (
     Defect("leader-lacks-witness", lambda episode, _: filter_witness(episode.fleet.leader(), "filter", "drop"), 10),
     Defect("standby-lacks-witness", lambda _, member: filter_witness(member, "filter", "drop"), 10),
     Defect("second-broker", second_broker, 30),
+    Defect("expired-witness", expire_witness, 28),
     Defect("hung-witness", lambda episode, _: episode.fleet.broker.send_signal(signal.SIGSTOP), 10),
     Defect("dead-witness", lambda episode, _: voting.kill_broker(episode.fleet), 10),
     Defect("no-voter", misname, 20),
@@ -183,10 +229,15 @@ WITNESS_DEFECTS = (
 DEFECTS = (
     Defect("crashing", crash_once, 25),
     Defect("undone", undone, 15),
+    Defect("flaky", make_flaky, 55, reaches_leader=True),
     Defect("other-address", lambda episode, member: episode.redeclare(member, "10.77.0.98"), 36),
     Defect("no-address", lambda episode, member: episode.redeclare(member, ""), 36),
     Defect("other-file", lambda episode, member: (episode.home(member) / "conf").write_text("wrong"), 66),
     Defect("unready", lambda episode, member: (episode.home(member) / "broken").touch(), 16),
+    Defect("bad-config", lambda _, member: member.config.write_text("group g {"), 20, reaches_leader=True),
+    Defect("bad-key", lambda episode, _: (episode.fleet.directory / "key").write_text("0"), 20, reaches_leader=True),
+    Defect("read-only", protect_state, 20, reaches_leader=True),
+    Defect("empty-program", lambda episode, member: install(episode.home(member) / "app", ""), 22, needs_ocf=False),
     Defect("no-program", lambda episode, member: (episode.home(member) / "app").unlink(), 14, needs_ocf=False),
     Defect("no-ocf-program", lambda episode, member: (episode.home(member) / "tool").unlink(), 16, needs_ocf=True),
     Defect("disabled", lambda episode, member: episode.fleet.ctl(member, "disable"), 12),
@@ -252,6 +303,8 @@ def judge(episode: Episode, planted: set[str], fault: str) -> Outcome:
         raise Failure("no verdict warns")
     running = fleet.running()
     is_promised = len(running) == 1 and verdicts[running[0]].startswith("OK")
+    if is_promised and any(planted == {defect.name} for defect in DEFECTS if defect.reaches_leader):
+        raise Failure(f"the leader does not warn: {list(verdicts.values())}")
     if not are_ok(verdicts) and (not is_promised or planted & {"deaf", "mute"}):
         return Outcome(0.0, 0.0, math.inf, now(), WARNED)
     leader = fleet.leader()
@@ -265,32 +318,42 @@ def judge(episode: Episode, planted: set[str], fault: str) -> Outcome:
     return outcome
 
 
-def play(fleet: Fleet, seed: int, names: tuple[str, ...] | None = None) -> Outcome:
-    """`names` chooses the defects; by default there are up to two random ones."""
+def play(fleet: Fleet, seed: int, names: tuple[str, ...] | None = None, reboots: bool = False) -> Outcome:
+    """`names` chooses the defects; by default there are up to two random ones, and a reboot at random."""
     chance = random.Random(f"{fleet.row.name} {len(fleet.members)} {FIRST_SEED + seed}")
     episode = Episode(fleet, has_ocf=chance.random() < 0.5)
     defects = [defect for defect in DEFECTS if defect.needs_ocf in (None, episode.has_ocf)]
     defects += WITNESS_DEFECTS if fleet.row.witness else ()
     if names is None:
         names = tuple(defect.name for defect in chance.sample(defects, chance.choice((0, 1, 1, 2))))
+        reboots = chance.random() < 1 / 3 and "no-voter" not in names  # a reboot would restore the name
     defects = [defect for defect in defects if defect.name in names]
     faults = FAULTS | WITNESS_FAULTS if fleet.row.witness else FAULTS
     fault = chance.choice([name for name in faults if name != "frozen-runner" or not episode.has_ocf])
-    story = f"seed {FIRST_SEED + seed}, defects {' '.join(names) or 'none'}, fault {fault}"
+    story = f"seed {FIRST_SEED + seed}, defects {' '.join(names) or 'none'}, reboot {reboots}, fault {fault}"
     try:
+        if "expired-witness" in names:
+            episode.secure_witness()
         fleet.start()
         if not fleet.wait(FORMING, lambda: are_ok(episode.verdicts()), poll=1.0):
             raise Failure(f"a false alarm from the start: {list(episode.verdicts().values())}")
         leader = fleet.leader()
+        victim = next(member for member in fleet.members if member is not leader)
         for defect in defects:
-            defect.plant(episode, chance.choice([member for member in fleet.members if member is not leader]))
+            victim = chance.choice([member for member in fleet.members if member is not leader])
+            defect.plant(episode, victim)
             if defect.name == "crashing":
                 leader = fleet.leader()
+        if reboots:
+            time.sleep(3)  # for the commands that have planted the defects
+            episode.reboot(victim)
+            time.sleep(REBOOT)
         time.sleep(max((defect.seconds for defect in defects), default=8) + chance.uniform(0, 3))
         outcome = judge(episode, set(names), fault)
     except Failure as failure:
         raise type(failure)(f"{story}: {failure}") from None
     finally:
         send(episode.frozen, signal.SIGKILL)
+        episode.cleanup.close()
     (fleet.directory / "story").write_text(story + "\n")
     return outcome

@@ -209,6 +209,17 @@ def episodes() -> list[Cell]:
     ]
 
 
+def lasting_episodes() -> list[Cell]:
+    """Each defect that only a start or a new connection would show, without and with a reboot."""
+
+    def cell(name: str, reboots: bool) -> Cell:
+        kind = f"lasting-{name}" + "-reboot" * reboots
+        return Cell(PREDICTION_ROWS[2], 2, kind, lambda f, number, _: prediction.play(f, number, (name,), reboots))
+
+    names = ("undone", "crashing", "flaky", "bad-config", "bad-key", "read-only", "expired-witness")
+    return [cell(name, reboots) for name in names for reboots in (False, True)]
+
+
 def resource_episodes() -> list[Cell]:
     def cell(engine: str, victim: str) -> Cell:
         return Cell(PREDICTION_ROWS[0], 2, f"{engine}-{victim}", lambda f, *_: resources.play(f, engine, victim))

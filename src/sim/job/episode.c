@@ -412,11 +412,27 @@ static void break_service(struct episode *e, enum fault fault, int host)
     }
 }
 
+static void make_flaky(struct episode *e)
+{
+    for (int host = 0; host < e->plan->hosts; host++) {
+        fleet_inject(e->fleet, FAULT_FLAKY, host, FOR_EVER_NS);
+        fleet_inject(e->fleet, FAULT_CRASH, host, 0);
+    }
+}
+
+static void reboot(struct episode *e, int host)
+{
+    if (!fleet_has_fault(e->fleet, FAULT_POWER, host)) {
+        fleet_inject(e->fleet, FAULT_POWER, host, draw_ns(e, 10, 300));
+    }
+}
+
 static void plant_defect(struct episode *e)
 {
     static const enum fault defects[] = {
         FAULT_BROKEN, FAULT_BROKEN, FAULT_STOP_RUNNER, FAULT_SUSPEND, FAULT_FREEZE, FAULT_DISABLE,
-        FAULT_UNHEALTHY, FAULT_OPTIONAL, FAULT_POWER, FAULT_STALL, FAULT_CUT,
+        FAULT_UNHEALTHY, FAULT_OPTIONAL, FAULT_POWER, FAULT_STALL, FAULT_CUT, FAULT_FLAKY,
+        FAULT_BAD_FILE, FAULT_EXPIRED, FAULT_FULL_DISK,
         // These need a declared service.
         FAULT_DIFFERENT, FAULT_MISSING, FAULT_HANG};
     int count = (int)(sizeof defects / sizeof *defects) - (e->plan->is_declared ? 0 : 3);
@@ -424,6 +440,8 @@ static void plant_defect(struct episode *e)
     int host = draw_below(e, e->plan->hosts);
     if (defect == FAULT_BROKEN || defect == FAULT_HANG) {
         break_service(e, defect, host);
+    } else if (defect == FAULT_FLAKY) {
+        make_flaky(e);
     } else if (defect == FAULT_CUT && !e->plan->has_acks && e->plan->strict == NULL) {
         break_path(e, host);
     } else if (defect == FAULT_CUT && e->plan->has_acks) { // the keepalive ends the connection
@@ -440,6 +458,7 @@ static int find_service(const struct episode *e, int except)
     for (int host = 0; host < e->plan->hosts; host++) {
         if (host != except && fleet_runs_service(e->fleet, host) &&
             !fleet_has_fault(e->fleet, FAULT_BROKEN, host) &&
+            !fleet_has_fault(e->fleet, FAULT_FLAKY, host) &&
             !fleet_has_fault(e->fleet, FAULT_DIFFERENT, host)) {
             return host;
         }
@@ -467,6 +486,25 @@ static bool is_promised(const struct episode *e)
         witnesses += !e->has_lost_runner[host] || !e->plan->has_companion;
     }
     return witnesses > 0;
+}
+
+// Whether the leader says `ok`, although a standby that it counts would not survive a reboot whole.
+static bool overlooks_defect(const struct episode *e)
+{
+    static const enum fault defects[] = {FAULT_BAD_FILE, FAULT_EXPIRED, FAULT_FULL_DISK};
+    int leader = find_service(e, NO_HOST);
+    if (leader == NO_HOST || !fleet_says_ok(e->fleet, leader)) {
+        return false;
+    }
+    for (int host = 0; host < e->plan->hosts; host++) {
+        for (size_t i = 0; i < sizeof defects / sizeof *defects; i++) {
+            if (fleet_has_fault(e->fleet, defects[i], host) &&
+                fleet_counts_standby(e->fleet, leader, host)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 // Applies a fault to the service's host, and describes a broken promise in `text`.
@@ -508,11 +546,18 @@ struct job_verdict episode_predict(const struct episode_plan *plan, uint64_t see
         plant_defect(&e);
         pass(&e, draw_ns(&e, 0, 200));
     }
+    if (draw_below(&e, 2) == 0) {
+        reboot(&e, draw_below(&e, plan->hosts));
+    }
     pass(&e, NOTICE_NS + draw_ns(&e, 0, 200));
     verdict.was_ok = is_promised(&e);
     if (verdict.was_ok) {
         verdict.counts[JOB_FALSE_OK] =
             !keeps_promise(&e, &config, &rules, verdict.first[JOB_FALSE_OK], sizeof *verdict.first);
+    } else if (overlooks_defect(&e)) {
+        verdict.counts[JOB_FALSE_OK] = 1;
+        snprintf(verdict.first[JOB_FALSE_OK], sizeof *verdict.first,
+                 "false-ok: the leader overlooks a standby's defect");
     } else if (defects == 0) {
         verdict.counts[JOB_FALSE_ALARM] = 1;
         snprintf(verdict.first[JOB_FALSE_ALARM], sizeof *verdict.first,

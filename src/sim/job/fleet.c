@@ -97,6 +97,9 @@ static void follow_cut_and_freeze(struct host *host)
 // An agent that cannot connect does nothing, so it is started only when it can.
 static void restart_agent(struct host *host)
 {
+    if (host_has(host, FAULT_BAD_FILE) || host_has(host, FAULT_EXPIRED)) {
+        return;
+    }
     bool may_connect = !host_has(host, FAULT_LINK_DOWN) &&
                        !(host->is_cut && host->fleet->election->needs_connection);
     if (!host->agent.is_running && may_connect && !host_has(host, FAULT_KILL_AGENT) &&
@@ -234,6 +237,10 @@ static bool has_target(const struct part *part, enum fault fault)
     case FAULT_OPTIONAL:
     case FAULT_BROKEN:
     case FAULT_NEVER:
+    case FAULT_FLAKY:
+    case FAULT_BAD_FILE:
+    case FAULT_EXPIRED:
+    case FAULT_FULL_DISK:
     case FAULT_POWER:
     case FAULT_PAUSE:
     case FAULT_DISABLE:

@@ -35,6 +35,10 @@ enum fault {
     FAULT_OPTIONAL,  // an optional check fails
     FAULT_BROKEN,    // the job crashes soon after each start
     FAULT_NEVER,     // the host is configured not to lead
+    FAULT_FLAKY,     // the job crashes some time after each start
+    FAULT_BAD_FILE,  // the agent would not start again
+    FAULT_EXPIRED,   // the agent would not connect again
+    FAULT_FULL_DISK, // a failed start cannot be stored
     // These need a declared service.
     FAULT_UNREADY,   // `ready` fails
     FAULT_DIFFERENT, // a resource is not the same as on the other hosts

@@ -36,6 +36,10 @@ const char *fault_name(enum fault fault)
         [FAULT_DIFFERENT] = "different",
         [FAULT_MISSING] = "missing",
         [FAULT_NEVER] = "never",
+        [FAULT_FLAKY] = "flaky",
+        [FAULT_BAD_FILE] = "bad-file",
+        [FAULT_EXPIRED] = "expired",
+        [FAULT_FULL_DISK] = "full-disk",
         [FAULT_HANG] = "hang",
     };
     return names[fault];

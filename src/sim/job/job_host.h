@@ -47,6 +47,7 @@ struct sim_monitor {
     struct verdict verdict;
     int64_t due_ns;
     struct runner_inquiry inquiry;
+    int latent;                   // as in struct service_context
     bool is_known[JOB_HOSTS_MAX]; // the host is or was a member
     enum host_presence presence[JOB_HOSTS_MAX];
 };
@@ -161,6 +162,7 @@ struct host {
     int64_t wake_ns;
     int64_t agent_due_ns; // the earliest restart
     uint32_t serial;      // yields the IDs of runners and connections
+    bool has_stored_failure;
     struct mode stored_mode;
     int64_t stored_epoch, stored_seen_epoch;
     struct sim_agent agent;

@@ -20,6 +20,7 @@ static struct service_context context_of(const struct host *host)
                                     .obstacle =
                                         host_has(host, FAULT_MISSING) ? "ocf disk cannot run" : "",
                                     .check = agent->is_unhealthy,
+                                    .latent = agent->monitor.latent,
                                     .is_declared = host->fleet->config.is_declared,
                                     .never_leads = host_has(host, FAULT_NEVER),
                                     .is_disabled = agent->is_disabled && !agent->has_departed,
@@ -84,6 +85,9 @@ void sim_agent_step(struct host *host, struct placer_input input)
     const struct group_view view = sim_agent_view(host);
     struct placer_effects fx;
     placer_step(&host->agent.placer, &host->agent.table, &view, &input, &fx);
+    if (!host_has(host, FAULT_FULL_DISK)) {
+        host->has_stored_failure = placement_has_failed_start(&host->agent.placer.placement);
+    }
     for (int i = 0; i < host->agent.table.used; i++) {
         if (fx.unresponsive[i]) {
             host_trace(host, "the runner is unresponsive", "");
@@ -422,6 +426,9 @@ void sim_agent_start(struct host *host)
                                      .members = 1};
     placer_init(&host->agent.placer, job_host_name(host->number), host->agent.records,
                 JOB_HOSTS_MAX);
+    if (host->has_stored_failure) {
+        placement_restore_failed_start(&host->agent.placer.placement);
+    }
     sim_orders_start(host);
     host_emit(host, (struct job_event){.type = JOB_AGENT_STARTED});
     host_request(host, host->agent.is_disabled ? ELECTION_START_DISABLED : ELECTION_START);

@@ -30,9 +30,26 @@ static void collect_voters(struct host *host, struct facts *facts)
 struct collected {
     struct facts facts;
     struct service_facts service;
+    int latent;
     struct verdict_member members[JOB_HOSTS_MAX];
     struct host_record hosts[JOB_HOSTS_MAX];
 };
+
+// Stands for the modules that look at the host's files, certificates and disk.
+static void add_causes(const struct host *host, struct causes *causes)
+{
+    static const struct {
+        enum fault fault;
+        enum cause cause;
+    } findings[] = {{FAULT_BAD_FILE, CAUSE_FILES_CHANGED},
+                    {FAULT_EXPIRED, CAUSE_TLS_FAILING},
+                    {FAULT_FULL_DISK, CAUSE_STATE_UNWRITABLE}};
+    for (size_t i = 0; i < sizeof findings / sizeof *findings; i++) {
+        if (host_has(host, findings[i].fault)) {
+            causes_add(causes, findings[i].cause, "%s", fault_name(findings[i].fault));
+        }
+    }
+}
 
 static void collect(struct host *host, struct collected *collected)
 {
@@ -61,6 +78,10 @@ static void collect(struct host *host, struct collected *collected)
             record->wants_service |= record->presence != HOST_PRESENT;
         }
     }
+    add_causes(host, &facts->reported);
+    collected->latent = service_verdict_latent(&facts->reported);
+    collected->service.is_unstable =
+        failure_series_lasts(&agent->placer.placement.series, facts->now_ns);
     service_verdict_apply(&collected->service, facts);
 }
 
@@ -113,6 +134,11 @@ void sim_monitor_run(struct host *host)
         }
     }
     ask_for_runners(host, &collected.service);
+    if (monitor->latent != collected.latent) {
+        monitor->latent = collected.latent;
+        sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
+        host_wake_at(host, timing.now_ns);
+    }
     bool is_changing = verdict_is_changing(&monitor->verdict);
     monitor->due_ns = timing.now_ns + NS_PER_MS * (is_changing ? VERDICT_BUSY_MS : VERDICT_IDLE_MS);
     host_wake_at(host, monitor->due_ns);

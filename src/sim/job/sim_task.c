@@ -15,6 +15,8 @@ enum { ADDRESSES, DISK, JOB };
 #define HANG_NS (3600 * NS_PER_S)
 #define MONITOR_NS (250 * NS_PER_MS) // as for the command in service/host/resource/resource_exec.c
 
+#define FLAKY_RUN_NS (15 * NS_PER_S)
+
 // --- The job -------------------------------------------------------------------------------------
 
 static void start_job(struct part *part)
@@ -23,6 +25,8 @@ static void start_job(struct part *part)
     part->task.exit_ns = part->task.crash_ns = JOB_NEVER;
     if (part_has(part, FAULT_BROKEN)) {
         part->task.crash_ns = part_now_ns(part) + part->host->fleet->config.crash_ns;
+    } else if (part_has(part, FAULT_FLAKY)) {
+        part->task.crash_ns = part_now_ns(part) + FLAKY_RUN_NS;
     }
     host_emit(part->host, (struct job_event){JOB_STARTED, .part = part->number});
 }
