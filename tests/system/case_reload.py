@@ -9,7 +9,7 @@ import api
 from case_service import Service
 from cases import case
 from clock import check, now
-from ctl import await_socket
+from ctl import ACTORCTL, await_socket
 from http_servers import Server
 from processes import free_port
 from reloading import Agent, quoted, shell
@@ -247,3 +247,18 @@ def reload_during_restart(world: World) -> None:
     gate.touch()
     world.await_word(agent.node, "the old ones stay in force")
     check(api.ask(agent.socket, "/v1/groups/g/peers")[1]["peers"][0]["uuid"] == "new", "the accepted settings are lost")
+
+
+@case(seconds=2)
+def reload_reaches_serve_in_a_quiet_group(world: World) -> None:
+    """The agent sends its question at once, although no event wakes its HTTP server."""
+    agent = Agent(world, {"profile": "minimal", "cycle": "3000", "gap": "600", "lease": ""})
+    world.spawn("serve", [str(ACTORCTL), "serve", "--config", str(agent.file)])
+
+    def has_answered() -> bool:
+        done = agent.ctl("reload", "--dry-run", "--timeout", "4")
+        check(done.returncode == 0, f"{done}")
+        return "serve would restart nothing" in done.stdout
+
+    for _ in range(3):
+        world.wait("an answer of serve", 10, has_answered)

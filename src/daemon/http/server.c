@@ -57,7 +57,7 @@ struct server {
     int open_handles;
     struct connection *connections;
     unsigned connection_count;
-    bool has_closed_connection; // a connection was closed during the current MHD_run()
+    bool must_run_again; // the current MHD_run() has closed a connection, or written to a stream
     const struct site *site;
     char endpoint[108];
 };
@@ -421,7 +421,7 @@ static void add_connection(struct server *server, struct MHD_Connection *connect
 static void remove_connection(struct server *server, struct connection *state)
 {
     struct connection **at = &server->connections;
-    server->has_closed_connection = true;
+    server->must_run_again = true;
     while (*at != NULL && *at != state) {
         at = &(*at)->next;
     }
@@ -463,11 +463,11 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 static void run(struct server *server)
 {
     MHD_UNSIGNED_LONG_LONG wait_ms = 0;
-    server->has_closed_connection = false;
+    server->must_run_again = false;
     MHD_run(server->daemon);
     // At its connection limit libmicrohttpd stops polling the listening socket, and resumes only at
     // the start of a later run. With all clients gone, no event would cause that run.
-    if (server->has_closed_connection || MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES) {
+    if (server->must_run_again || MHD_get_timeout(server->daemon, &wait_ms) == MHD_YES) {
         uv_timer_start(&server->timer, on_timer, wait_ms, 0);
     } else {
         uv_timer_stop(&server->timer);
@@ -478,6 +478,7 @@ static void run(struct server *server)
 static void wake(void *context)
 {
     struct server *server = context;
+    server->must_run_again = true;
     uv_timer_start(&server->timer, on_timer, 0, 0);
 }
 
