@@ -36,7 +36,8 @@ static void print_report(const json_t *report, const char *result, bool is_dry_r
                               : " was left, so this node gave up its roles in that group");
     }
     if (json_array_size(json_object_get(report, "left")) > 0) {
-        puts("a running group keeps its cycle and gap; change those with \"actorctl set\"");
+        puts("if you have changed cycle or gap: a running group keeps its own until \"actorctl "
+             "set\"");
     }
     json_array_foreach(json_object_get(report, "warnings"), i, item)
     {
