@@ -76,6 +76,17 @@ void actor_client_free(struct actor_client *client);
 // Requests an acknowledgement now, if the link is up; see actor_link_proven().
 void actor_link_prove(struct actor_link *link);
 
+// What has become of a message. With several brokers, the last in this list applies.
+enum actor_delivery {
+    ACTOR_DELIVERY_LOST,   // the connection has ended, the broker has failed, or nothing was sent
+    ACTOR_DELIVERY_DENIED, // the broker does not allow the topic
+    ACTOR_DELIVERY_PENDING,
+    ACTOR_DELIVERY_SENT, // but a denial would go unseen, as with MQTT 3.1.1 or QoS 0
+    ACTOR_DELIVERY_ACCEPTED
+};
+// Returns the outcome of the last actor_link_publish() to `topic`. Await it before the next.
+enum actor_delivery actor_link_delivery(const struct actor_link *link, const char *topic);
+
 // Saves traffic while a broker fails: the delay between connection attempts grows to the keepalive,
 // and to about a quarter of an hour after a refused login or certificate. A change of the network
 // or of a credential file ends the wait. Default: off, unless the link is minimal.

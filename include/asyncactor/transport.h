@@ -234,6 +234,8 @@ struct actor_transport_info {
     // Passes on actor_link_config_set_metered() and actor_link_set_urgent(). May be NULL.
     void (*set_pace)(struct actor_transport *transport, bool is_metered, bool is_urgent);
     const struct actor_plain_ops *plain; // private to the library; NULL: no broker for client.h
+    // Implements actor_link_delivery() for an open transport. May be NULL.
+    int (*delivery)(struct actor_transport *transport, const char *topic);
     // Implement actor_link_tls_state() and actor_witness_tls_state(). May be NULL.
     enum actor_tls_state (*tls_state)(struct actor_transport *transport, char *text, size_t size);
     enum actor_tls_state (*witness_tls_state)(struct actor_transport *witness, char *text,

@@ -234,6 +234,23 @@ int actor_link_publish(struct actor_link *link, const char *topic, const void *p
     return error;
 }
 
+enum actor_delivery actor_link_delivery(const struct actor_link *link, const char *topic)
+{
+    int best = ACTOR_DELIVERY_LOST;
+    if (link == NULL || topic == NULL) {
+        return ACTOR_DELIVERY_LOST;
+    }
+    LINK_LOCK_SCOPE(link);
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        const struct transport_slot *slot = &link->slots[i];
+        if (slot->transport != NULL && slot->info != NULL && slot->info->delivery != NULL) {
+            int delivery = slot->info->delivery(slot->transport, topic);
+            best = delivery > best ? delivery : best;
+        }
+    }
+    return (enum actor_delivery)best;
+}
+
 int actor_link_keep(struct actor_link *link, const char *topic, const void *payload, size_t len,
                     int64_t for_ns)
 {

@@ -133,6 +133,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
          "correct the certificate or key before any restart, and run `actorctl reload`"},
     [CAUSE_CERTIFICATE_EXPIRING] = {"certificate-expiring", LEVEL_DEGRADED, true,
                                     "renew it; `actorctl reload` then checks it at once"},
+    [CAUSE_NOTIFICATION_FAILING] = {"notification-failing", LEVEL_DEGRADED, false,
+                                    "`actorctl notify --test` on this host shows the error; repair "
+                                    "the receiver, and run that again"},
     [CAUSE_STATIONS_UNHEARD] = {"stations-unheard", LEVEL_DEGRADED, false,
                                 "let the broker accept a second connection of this agent, with the "
                                 "topics of doc/acl/stations.acl"},

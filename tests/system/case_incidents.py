@@ -124,7 +124,7 @@ def incident_topic_is_denied(world: World) -> None:
     node = stored(world, "a")
     world.await_event("steady", 10)
     check(api.ask(node.socket, "/v1/groups/g/notify", "POST", "first")[0] == 200, "the test is refused")
-    await_entry(world, node, detail="first", sent=True)
+    await_entry(world, node, detail="first", sent=False, abandoned=True)
     check(node.said("allow the topic `incident` in its ACL") and not tap.heard, node.log)
     proxy.denies = False
     check(ctl(node, "reload").returncode == 0, "the reload has failed")

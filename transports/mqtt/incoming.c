@@ -63,6 +63,7 @@ static void on_published(struct actor_transport *transport, const struct mqtt_it
     if (item->code <= 0 || mqtt_is_noop_topic(item->text)) {
         return;
     }
+    mqtt_guard_refused(&transport->guard, item->text, item->code);
     size_t bytes =
         mqtt_publish_overhead_bytes(transport, strlen(item->text), item->expiry_s) + item->len;
     bool is_new = mqtt_negotiation_learn_limit(&transport->negotiation, item->code, bytes);

@@ -26,6 +26,7 @@ struct guarded {
     unsigned held;    // messages in `held`
     uint64_t sent_ns; // uv_hrtime() of the oldest unacknowledged publish on the link; 0: none
     uint64_t struck_ms;
+    enum actor_delivery delivery; // of the last message that is no longer held
     char name[];
 };
 
@@ -77,6 +78,8 @@ static int publish_on_link(const struct mqtt_guard *guard, struct guarded *topic
     if (topic->sent_ns == 0) {
         topic->sent_ns = uv_hrtime();
     }
+    topic->delivery =
+        guard->transport->limits.qos > 0 ? ACTOR_DELIVERY_PENDING : ACTOR_DELIVERY_SENT;
     return mqtt_publish(guard->transport, topic->name, bytes, len, options);
 }
 
@@ -130,6 +133,15 @@ static void acquit(struct guarded *topic)
     topic->is_safe = true;
     topic->strikes = 0;
     topic->sent_ns = 0;
+}
+
+// Before version 5, MQTT acknowledges a denied message like any other.
+static void note_acknowledgement(struct guarded *topic, const struct actor_transport *connection)
+{
+    bool reports_denials =
+        connection->negotiation.connect_params.version == MQTT_5 && connection->limits.qos > 0;
+    topic->delivery = reports_denials ? ACTOR_DELIVERY_ACCEPTED : ACTOR_DELIVERY_SENT;
+    acquit(topic);
 }
 
 // --- The trial -----------------------------------------------------------------------------------
@@ -187,7 +199,7 @@ static void on_event(void *host, const struct actor_client_event *event)
         guard->is_refused = true;
         uv_timer_start(&guard->timer, on_timer, LINGER_MS, 0);
     } else if (event->type == ACTOR_CLIENT_ACKED && guard->tried != NULL && !guard->is_refused) {
-        acquit(guard->tried->topic);
+        note_acknowledgement(guard->tried->topic, guard->trial);
         drop(guard, guard->tried);
         guard->tried = NULL;
         mqtt_guard_advance(guard);
@@ -302,8 +314,32 @@ void mqtt_guard_published(struct mqtt_guard *guard, const char *topic)
 {
     struct guarded *known = (struct guarded *)channel_table_find(&guard->topics, topic);
     if (known != NULL) {
-        acquit(known);
+        note_acknowledgement(known, guard->transport);
     }
+}
+
+void mqtt_guard_refused(struct mqtt_guard *guard, const char *topic, int code)
+{
+    struct guarded *known = (struct guarded *)channel_table_find(&guard->topics, topic);
+    bool is_denial =
+        code == MQTTREASONCODE_NOT_AUTHORIZED || code == MQTTREASONCODE_TOPIC_NAME_INVALID;
+    if (known != NULL) {
+        known->delivery = is_denial ? ACTOR_DELIVERY_DENIED : ACTOR_DELIVERY_LOST;
+    }
+}
+
+int mqtt_guard_delivery(struct actor_transport *transport, const char *topic)
+{
+    const struct guarded *known =
+        (struct guarded *)channel_table_find(&transport->guard.topics, topic);
+    if (known == NULL) {
+        return transport->guard.topics.count >= TOPICS_MAX ? ACTOR_DELIVERY_SENT
+                                                           : ACTOR_DELIVERY_LOST;
+    }
+    if (known->strikes >= STRIKES_MAX) {
+        return ACTOR_DELIVERY_DENIED;
+    }
+    return known->held > 0 ? ACTOR_DELIVERY_PENDING : (int)known->delivery;
 }
 
 static bool may_be_denial(int code)
@@ -361,6 +397,7 @@ void mqtt_guard_down(struct mqtt_guard *guard)
     CHANNEL_LIST_EACH(topic, guard->list)
     {
         topic->sent_ns = 0;
+        topic->delivery = ACTOR_DELIVERY_LOST;
     }
     for (struct held *message = TAILQ_FIRST(&guard->held), *next; message != NULL; message = next) {
         next = TAILQ_NEXT(message, entry);

@@ -42,6 +42,9 @@ void mqtt_guard_init(struct mqtt_guard *guard, struct actor_transport *transport
 int mqtt_guard_publish(struct mqtt_guard *guard, const char *topic, const void *bytes, size_t len,
                        struct mqtt_publish_options options);
 
+// Implements delivery() of actor_transport_info.
+int mqtt_guard_delivery(struct actor_transport *transport, const char *topic);
+
 // Starts the next trial, if one is due. Call when the link has connected or become urgent.
 void mqtt_guard_advance(struct mqtt_guard *guard);
 
@@ -52,6 +55,7 @@ bool mqtt_guard_is_testing_login(const struct mqtt_guard *guard);
 // Events of the link's own connection. mqtt_guard_lost() precedes mqtt_guard_down(), unless this
 // node ends the connection.
 void mqtt_guard_published(struct mqtt_guard *guard, const char *topic);
+void mqtt_guard_refused(struct mqtt_guard *guard, const char *topic, int code);
 void mqtt_guard_lost(struct mqtt_guard *guard, int code);
 void mqtt_guard_down(struct mqtt_guard *guard);
 

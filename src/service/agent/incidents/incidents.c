@@ -314,7 +314,8 @@ json_t *incidents_describe(const struct agent_group *group)
     json_t *list = json_array();
     FOR_INCIDENTS (item, table_of(group)) {
         json_t *entry = incident_describe(item);
-        json_object_set_new(entry, "sent", json_boolean(item->is_sent));
+        json_object_set_new(entry, "sent", json_boolean(item->is_sent && !item->is_undelivered));
+        json_object_set_new(entry, "abandoned", json_boolean(item->is_undelivered));
         json_array_append_new(list, entry);
     }
     return json_pack("{so so}", "incidents", list, "receivers",
@@ -434,6 +435,14 @@ static void on_message(void *self, struct agent_group *group, const char *sender
     }
 }
 
+static void add_causes(void *self, const struct agent_group *group, struct causes *causes)
+{
+    (void)self;
+    if (history_of(group) != NULL) {
+        notifier_add_causes(&history_of(group)->notifier, causes);
+    }
+}
+
 static void on_verdict(void *self, struct agent_group *group, const char *json)
 {
     (void)self;
@@ -517,6 +526,7 @@ const struct module incidents_module = {.open = open_incidents,
                                         .join = on_join,
                                         .event = on_event,
                                         .message = on_message,
+                                        .add_causes = add_causes,
                                         .verdict = on_verdict,
                                         .reload = on_reload,
                                         .part = on_part,

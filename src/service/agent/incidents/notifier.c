@@ -11,6 +11,9 @@
 #include "format/exact_json.h"
 #include "os/backoff.h"
 #include "os/clock.h"
+#include "verdict/verdict.h"
+
+#include "asyncactor/client.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -18,20 +21,30 @@
 #include <sys/param.h>
 
 #define POLL_NS (100 * NS_PER_MS)
+#define BROKER_NS (30 * NS_PER_S) // for the outcome of a publication
+#define GIVE_UP_NS (NS_PER_MINUTE * 60 * 24)
 
-enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000, GIVE_UP_MS = 86400000 };
+enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000 };
+enum {
+    HTTP_BAD_REQUEST = 400,
+    HTTP_CONFLICT = 409,
+    HTTP_TOO_LARGE = 413,
+    HTTP_UNPROCESSABLE = 422
+};
 
 struct recipient {
     struct recipient *next;
     const struct agent_group *group;
+    const struct incident_table *table;
     struct hook_action task; // empty for the topic
     int number;              // among the group's hooks, from 1; 0: the topic
     struct child *child;
     struct http_target *target;
     uint64_t done, current; // tickets: the last that has ended, and the one in flight or 0
     bool is_last_attempt;
-    uint64_t outages; // of the brokers, at the publication
-    int64_t started_ns, retry_ns;
+    bool is_unconfirmed; // the broker would not have reported a denial of the last publication
+    uint64_t outages;    // of the brokers, at the publication
+    int64_t created_ns, started_ns, retry_ns;
     struct backoff backoff;
     char error[200];
 };
@@ -47,6 +60,11 @@ static void finish(struct recipient *to, const char *error)
                    to->is_last_attempt ? "giving up; see actorctl history" : "retrying");
     }
     incident_copy_text(to->error, sizeof to->error, error);
+    if (error != NULL && to->is_last_attempt) {
+        FOR_INCIDENTS (item, to->table) {
+            item->is_abandoned |= item->ticket == to->current;
+        }
+    }
     if (error == NULL || to->is_last_attempt) {
         to->done = to->current;
         backoff_reset(&to->backoff);
@@ -64,12 +82,20 @@ static void on_ended(void *context, const struct child_result *result)
     finish(to, result->end == CHILD_EXITED && result->number == 0 ? NULL : outcome.text);
 }
 
+// An incident whose content is rejected must not hold up the later ones. Any other refusal, such as
+// that of an expired token, concerns them all and ends with a repair.
+static bool rejects_content(int status)
+{
+    return status == HTTP_BAD_REQUEST || status == HTTP_CONFLICT || status == HTTP_TOO_LARGE ||
+           status == HTTP_UNPROCESSABLE;
+}
+
 static void on_response(void *context, int status, const char *cause)
 {
     struct recipient *to = context;
     char text[40];
     snprintf(text, sizeof text, "responded with status %d", status);
-    to->is_last_attempt |= http_is_refusal(status);
+    to->is_last_attempt |= rejects_content(status);
     if (status == 0) {
         finish(to, cause);
     } else {
@@ -99,29 +125,50 @@ static struct actor_link *link_of(const struct recipient *to)
     return events_link_of(to->group->agent->events_link, to->group->agent);
 }
 
+static void name_topic(const struct recipient *to, char topic[TOPIC_MAX])
+{
+    snprintf(topic, TOPIC_MAX, "%s/%s/incident", actor_link_prefix(link_of(to)),
+             to->group->settings->name);
+}
+
+// An ACL may deny the topic on purpose, so the incident is not kept for it.
+static void finish_denied(struct recipient *to)
+{
+    to->is_last_attempt = true;
+    finish(to, "the broker denies it; allow it in the ACL, and reload");
+}
+
 static void publish(struct recipient *to, const char *json)
 {
     char topic[TOPIC_MAX];
-    snprintf(topic, sizeof topic, "%s/%s/incident", actor_link_prefix(link_of(to)),
-             to->group->settings->name);
+    name_topic(to, topic);
     to->outages = events_link_brokers(link_of(to)).outages;
     int error = actor_link_publish(link_of(to), topic, json, strlen(json), false);
     if (error == ACTOR_EIO) {
-        to->is_last_attempt = true;
-        finish(to, "the broker seems to deny it; allow it in the ACL, and reload");
+        finish_denied(to);
     } else if (error != ACTOR_OK) {
         finish(to, "the broker is unreachable");
     }
 }
 
-// The broker has a message once it has acknowledged a later packet.
 static void confirm_publication(struct recipient *to)
 {
+    char topic[TOPIC_MAX];
+    name_topic(to, topic);
+    enum actor_delivery delivery = actor_link_delivery(link_of(to), topic);
+    // With QoS 0, the broker has a message once it has acknowledged a later packet.
     int64_t proven_ns = actor_link_proven(link_of(to));
-    if (events_link_brokers(link_of(to)).outages != to->outages) {
+    bool has_arrived = proven_ns == 0 || proven_ns >= to->started_ns;
+    to->is_unconfirmed = delivery == ACTOR_DELIVERY_SENT;
+    if (delivery == ACTOR_DELIVERY_DENIED) {
+        finish_denied(to);
+    } else if (events_link_brokers(link_of(to)).outages != to->outages) {
         finish(to, "the broker is unreachable");
-    } else if (proven_ns == 0 || proven_ns >= to->started_ns) {
+    } else if (delivery == ACTOR_DELIVERY_ACCEPTED || (to->is_unconfirmed && has_arrived)) {
         finish(to, NULL);
+    } else if (delivery == ACTOR_DELIVERY_LOST ||
+               clock_boottime_ns() - to->started_ns > BROKER_NS) {
+        finish(to, "the broker has not accepted it");
     }
 }
 
@@ -139,7 +186,8 @@ static void deliver(struct recipient *to, const struct incident *entry)
     char *json = exact_json_dumps(event, 0);
     to->current = entry->ticket;
     to->started_ns = clock_boottime_ns();
-    to->is_last_attempt = clock_realtime_ms() - entry->time_ms > GIVE_UP_MS;
+    // The entry's own date may come from a wrong clock.
+    to->is_last_attempt = to->started_ns - MAX(entry->learned_ns, to->created_ns) > GIVE_UP_NS;
     if (json != NULL && to->number == 0) {
         publish(to, json);
     } else if (json != NULL && to->task.words != NULL) {
@@ -217,6 +265,7 @@ int64_t notifier_run(struct notifier *notifier)
     }
     struct incident sent = *oldest;
     sent.is_sent = true;
+    sent.is_undelivered = oldest->is_abandoned;
     exchange_add(notifier->exchange, notifier->group, &sent);
     return now_ns + POLL_NS;
 }
@@ -230,11 +279,27 @@ json_t *notifier_describe(const struct notifier *notifier)
     for (const struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
         json_t *name = to->number > 0 ? json_sprintf("hook %d", to->number) : json_string("topic");
         json_array_insert_new(list, 0,
-                              json_pack("{so ss? sb}", "name", name, "error",
+                              json_pack("{so ss? sb sb}", "name", name, "error",
                                         to->error[0] != '\0' ? to->error : NULL, "waiting",
-                                        next_after(notifier, to->done) != NULL));
+                                        next_after(notifier, to->done) != NULL, "unconfirmed",
+                                        to->is_unconfirmed));
     }
     return list;
+}
+
+// The topic is no cause, because it is published without being asked for.
+void notifier_add_causes(const struct notifier *notifier, struct causes *causes)
+{
+    for (const struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+        if (to->number == 0 || to->error[0] == '\0') {
+            continue;
+        }
+        // An error is outdated once another host has delivered the incident.
+        if (to->is_last_attempt || next_after(notifier, to->done) != NULL) {
+            causes_add(causes, CAUSE_NOTIFICATION_FAILING,
+                       "an incident was not delivered to hook %d", to->number);
+        }
+    }
 }
 
 static void free_recipients(struct recipient *first)
@@ -269,6 +334,8 @@ static struct recipient *new_recipient(struct notifier *notifier, const struct h
         return NULL;
     }
     to->group = notifier->group;
+    to->table = &notifier->exchange->table;
+    to->created_ns = clock_boottime_ns();
     to->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
     return to;
 }

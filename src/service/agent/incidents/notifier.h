@@ -28,6 +28,9 @@ int64_t notifier_run(struct notifier *notifier);
 // Returns a new array with each receiver's `name`, and the `error` of its last attempt.
 json_t *notifier_describe(const struct notifier *notifier);
 
+// Adds a cause for each hook that fails.
+void notifier_add_causes(const struct notifier *notifier, struct causes *causes);
+
 void notifier_close(struct notifier *notifier);
 
 #endif

@@ -15,6 +15,14 @@ static const char *text_of(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
+static const char *delivery_note(const json_t *entry)
+{
+    if (json_is_true(json_object_get(entry, "abandoned"))) {
+        return " [not delivered to every receiver]";
+    }
+    return json_is_false(json_object_get(entry, "sent")) ? " [not delivered yet]" : "";
+}
+
 static void print_incidents(const json_t *list)
 {
     struct columns table = {
@@ -31,7 +39,9 @@ static void print_incidents(const json_t *list)
                     json_is_true(json_object_get(entry, "planned")) ? "planned" : "unplanned");
         columns_add(&table, text_of(entry, "cause"));
         columns_add(&table, json_is_number(outage) ? seconds : NULL);
-        columns_add(&table, text_of(entry, "summary"));
+        json_t *summary = json_sprintf("%s%s", rest_text(entry, "summary"), delivery_note(entry));
+        columns_add(&table, json_string_value(summary));
+        json_decref(summary);
     }
     columns_print(&table, stdout, isatty(STDOUT_FILENO));
     columns_free(&table);
@@ -72,7 +82,9 @@ static int report_delivery(const json_t *receivers, bool is_json)
                           error != NULL ? error : "no result yet");
         } else if (!is_json) {
             escape_print(stdout, name);
-            puts(": delivered");
+            puts(json_is_true(json_object_get(receiver, "unconfirmed"))
+                     ? ": sent, but this broker reports no denial; check with a subscriber"
+                     : ": delivered");
         }
     }
     return status;
