@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "incident.h"
 
-#include "os/clock.h"
 #include "util/hash.h"
+#include "util/time_units.h"
 #include "util/utf8.h"
 #include "verdict/verdict.h"
 
@@ -86,7 +86,7 @@ static bool is_prompt_restart(const struct incident *incident)
            incident->time_ms - incident->alive_ms < INCIDENT_ALIVE_MS;
 }
 
-static json_int_t began_ms(const struct incident *incident)
+json_int_t incident_began_ms(const struct incident *incident)
 {
     if (is_estimated(incident) && !is_prompt_restart(incident)) {
         return incident->alive_ms;
@@ -107,12 +107,12 @@ static json_int_t total_outage_ms(const struct incident *incident)
     if (incident->cause <= INCIDENT_REBOOTED && incident->alive_ms == 0) {
         return -1;
     }
-    return incident->up_ms - began_ms(incident);
+    return incident->up_ms - incident_began_ms(incident);
 }
 
 static json_int_t position_ms(const struct incident *incident)
 {
-    json_int_t time_ms = began_ms(incident);
+    json_int_t time_ms = incident_began_ms(incident);
     return MAX(time_ms, incident->after_ms);
 }
 
@@ -235,8 +235,8 @@ static bool is_older(const struct incident *a, const struct incident *b)
     if (position_ms(a) != position_ms(b)) {
         return position_ms(a) < position_ms(b);
     }
-    if (began_ms(a) != began_ms(b)) {
-        return began_ms(a) < began_ms(b);
+    if (incident_began_ms(a) != incident_began_ms(b)) {
+        return incident_began_ms(a) < incident_began_ms(b);
     }
     if (a->last != b->last) {
         return a->last < b->last;
@@ -386,7 +386,7 @@ static const char *or_null(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
-json_t *incident_describe(const struct incident *incident)
+json_t *incident_to_json(const struct incident *incident, const char *began)
 {
     char summary[SENTENCE_BYTES] = "", about[SENTENCE_BYTES] = "";
     double outage_s = (double)total_outage_ms(incident) / 1000;
@@ -416,10 +416,10 @@ json_t *incident_describe(const struct incident *incident)
     }
     json_t *id = json_sprintf("%lld-%08x", incident->last, fnv1a32_text(incident->from));
     return json_pack("{s:o, s:s, s:s, s:s?, s:b, s:s, s:s?, s:s?, s:o?, s:i, s:o?, s:s}", "id", id,
-                     "began", utc_text(began_ms(incident)).text, "from", incident->from, "to",
-                     or_null(incident->to), "planned", causes[incident->cause].is_planned, "cause",
-                     incident_code(incident->cause), "resource", or_null(incident->resource),
-                     "detail", or_null(incident->detail), "outage",
-                     has_outage ? json_real(outage_s) : NULL, "count", incident->count, "epoch",
-                     incident->ends_role ? json_integer(incident->last) : NULL, "summary", summary);
+                     "began", began, "from", incident->from, "to", or_null(incident->to), "planned",
+                     causes[incident->cause].is_planned, "cause", incident_code(incident->cause),
+                     "resource", or_null(incident->resource), "detail", or_null(incident->detail),
+                     "outage", has_outage ? json_real(outage_s) : NULL, "count", incident->count,
+                     "epoch", incident->ends_role ? json_integer(incident->last) : NULL, "summary",
+                     summary);
 }

@@ -116,7 +116,9 @@ bool incident_decode(json_t *json, struct incident *incident);
 json_int_t incident_position(const json_t *json);
 json_int_t incident_time(const json_t *json);
 
-// The form for users (doc/events.md).
-json_t *incident_describe(const struct incident *incident);
+json_int_t incident_began_ms(const struct incident *incident);
+
+// The form for users (doc/events.md). `began` is the text of incident_began_ms().
+json_t *incident_to_json(const struct incident *incident, const char *began);
 
 #endif

@@ -204,3 +204,8 @@ int64_t exchange_run(struct exchange *exchange, const struct agent_group *group)
     }
     return exchange->rounds > 0 ? exchange->round_ns : INT64_MAX;
 }
+
+json_t *incident_describe(const struct incident *incident)
+{
+    return incident_to_json(incident, utc_text(incident_began_ms(incident)).text);
+}

@@ -35,4 +35,7 @@ bool exchange_receive(struct exchange *exchange, const struct agent_group *group
 // Sends what is due. Returns when to call again, or INT64_MAX.
 int64_t exchange_run(struct exchange *exchange, const struct agent_group *group);
 
+// Returns an entry in the form for users.
+json_t *incident_describe(const struct incident *incident);
+
 #endif
