@@ -81,8 +81,10 @@ def watchdog_driver_grants_less(world: World) -> None:
 
 @case(seconds=30, timing=STEADY)
 def watchdog_driver_counts_twice(world: World) -> None:
-    """A leader waits for both timeouts of Intel's device."""
+    """A leader waits for both timeouts of Intel's device, and the history calls that no failure."""
     agent, server = serve(world, 4, identity="iTCO_wdt")
     world.wait("the wait", 30, lambda: "waits 20.3 s" in ctl(agent, "check").stdout)
     world.wait("the start", 30, lambda: server.said("is armed"))
     check((world.dir / "sysfs/timeout").read_text() == "4\n", "the device has another timeout")
+    world.wait("the verdict", 20, lambda: "service-down" not in ctl(agent, "check").stdout)
+    check("\tfailed\t" not in ctl(agent, "history").stdout, ctl(agent, "history"))

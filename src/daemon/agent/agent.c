@@ -103,6 +103,9 @@ void agent_group_set_disabled(struct agent_group *group, enum disable_reason rea
     if (group->actor == NULL || group->drained || group->disable_reasons == before) {
         return;
     }
+    if (is_set) {
+        CALL_MODULES(group->agent, disabling, group, reason);
+    }
     if ((reason & UNFIT_REASONS) != 0 && !group->settings->is_strict) {
         actor_set_healthy(group->actor, (group->disable_reasons & UNFIT_REASONS) == 0);
     } else if (!agent_group_only_listens(group)) {

@@ -155,6 +155,8 @@ struct module {
     bool (*is_paused)(const struct agent_group *group);
     // Called before a node that the operator had disabled is enabled.
     void (*enabling)(void *self, struct agent_group *group);
+    // Called before this node is disabled for a further reason, which ends its role.
+    void (*disabling)(void *self, struct agent_group *group, enum disable_reason reason);
     // Called when this node has been disabled or enabled, or its health has changed.
     void (*fitness_changed)(void *self, struct agent_group *group);
     // Called before this leader hands over on request, and again with false if that is refused.

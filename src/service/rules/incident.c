@@ -58,6 +58,11 @@ const char *incident_code(enum incident_cause cause)
     return causes[cause].code;
 }
 
+bool incident_is_planned(enum incident_cause cause)
+{
+    return causes[cause].is_planned;
+}
+
 void incident_copy_text(char *to, size_t size, const char *text)
 {
     size_t used = 0, step, len = text != NULL ? strnlen(text, size - 1) : 0;

@@ -49,6 +49,13 @@ enum incident_cause {
     INCIDENT_CAUSES
 };
 
+// Why a leader gives up its role. Whoever decides that passes this on.
+struct role_end {
+    enum incident_cause cause; // INCIDENT_UNKNOWN: none
+    bool is_for_runner;        // a runner's own report of its end takes precedence
+    char detail[INCIDENT_DETAIL_BYTES];
+};
+
 // An entry with repeats describes the last one. Texts are UTF-8, and empty where they do not apply.
 struct incident {
     // The epochs that the first and the last repeat have ended, or else their times.
@@ -85,6 +92,7 @@ struct incident_table {
          (item)++)
 
 const char *incident_code(enum incident_cause cause);
+bool incident_is_planned(enum incident_cause cause);
 
 // Copies as many whole, valid characters as fit. `text` may be NULL.
 void incident_copy_text(char *to, size_t size, const char *text);

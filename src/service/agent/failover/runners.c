@@ -11,6 +11,7 @@
 #include "daemon/http/stream.h"
 #include "frozen.h"
 #include "os/clock.h"
+#include "service/agent/incidents/incidents.h"
 #include "service/rules/placer.h"
 #include "service/rules/service_state.h"
 
@@ -43,6 +44,7 @@ struct group_runners {
         char node[65];
         int tests; // of its condition, when it was asked to test itself
         int64_t until_ns;
+        struct role_end why;
     } move;
     struct stored_record failure; // true after a failed start
     bool has_stored_failure;
@@ -189,6 +191,27 @@ static void announce(const struct agent_group *group, const struct announcement 
 
 static void step(struct agent_group *group, struct placer_input input);
 
+static struct role_end cause_of_motive(const struct agent_group *group)
+{
+    const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
+    switch (placer_of(group)->motive) {
+    case MOTIVE_DEPARTURE:
+        return (struct role_end){.cause = INCIDENT_AGENT_STOPPED};
+    case MOTIVE_OPTIONAL_CHECKS:
+        return (struct role_end){.cause = INCIDENT_CHECK_FAILED};
+    case MOTIVE_BACKOFF:
+        return (struct role_end){.cause = INCIDENT_SERVICE_FAILED, .is_for_runner = true};
+    case MOTIVE_NONE:
+    case MOTIVE_RUNNERS:
+    case MOTIVE_NOT_READY:
+        break;
+    }
+    // A host that has never had a runner has lost none.
+    bool has_lost = self.condition.lacks > 0 || (self.troubles & TROUBLE_UNRESPONSIVE) != 0;
+    return (struct role_end){.cause = has_lost ? INCIDENT_RUNNER_LOST : INCIDENT_PREFERRED,
+                             .is_for_runner = true};
+}
+
 static void hand_over(struct agent_group *group, const struct placer_effects *effects)
 {
     const char *node = effects->successor;
@@ -199,9 +222,9 @@ static void hand_over(struct agent_group *group, const struct placer_effects *ef
                  criterion_text(effects->criterion));
     }
     bool is_planned = is_named && placer_of(group)->motive == MOTIVE_OPTIONAL_CHECKS;
-    bool is_accepted =
-        (is_planned ? runners_move(group, node)
-                    : actor_hand_over_steady(group->actor, is_named ? node : NULL)) == ACTOR_OK;
+    const struct role_end why = cause_of_motive(group);
+    bool is_accepted = (is_planned ? runners_move(group, node, &why)
+                                   : incidents_hand_over(group, node, &why)) == ACTOR_OK;
     if (is_accepted && is_named) {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s%s",
                    group->settings->name, effects->cause, node, choice);
@@ -266,7 +289,7 @@ static void step(struct agent_group *group, struct placer_input input)
         actor_set_serving(group->actor, effects.is_serving);
     }
     if (effects.cancels) {
-        actor_cancel_hand_over(group->actor);
+        incidents_cancel_hand_over(group);
     }
     if (effects.hands_over) {
         hand_over(group, &effects);
@@ -366,16 +389,17 @@ void runners_retest(struct agent_group *group, bool is_stale)
     }
 }
 
-int runners_move(struct agent_group *group, const char *node)
+int runners_move(struct agent_group *group, const char *node, const struct role_end *why)
 {
     const struct host_record *host =
         group->is_steady ? placement_find(&placer_of(group)->placement, node) : NULL;
     if (host == NULL || host->condition.tests == 0) {
-        return actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
+        return incidents_hand_over(group, node, why);
     }
     struct planned_move *move = &state_of(group)->move;
     *move = (struct planned_move){.tests = host->condition.tests,
-                                  .until_ns = clock_boottime_ns() + TEST_WAIT_NS};
+                                  .until_ns = clock_boottime_ns() + TEST_WAIT_NS,
+                                  .why = *why};
     snprintf(move->node, sizeof move->node, "%s", node);
     runners_ask(group, move->node);
     return ACTOR_OK;
@@ -401,20 +425,20 @@ static void continue_move(struct agent_group *group)
         return;
     }
     if (runners_refusal(group, node) != HINDRANCE_NONE ||
-        actor_hand_over_steady(group->actor, node) != ACTOR_OK) {
+        incidents_hand_over(group, node, &state_of(group)->move.why) != ACTOR_OK) {
         log_printf(ACTOR_LOG_WARNING,
                    "group %s: the steady role stays, because %s is not ready; see actorctl status",
                    group->settings->name, node);
     }
 }
 
-bool runners_hand_over(struct agent_group *group)
+bool runners_hand_over(struct agent_group *group, const struct role_end *why)
 {
     const char *node = NULL;
     uint64_t tried = 0;
     while ((node = placement_next_substitute(&placer_of(group)->placement, &tried,
                                              clock_boottime_ns())) != NULL &&
-           runners_move(group, node) != ACTOR_OK) {
+           runners_move(group, node, why) != ACTOR_OK) {
     }
     return node != NULL;
 }

@@ -8,6 +8,7 @@
 #include "daemon/agent/module.h"
 #include "group_mode.h"
 #include "runners_json.h"
+#include "service/rules/incident.h"
 #include "service/rules/service_state.h"
 
 #include <jansson.h>
@@ -80,14 +81,14 @@ void runners_retest(struct agent_group *group, bool is_stale);
 
 // Hands the steady role to `node`, or with "" to any candidate. A host that can test its readiness
 // does that first, and the role stays if it fails. Returns the result of actor_hand_over_steady().
-int runners_move(struct agent_group *group, const char *node);
+int runners_move(struct agent_group *group, const char *node, const struct role_end *why);
 
 // Returns the host whose test a planned move is waiting for, or NULL.
 const char *runners_tested_successor(const struct agent_group *group);
 
 // Hands the steady role to the best member that can run everything that runs here. Returns false if
 // there is none.
-bool runners_hand_over(struct agent_group *group);
+bool runners_hand_over(struct agent_group *group, const struct role_end *why);
 
 // Announces the defects (enum latent_defect) that the agent has found on this host.
 void runners_set_latent(struct agent_group *group, int defects);

@@ -13,6 +13,7 @@
 #include "service/agent/failover/shard_holder.h"
 #include "service/rules/orders.h"
 #include "tenure.h"
+#include "transition.h"
 #include "util/hash.h"
 
 #include <stdlib.h>
@@ -20,10 +21,10 @@
 #include <sys/param.h>
 #include <uv.h>
 
-#define ORDER_NS (80 * NS_PER_S)   // a hand-over may wait 70 s for the successor's test
-#define VACANCY_NS (6 * NS_PER_S)  // after so long without a leader, every host notifies
-#define VERDICT_NS (15 * NS_PER_S) // by then, the verdict shows what a change of leader has left
-#define REWRITE_NS (10 * NS_PER_S) // until a failed write is repeated
+#define VACANCY_NS (6 * NS_PER_S)    // after so long without a leader, every host notifies
+#define VERDICT_NS (15 * NS_PER_S)   // by then, the verdict shows what a change of leader has left
+#define UNSETTLED_NS (15 * NS_PER_S) // between notifications while the role keeps moving
+#define REWRITE_NS (10 * NS_PER_S)   // until a failed write is repeated
 
 enum { FORMAT = 1, FLUSH_POLL_MS = 2 };
 
@@ -32,10 +33,12 @@ struct group_history {
     struct exchange exchange;
     struct tenures tenures;
     struct notifier notifier;
+    struct transition transition;
     struct stored_record record;
     uv_timer_t timer;
     int64_t changed_ns; // when the leader or the mode last changed
     enum mode_kind mode;
+    int64_t unsettled_ns; // since when changes of leader have delayed the notifications
     enum incident_cause unshard_cause; // of the last `unshard`, until the next `shards`
     int64_t written_ns;
     bool awaits_verdict;             // a condition may have ended, which no event would report
@@ -137,10 +140,24 @@ static void follow_verdict(struct group_history *history)
         !(group->is_steady || has_work(group))) {
         return;
     }
+    bool is_in_transition = false;
     for (enum cause cause = 0; cause < CAUSE_COUNT; cause++) {
-        if (monitor_has_cause(group, cause) && sentences[incident_of(cause)] == NULL) {
+        if (!monitor_has_cause(group, cause)) {
+            continue;
+        }
+        if (transition_explains(&history->transition, &history->tenures, cause)) {
+            is_in_transition = true;
+        } else if (sentences[incident_of(cause)] == NULL) {
             sentences[incident_of(cause)] = monitor_sentence(group, cause);
         }
+    }
+    if (!monitor_has_cause(group, CAUSE_SERVICE_DOWN)) {
+        history->transition = (struct transition){0};
+    }
+    // A transition is neither a failure nor a recovery.
+    if (is_in_transition && sentences[INCIDENT_FAILED] == NULL) {
+        history->awaits_verdict = true;
+        return;
     }
     follow_condition(history, INCIDENT_FAILED, sentences[INCIDENT_FAILED]);
     if (sentences[INCIDENT_FAILED] == NULL) {
@@ -191,7 +208,9 @@ static bool is_sender(const struct group_history *history, int64_t now_ns)
 {
     const struct agent_group *group = history->group;
     if (group->is_steady) {
-        return !tenures_are_settling(&history->tenures);
+        // A service that fails on every host may never give a takeover the time to settle.
+        return !tenures_are_settling(&history->tenures) ||
+               now_ns - history->unsettled_ns >= UNSETTLED_NS;
     }
     if (agent_group_steady_leader(group) != NULL || group->is_stopping) {
         return false;
@@ -211,9 +230,11 @@ static void on_timer(uv_timer_t *timer)
     history->awaits_verdict = false;
     bool sends = is_sender(history, now_ns);
     if (sends) {
+        history->unsettled_ns = now_ns;
         follow_verdict(history);
     } else {
         memset(history->noted, 0, sizeof history->noted);
+        history->transition = (struct transition){0};
     }
     for (int i = table->count - 1; i >= 0; i--) {
         struct incident *entry = &table->list[i];
@@ -259,13 +280,39 @@ void incidents_note(struct agent_group *group, enum incident_cause cause, const 
     }
 }
 
-void incidents_expect(struct agent_group *group, enum incident_cause cause, const char *detail)
+void incidents_resign(struct agent_group *group, enum incident_cause cause, const char *detail)
 {
     struct group_history *history = history_of(group);
-    if (history != NULL && group->is_steady) {
-        history->tenures.order = new_entry(history, cause, NULL, detail);
-        history->tenures.order_until_ns =
-            cause != INCIDENT_UNKNOWN ? clock_boottime_ns() + ORDER_NS : 0;
+    if (history == NULL || !group->is_steady) {
+        return;
+    }
+    struct role_end *why = &history->tenures.resignation;
+    if (why->cause == INCIDENT_UNKNOWN) {
+        why->cause = cause;
+        incident_copy_text(why->detail, sizeof why->detail, detail);
+    }
+}
+
+// The cause is stored first, because the role may end during the call.
+int incidents_hand_over(struct agent_group *group, const char *node, const struct role_end *why)
+{
+    struct group_history *history = history_of(group);
+    if (history == NULL) {
+        return ACTOR_ESTATE;
+    }
+    const struct hand_over earlier = history->tenures.hand_over;
+    tenures_hand_over(&history->tenures, why);
+    int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
+    if (error != ACTOR_OK) {
+        history->tenures.hand_over = earlier;
+    }
+    return error;
+}
+
+void incidents_cancel_hand_over(struct agent_group *group)
+{
+    if (actor_cancel_hand_over(group->actor) == ACTOR_OK && history_of(group) != NULL) {
+        history_of(group)->tenures.hand_over.until_ns = 0;
     }
 }
 
@@ -383,6 +430,9 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     (void)self;
     (void)json;
     if (group->state.steady.has_changed) {
+        if (event->mono_ns - history->changed_ns >= VACANCY_NS) {
+            history->unsettled_ns = event->mono_ns;
+        }
         history->changed_ns = event->mono_ns;
     }
     if (group->settings->declares_shards) {
@@ -461,7 +511,8 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     *history = (struct group_history){.group = group,
                                       .tenures = {.group = group, .exchange = &history->exchange},
                                       .notifier = {.group = group, .exchange = &history->exchange},
-                                      .changed_ns = clock_boottime_ns()};
+                                      .changed_ns = clock_boottime_ns(),
+                                      .unsettled_ns = clock_boottime_ns()};
     uv_timer_init(actor_link_loop(group->agent->link), &history->timer);
     history->timer.data = history;
     json_t *stored = stored_record_open(&history->record, group, "history", FORMAT, has_memory);
@@ -518,10 +569,32 @@ static void free_incidents(void *self)
 static void on_handing_over(void *self, struct agent_group *group, bool is_requested)
 {
     (void)self;
-    incidents_expect(group, is_requested ? INCIDENT_MOVE : INCIDENT_UNKNOWN, NULL);
+    if (history_of(group) != NULL) {
+        tenures_hand_over(
+            &history_of(group)->tenures,
+            &(struct role_end){.cause = is_requested ? INCIDENT_MOVE : INCIDENT_UNKNOWN});
+    }
+}
+
+static void on_disabling(void *self, struct agent_group *group, enum disable_reason reason)
+{
+    (void)self;
+    switch (reason) {
+    case DISABLED_BY_OPERATOR:
+    case DISABLED_BY_ORDER: // a stop has already given its own cause
+        incidents_resign(group, INCIDENT_DISABLED, NULL);
+        break;
+    case DISABLED_BY_HEALTH:
+        incidents_resign(group, INCIDENT_CHECK_FAILED, NULL);
+        break;
+    case DISABLED_BY_DEPARTURE:
+        incidents_resign(group, INCIDENT_AGENT_STOPPED, NULL);
+        break;
+    }
 }
 
 const struct module incidents_module = {.open = open_incidents,
+                                        .disabling = on_disabling,
                                         .handing_over = on_handing_over,
                                         .join = on_join,
                                         .event = on_event,

@@ -12,8 +12,14 @@
 void incidents_note(struct agent_group *group, enum incident_cause cause, const char *node,
                     const char *detail);
 
-// Names the order for which this leader is about to hand over. INCIDENT_UNKNOWN withdraws it.
-void incidents_expect(struct agent_group *group, enum incident_cause cause, const char *detail);
+// Call before this node is barred from leading. Of several causes, the first stands.
+void incidents_resign(struct agent_group *group, enum incident_cause cause, const char *detail);
+
+// Calls actor_hand_over_steady(), and records `why` if the role moves. "" is any candidate.
+int incidents_hand_over(struct agent_group *group, const char *node, const struct role_end *why);
+
+// Calls actor_cancel_hand_over().
+void incidents_cancel_hand_over(struct agent_group *group);
 
 // Records that a runner exits. `report` is its last report (AGENT-PROTOCOL.md, "The runner
 // interface"), or NULL if its connection has closed without one.

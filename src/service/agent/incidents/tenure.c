@@ -14,6 +14,8 @@
 #define POLL_NS (20 * NS_PER_MS)
 #define SLOW_POLL_NS NS_PER_S
 
+enum { HAND_OVER_GAPS = 7 }; // both timeouts of actor_hand_over_steady()
+
 static const char *own_name(const struct tenures *tenures)
 {
     return actor_link_name(tenures->group->agent->link);
@@ -117,60 +119,50 @@ void tenures_restore(struct tenures *tenures, json_t *stored)
     }
 }
 
-// `reason` is that of the `unsteady` event.
-static enum incident_cause own_cause(const struct tenures *tenures, const char *reason)
+// Returns the cause that was passed for the end of the role. If the library has ended it on its
+// own, that is `reason`, from the `unsteady` event.
+static struct role_end cause_of_end(const struct tenures *tenures, const char *reason)
 {
-    const struct agent_group *group = tenures->group;
-    const struct host_record self = runners_record(group, own_name(tenures));
-    bool is_disabled = strcmp(reason, "disabled") == 0;
     if (strcmp(reason, "stop") == 0) {
-        return INCIDENT_AGENT_STOPPED;
+        return (struct role_end){.cause = INCIDENT_AGENT_STOPPED};
     }
     if (strcmp(reason, "end") == 0) {
-        return INCIDENT_PARTITION;
+        return (struct role_end){.cause = INCIDENT_PARTITION};
     }
-    if (!is_disabled && strcmp(reason, "handover") != 0) {
-        return INCIDENT_LEASE_LOST;
+    if (strcmp(reason, "disabled") != 0 && strcmp(reason, "handover") != 0) {
+        return (struct role_end){.cause = INCIDENT_LEASE_LOST};
     }
-    if ((group->disable_reasons & DISABLED_BY_OPERATOR) != 0) {
-        return INCIDENT_DISABLED;
+    if (tenures->resignation.cause != INCIDENT_UNKNOWN) {
+        return tenures->resignation;
     }
-    if ((group->disable_reasons & DISABLED_BY_HEALTH) != 0) {
-        return INCIDENT_CHECK_FAILED;
+    if (strcmp(reason, "disabled") == 0) { // the node's value has become null
+        return (struct role_end){.cause = INCIDENT_DISABLED};
     }
-    if (tenures->exit_ns != 0) {
-        return tenures->exit.cause;
-    }
-    if (self.condition.lacks > 0 || (self.troubles & TROUBLE_UNRESPONSIVE) != 0) {
-        return INCIDENT_RUNNER_LOST;
-    }
-    if (clock_boottime_ns() < tenures->order_until_ns) {
-        return tenures->order.cause;
-    }
-    if (is_disabled) {
-        return INCIDENT_DISABLED;
-    }
-    if (group->optional_failures > 0) {
-        return INCIDENT_CHECK_FAILED;
+    if (clock_boottime_ns() < tenures->hand_over.until_ns) {
+        return tenures->hand_over.why;
     }
     // Raft also reports a higher term and a slow disk as a hand-over.
-    return group->settings->is_strict ? INCIDENT_UNKNOWN : INCIDENT_PREFERRED;
+    bool is_strict = tenures->group->settings->is_strict;
+    return (struct role_end){.cause = is_strict ? INCIDENT_UNKNOWN : INCIDENT_PREFERRED};
 }
 
 static void end_own(struct tenures *tenures, const struct actor_event *event)
 {
     tenures->current.down_ns = tenures->exit_ns != 0 ? tenures->exit_ns : event->mono_ns;
     struct incident end = end_of(&tenures->current);
-    end.cause = own_cause(tenures, event->reason);
+    const struct role_end why = cause_of_end(tenures, event->reason);
+    end.cause = why.cause;
+    memcpy(end.detail, why.detail, sizeof end.detail);
     end.outage_ms = (event->mono_ns - tenures->current.down_ns) / NS_PER_MS;
     if (end.cause == INCIDENT_CHECK_FAILED) {
         snprintf(end.resource, sizeof end.resource, "check number %d",
                  tenures->group->failing_check);
-    } else if (end.cause == INCIDENT_SERVICE_FAILED) {
+    } else if (why.is_for_runner && tenures->exit_ns != 0) {
+        end.cause = tenures->exit.cause;
+    }
+    if (end.cause == INCIDENT_SERVICE_FAILED && tenures->exit.cause == INCIDENT_SERVICE_FAILED) {
         memcpy(end.resource, tenures->exit.resource, sizeof end.resource);
         memcpy(end.detail, tenures->exit.detail, sizeof end.detail);
-    } else if (end.cause >= INCIDENT_MOVE) {
-        memcpy(end.detail, tenures->order.detail, sizeof end.detail);
     }
     bool has_failed = tenures->exit_ns != 0 && tenures->exit.cause == INCIDENT_SERVICE_FAILED;
     if (has_failed && end.cause != INCIDENT_SERVICE_FAILED) {
@@ -178,7 +170,8 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     }
     incident_collapse(&tenures->exchange->table, &end);
     add_end(tenures, &tenures->current, &end);
-    tenures->exit_ns = tenures->order_until_ns = 0;
+    tenures->exit_ns = tenures->hand_over.until_ns = 0;
+    tenures->resignation.cause = INCIDENT_UNKNOWN;
 }
 
 // Records a failure after which the role stays here.
@@ -314,6 +307,13 @@ static bool begin(struct tenures *tenures, const char *node, const struct actor_
 
 // --- Interface -----------------------------------------------------------------------------------
 
+void tenures_hand_over(struct tenures *tenures, const struct role_end *why)
+{
+    const struct agent_group *group = tenures->group;
+    int64_t gap_ns = group->settings->is_strict ? lease_ns(tenures) : group->state.gap_ns;
+    tenures->hand_over = (struct hand_over){*why, clock_boottime_ns() + HAND_OVER_GAPS * gap_ns};
+}
+
 bool tenures_event(struct tenures *tenures, const struct actor_event *event)
 {
     if (tenures->group->settings->declares_shards) { // no work depends on the steady role
@@ -324,6 +324,9 @@ bool tenures_event(struct tenures *tenures, const struct actor_event *event)
     if (event->type == ACTOR_EVENT_STEADY_PING && group->settings->is_strict &&
         group->orders != NULL && orders_exclude(group->orders, group->state.steady.name)) {
         return group->state.steady.has_changed; // that leader runs nothing
+    }
+    if (event->type == ACTOR_EVENT_STEADY && group->disable_reasons == 0) {
+        tenures->resignation.cause = INCIDENT_UNKNOWN; // the role has outlasted it
     }
     if (event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_STEADY_PING) {
         return begin(tenures, tenures->group->state.steady.name, event);

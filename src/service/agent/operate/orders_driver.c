@@ -108,13 +108,9 @@ static void move(struct driver *driver)
 {
     const struct host_record *issuer = host_table_find(driver->orders.hosts, driver->requester);
     bool is_drill = issuer != NULL && host_reports(issuer, REPORT_DRILLING);
-    bool is_here = strcmp(driver->request.node, driver->orders.self->name) == 0;
-    respond(driver, planned_move(driver->group, driver->request.node));
-    if (driver->orders.response.error[0] == '\0' && !is_here) {
-        char detail[SENTENCE_BYTES] = "";
-        sentence_add(detail, "", "ordered on %s", driver->requester);
-        incidents_expect(driver->group, is_drill ? INCIDENT_DRILL : INCIDENT_MOVE, detail);
-    }
+    struct role_end why = {.cause = is_drill ? INCIDENT_DRILL : INCIDENT_MOVE};
+    snprintf(why.detail, sizeof why.detail, "ordered on %s", driver->requester);
+    respond(driver, planned_move(driver->group, driver->request.node, &why));
 }
 
 static void carry_out(struct driver *driver, const struct orders_view *view)
@@ -277,7 +273,7 @@ static void review(uv_timer_t *timer)
         operate(driver, &view, &message);
     }
     if (orders->bar == BAR_STOPPED) {
-        incidents_expect(group, INCIDENT_STOP, orders->mode.reason);
+        incidents_resign(group, INCIDENT_STOP, orders->mode.reason);
     }
     local_service_instruct(group, orders);
     actor_strict_keep_leadership(group->strict,
@@ -559,7 +555,7 @@ static void on_part(void *self, struct agent_group *group)
 
 static enum status open_orders(struct agent *agent, void **self)
 {
-    agent->move_service = planned_move;
+    agent->move_service = planned_move_on_request;
     *self = agent; // each group points to its own state
     return STATUS_OK;
 }

@@ -4,7 +4,6 @@
 #include "daemon/agent/agent.h"
 #include "os/clock.h"
 #include "service/agent/failover/runners.h"
-#include "service/agent/incidents/incidents.h"
 #include "service/rules/service_verdict.h"
 
 #include <string.h>
@@ -38,35 +37,30 @@ static struct action_result refuse(const struct agent_group *group, const char *
         node, cause);
 }
 
-static struct action_result move(struct agent_group *group, const char *node)
+struct action_result planned_move(struct agent_group *group, const char *node,
+                                  const struct role_end *why)
 {
+    if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
+        return (struct action_result){.status = ACTION_DONE};
+    }
     if (agent_group_mode(group) != MODE_RUNNING) {
         return action_error(ACTION_REFUSED,
                             "the service is stopped or paused; see actorctl status");
     }
     if (runners_refusal(group, node) == HINDRANCE_NONE) {
-        return action_of_hand_over(group, node, runners_move(group, node));
+        return action_of_hand_over(group, node, runners_move(group, node, why));
     }
     if (node[0] != '\0') {
         return refuse(group, node);
     }
-    if (!runners_hand_over(group)) {
+    if (!runners_hand_over(group, why)) {
         return action_error(ACTION_REFUSED,
                             "no other member can run the whole service; name one to see its cause");
     }
     return (struct action_result){.status = ACTION_DONE};
 }
 
-struct action_result planned_move(struct agent_group *group, const char *node)
+struct action_result planned_move_on_request(struct agent_group *group, const char *node)
 {
-    if (agent_group_is_steady(group) && strcmp(node, actor_link_name(group->agent->link)) == 0) {
-        return (struct action_result){.status = ACTION_DONE};
-    }
-    // The history learns the cause first, because the role may end during the request.
-    incidents_expect(group, INCIDENT_MOVE, NULL);
-    const struct action_result result = move(group, node);
-    if (result.status != ACTION_DONE) {
-        incidents_expect(group, INCIDENT_UNKNOWN, NULL);
-    }
-    return result;
+    return planned_move(group, node, &(struct role_end){.cause = INCIDENT_MOVE});
 }

@@ -4,8 +4,13 @@
 #define SERVICE_AGENT_OPERATE_PLANNED_MOVE_H
 
 #include "daemon/agent/actions.h"
+#include "service/rules/incident.h"
 
 // Hands the role to `node`, or with "" to any candidate, unless that could stop a working service.
-struct action_result planned_move(struct agent_group *group, const char *node);
+struct action_result planned_move(struct agent_group *group, const char *node,
+                                  const struct role_end *why);
+
+// The same for a request of the API.
+struct action_result planned_move_on_request(struct agent_group *group, const char *node);
 
 #endif
