@@ -2,10 +2,14 @@
 // Commands that change the state of a group.
 #include "format/duration.h"
 #include "handlers.h"
+#include "os/clock.h"
 #include "rest.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
+
+enum { STORAGE_POLL_NS = 20000000, STORAGE_TIMEOUT_S = 20 };
 
 // Parses JSON. On an error, prints a message and returns NULL.
 static json_t *read_json(const char *text)
@@ -87,6 +91,54 @@ static bool has_service(const json_t *group)
     return json_is_object(json_object_get(group, "service"));
 }
 
+static bool is_unstored(const json_t *group, const char *key, const char *cause)
+{
+    return strcmp(rest_text(json_object_get(group, "unstored"), key), cause) == 0;
+}
+
+// Sets a resource that must survive a power cut, and waits until it is on disk.
+static int store(const struct agent *agent, const struct args *args, const char *resource,
+                 json_t *body)
+{
+    if (body == NULL) {
+        return STATUS_USAGE;
+    }
+    const char *key = resource + strlen("/");
+    int status = STATUS_REFUSED;
+    int64_t end_ns = clock_boottime_ns() + STORAGE_TIMEOUT_S * NS_PER_S;
+    json_t *group = rest_group_call(agent, args, "PUT", resource, body, &status);
+    while (is_unstored(group, key, "writing") && clock_boottime_ns() < end_ns) {
+        json_decref(group);
+        nanosleep(&(struct timespec){.tv_nsec = STORAGE_POLL_NS}, NULL);
+        group = rest_group_call(agent, args, "GET", "", NULL, &status);
+    }
+    if (group == NULL) {
+        return status;
+    }
+    status = STATUS_OK;
+    if (is_unstored(group, key, "writing") || is_unstored(group, key, "failed")) {
+        status = fail(STATUS_REFUSED,
+                      "the change is in force, but not on disk, so a reboot may undo it; repair "
+                      "the state directory (see the agent's log), and repeat the command");
+    } else if (args->is_json) {
+        print_json(group);
+    }
+    if (is_unstored(group, key, "no-directory") && has_service(group) &&
+        strcmp(args->name, "disable") == 0) {
+        fail(STATUS_OK,
+             "warning: the agent has no STATE_DIRECTORY, so its restart enables the host");
+    }
+    json_decref(group);
+    return status;
+}
+
+static bool leads_service(const json_t *group)
+{
+    const json_t *mode = json_object_get(json_object_get(group, "verdict"), "mode");
+    return has_service(group) && strcmp(rest_text(mode, "name"), "running") == 0 &&
+           strcmp(rest_text(group, "steady"), rest_text(group, "node")) == 0;
+}
+
 // Whether the service should run, and no host but `node` (NULL: the agent's) can run it.
 static bool is_last_host(const json_t *group, const char *node)
 {
@@ -114,14 +166,17 @@ static int set_enabled(const struct agent *agent, const struct args *args, comma
     if (args->node != NULL) {
         status = send_order(agent, args);
     } else {
-        status = send_to(agent, args, "PUT", "/enabled",
-                         args->drains ? json_string("drain") : json_boolean(enables));
+        status = store(agent, args, "/enabled",
+                       args->drains ? json_string("drain") : json_boolean(enables));
     }
     if (status == STATUS_OK && !enables && is_last_host(before, args->node)) {
         fail(STATUS_OK,
              "warning: no other host of the group %s is able to take over, so the service may run "
              "nowhere until `actorctl enable`; see `actorctl status`",
              rest_text(before, "group"));
+    } else if (status == STATUS_OK && !enables && args->node == NULL && leads_service(before)) {
+        fail(STATUS_OK, "the service is stopping on %s, and a standby is able to take over",
+             rest_text(before, "node"));
     }
     json_decref(before);
     return status;
@@ -179,7 +234,7 @@ int cmd_handover(const struct agent *agent, const struct args *args)
 
 int cmd_epoch(const struct agent *agent, const struct args *args)
 {
-    return send_to(agent, args, "PUT", "/epoch", read_json(args->arguments[0]));
+    return store(agent, args, "/epoch", read_json(args->arguments[0]));
 }
 
 int cmd_solo(const struct agent *agent, const struct args *args)

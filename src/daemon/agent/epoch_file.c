@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: MIT
 // Stores the highest leader epoch (fencing token) of each group in $STATE_DIRECTORY, so that epochs
 // keep growing even if all nodes restart with a wrong clock.
-#include "stored_record.h"
+#include "epoch_file.h"
 
+#include "agent.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/base/log.h"
 
@@ -13,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 struct epoch_file {
@@ -71,12 +73,20 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
     *has_memory &= file->writer != NULL;
 }
 
+static void write_epoch(struct epoch_file *file, uint64_t epoch)
+{
+    char *text;
+    if (asprintf(&text, "%" PRIu64 "\n", epoch) >= 0) {
+        file->stored = epoch;
+        atomic_file_write(file->writer, text);
+    }
+}
+
 static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
                      const char *json)
 {
     struct epoch_files *files = self;
     struct epoch_file *file = &files->per_group[group->number];
-    char *text;
     (void)event;
     (void)json;
     if (file->writer == NULL) {
@@ -88,9 +98,8 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         file->is_restored = actor_raise_epoch(group->actor, file->stored) == ACTOR_OK;
     }
     uint64_t epoch = actor_epoch(group->actor);
-    if (epoch > file->stored && asprintf(&text, "%" PRIu64 "\n", epoch) >= 0) {
-        file->stored = epoch;
-        atomic_file_write(file->writer, text);
+    if (epoch > file->stored) {
+        write_epoch(file, epoch);
     }
 }
 
@@ -103,3 +112,26 @@ static void part(void *self, struct agent_group *group)
 
 const struct module epoch_file_module = {
     .open = open_files, .join = join, .event = on_event, .part = part, .free = free};
+
+static struct epoch_file *file_of(const struct agent_group *group)
+{
+    const struct module_entry *entry = group->agent->modules;
+    while (entry->module != &epoch_file_module) {
+        entry++;
+    }
+    return &((struct epoch_files *)entry->self)->per_group[group->number];
+}
+
+void epoch_file_store(const struct agent_group *group)
+{
+    struct epoch_file *file = file_of(group);
+    if (file->writer != NULL) {
+        write_epoch(file, MAX(file->stored, actor_epoch(group->actor)));
+    }
+}
+
+enum stored_record_state epoch_file_state(const struct agent_group *group)
+{
+    const struct stored_record record = {.file = file_of(group)->writer};
+    return record.file != NULL ? stored_record_state(&record) : STORED_RECORD_ON_DISK;
+}

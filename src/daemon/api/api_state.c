@@ -3,6 +3,8 @@
 
 #include "api.h"
 #include "daemon/agent/agent.h"
+#include "daemon/agent/epoch_file.h"
+#include "daemon/agent/maintenance.h"
 #include "daemon/register/register_query.h"
 #include "daemon/verdict/monitor.h"
 #include "daemon/verdict/verdict_facts.h"
@@ -140,6 +142,16 @@ static json_t *list_members(const struct api_state *state, const struct agent_gr
     return list;
 }
 
+static json_t *list_unstored(const struct agent_group *group)
+{
+    static const char *const names[] = {[STORED_RECORD_ON_DISK] = NULL,
+                                        [STORED_RECORD_WRITING] = "writing",
+                                        [STORED_RECORD_FAILED] = "failed",
+                                        [STORED_RECORD_NO_DIRECTORY] = "no-directory"};
+    return json_pack("{s:s*, s:s*}", "enabled", names[maintenance_state()], "epoch",
+                     names[epoch_file_state(group)]);
+}
+
 static json_t *list_drops(const struct actor *actor)
 {
     json_t *drops = json_object();
@@ -253,6 +265,7 @@ json_t *api_state_json(const struct api_state *state, const struct agent_group *
                   list_members(state, group), "parameters", parameters, "drops", list_drops(actor));
     json_object_set_new(object, "ends",
                         json_seconds(group->state.has_turn ? group->state.turn_ends_ns : 0));
+    json_object_set_new(object, "unstored", list_unstored(group));
     copy_keys(object, state->slot, slot_keys);
     copy_keys(object, state->settled, settled_keys);
     uint64_t epoch = agent_group_is_steady(group) ? state->own_epoch : actor_epoch(actor);

@@ -3,6 +3,7 @@
 
 #include "daemon/agent/actions.h"
 #include "daemon/agent/agent.h"
+#include "daemon/agent/epoch_file.h"
 
 #include "asyncactor/voting.h"
 
@@ -126,6 +127,7 @@ void control_epoch(struct agent_group *group, const json_t *body, struct respons
         response_error(response, BAD_REQUEST,
                        "the epoch must be a whole number from 0 to 2^53 - 1");
     } else {
+        epoch_file_store(group);
         check(error, response);
     }
 }

@@ -81,9 +81,7 @@ static bool is_regular_or_absent(const char *path)
     return lstat(path, &status) != 0 || S_ISREG(status.st_mode);
 }
 
-// Makes a rename survive a power cut. Returns 0 or an errno. A directory that this user cannot
-// read, or whose file system cannot flush it, is no error.
-static int flush_directory(const char *path)
+int atomic_file_flush_directory(const char *path)
 {
     char copy[PATH_MAX];
     snprintf(copy, sizeof copy, "%s", path);
@@ -115,7 +113,7 @@ static int replace(const struct atomic_file *file, const char *text, bool must_k
         unlink(file->temp_path);
         return error;
     }
-    return flush_directory(file->path);
+    return atomic_file_flush_directory(file->path);
 }
 
 // Overwrites the file in place. Disk space is reserved first, so that a full disk does not leave

@@ -35,6 +35,10 @@ enum atomic_file_state atomic_file_state(const struct atomic_file *file);
 // Whether any atomic file has a write in progress. A write that has taken over 2 s is ignored.
 bool atomic_file_any_is_writing(void);
 
+// Makes the file's creation, renaming or removal survive a power cut. Blocks, and returns 0 or an
+// errno. A directory that this user cannot read, or whose file system cannot flush it, is no error.
+int atomic_file_flush_directory(const char *path);
+
 // Frees the object; a pending write is still completed. Accepts NULL.
 void atomic_file_free(struct atomic_file *file);
 
