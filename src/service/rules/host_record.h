@@ -31,8 +31,11 @@ enum report_flag {
     REPORT_NO_DISK = 1 << 10,     // it has no state directory, or the last write has failed
     REPORT_DRILLING = 1 << 11,    // it runs a drill, so no host may preempt
     REPORT_SHARDS_ONLY = 1 << 12, // its service does not follow the steady role
-    REPORT_PROBING = 1 << 13,     // a resource may have been started there by hand (rule G5)
+    REPORT_PROBING = 1 << 13,     // it does not lead, but a resource may be active there (G5)
     REPORT_MODE_LOST = 1 << 14,   // it could not read its stored mode
+    REPORT_CAN_PROBE = 1 << 20,   // it takes requests to probe
+    REPORT_STOPPING = 1 << 21,    // it stops the service
+    REPORT_STARTING = 1 << 22,    // it leads, and starts the service
 };
 
 static inline int64_t flag_if(bool holds, enum report_flag flag)
@@ -56,6 +59,9 @@ struct host_report {
     struct drill_result drill;
     int64_t optional_failures; // the number of optional checks that fail there
     int64_t seen_epoch;        // under `wait-for-all`: that of the last run that it has witnessed
+    int64_t operation;         // 1 + the verb of the order that it carries out; 0: none
+    int64_t probe_request;     // it leads, and asks all hosts to probe; 0: it does not
+    int64_t probe;             // the request to probe that it has just taken up; 0: none
 };
 
 struct host_record {
@@ -91,7 +97,8 @@ struct host_record {
     bool may_serve; // set by the driver for a member that could have hooks
     bool has_mode;  // its last message had this host's mode
     int64_t heard_ns, clock_ms;
-    int64_t request_id; // of its last request that was carried out here
+    int64_t operates_until_ns; // an operator follows an order there until then
+    int64_t request_id;        // of its last request that was carried out here
     struct host_report report;
 };
 
