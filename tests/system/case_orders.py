@@ -63,6 +63,7 @@ def forced_stop_reaches_returning_host(world: World) -> None:
     record.mkdir()
     group.order(first, "stop", status=1, says=f"{second} cannot store.*stays in force")
     group.await_cause(first, "mode-differs", second)
+    group.order(first, "start", says=f"runs on .*cannot be stored on {second}")
 
 
 @case(seconds=25, timing=STEADY)
@@ -349,6 +350,7 @@ def start_waits_for_stray_resource(world: World) -> None:
     group = Group(world)
     first, second = group.first, group.second
     hang = world.dir / f"{second}.stop.hangs"
+    group.order(second, "disable")  # as the next leader, it would adopt the resource
     for begin, end in (("pause", "resume"), ("stop", "start")):
         group.order(first, begin)
         (world.dir / "log").write_text("")
@@ -453,3 +455,29 @@ def local_commands_report_their_limits(world: World) -> None:
     (world.dir / f"{second}.state/g+{second}.disabled").mkdir()
     for verb in ("disable", "enable"):
         group.order(second, verb, status=1, says=f"{verb}d only until its agent restarts.*Is a directory")
+    epoch = world.dir / f"{second}.state/g+{second}.epoch"
+    group.order(second, "epoch", str(2**52))
+    check(int(epoch.read_text()) >= 2**52, "the command has not waited for the disk")
+    epoch.with_name(f".{epoch.name}.new").mkdir()
+    group.order(second, "epoch", str(2**52 + 1000), status=1, says="not on disk")
+
+
+@case(seconds=20, timing=STEADY)
+def order_interrupts_that_of_another_host(world: World) -> None:
+    """Both commands say so. `disable` says that the service leaves its host."""
+    group = Group(world)
+    first, second = group.first, group.second
+    group.await_ok("ab")
+    group.order(first, "disable", says=f"is stopping on {first}")
+    group.order(first, "start", says=f"runs on {second}")
+    hang = world.dir / f"{second}.stop.hangs"
+    hang.touch()
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    with subprocess.Popen(group.command(first, "restart", "--timeout", "60"), **pipes) as restart:
+        world.wait("the stop", 10, (world.dir / f"{second}.stop.waits").exists)
+        with subprocess.Popen(group.command(second, "stop", "--timeout", "60"), **pipes) as stop:
+            said = restart.stdout.read()
+            hang.unlink()
+            check(re.search(f"from {second} has replaced.*The service .* on {second}", said), said)
+            said = stop.stdout.read()
+            check(f"has interrupted `actorctl restart` on {first}" in said, said)

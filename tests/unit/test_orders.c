@@ -124,27 +124,61 @@ START_TEST(witnessed_run_ranks_between_earlier_and_own_runs)
 }
 END_TEST
 
-START_TEST(start_waits_for_a_probe_but_not_for_a_silent_host)
+static bool holds_start_after(int seconds)
 {
+    pass(seconds);
+    return orders.probes.holds_start;
+}
+
+static void stop_and_start(void)
+{
+    view.resources.can_probe = true;
     orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
     orders_issue(&orders, &view, (struct mode){.kind = MODE_RUNNING});
-    ck_assert_int_eq(pass(1), BAR_PROBING);
+}
+
+START_TEST(start_waits_for_a_probe_but_not_for_a_silent_host)
+{
+    stop_and_start();
+    view.report.flags |= REPORT_LEADS;
+    ck_assert(holds_start_after(1));
     receive((struct orders_message){.mode = orders.mode, .report.flags = REPORT_PROBING});
-    ck_assert_int_eq(pass(1), BAR_PROBING);
-    ck_assert_int_eq(pass(1), BAR_NONE);
+    ck_assert(holds_start_after(1));
+    ck_assert(!holds_start_after(1));
 }
 END_TEST
 
 START_TEST(only_an_active_resource_outlasts_the_limit_of_a_probe)
 {
-    view.can_probe = true;
-    orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
-    orders_issue(&orders, &view, (struct mode){.kind = MODE_RUNNING});
-    ck_assert_int_eq(pass(29), BAR_PROBING);
-    view.report.flags |= REPORT_ACTIVE;
-    ck_assert_int_eq(pass(600), BAR_PROBING);
-    view.report.flags &= ~REPORT_ACTIVE;
-    ck_assert_int_eq(pass(0), BAR_NONE);
+    stop_and_start();
+    pass(29);
+    ck_assert(host_reports(orders.self, REPORT_PROBING));
+    view.resources.is_active = true;
+    pass(600);
+    ck_assert(host_reports(orders.self, REPORT_PROBING));
+    view.resources.is_active = false;
+    pass(0);
+    ck_assert(!host_reports(orders.self, REPORT_PROBING));
+}
+END_TEST
+
+START_TEST(start_waits_after_a_partition_but_not_in_a_failover)
+{
+    view.resources = (struct probe_facts){.can_probe = true, .may_outlive = true};
+    orders_connect(&orders);
+    ck_assert(holds_start_after(0));
+    view.has_leader = true;
+    pass(6);
+    view.has_leader = false;
+    ck_assert(!holds_start_after(5));
+    ck_assert(holds_start_after(1));
+    view.report.flags |= REPORT_LEADS;
+    pass(0);
+    receive((struct orders_message){.report = {REPORT_CAN_PROBE, .probe = 1}});
+    ck_assert(holds_start_after(1));
+    receive((struct orders_message){
+        .report = {REPORT_CAN_PROBE, .probe = orders.self->report.probe_request}});
+    ck_assert(!holds_start_after(0));
 }
 END_TEST
 
@@ -234,6 +268,7 @@ int main(void)
     tcase_add_test(tests, witnessed_run_ranks_between_earlier_and_own_runs);
     tcase_add_test(tests, start_waits_for_a_probe_but_not_for_a_silent_host);
     tcase_add_test(tests, only_an_active_resource_outlasts_the_limit_of_a_probe);
+    tcase_add_test(tests, start_waits_after_a_partition_but_not_in_a_failover);
     tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
     tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);

@@ -43,6 +43,13 @@ bool operation_reaches(const struct operation *operation, const struct host_reco
     return host->heard_ns >= operation->begun_ns && orders_is_fresh(host, view);
 }
 
+bool operation_skips(const struct operation *operation, const struct host_record *host,
+                     const struct orders_view *view)
+{
+    bool is_unknown = host->heard_ns == 0 && (host->is_voter || host->may_serve);
+    return (host->serves || is_unknown) && !operation_reaches(operation, host, view);
+}
+
 static bool is_present(const struct context *c, const struct host_record *host)
 {
     return host != NULL && operation_reaches(c->op, host, c->view);
@@ -70,17 +77,21 @@ static bool is_sharded(const struct context *c)
     return find_reporting(c, REPORT_SHARDS_ONLY) != NULL;
 }
 
+static bool may_skip_hosts(const struct operation *op)
+{
+    return op->is_forced || op->is_undoing;
+}
+
 // Whether the operation must wait for the host.
 static bool is_required(const struct context *c, const struct host_record *host)
 {
-    return host->serves && (!c->op->is_forced || is_present(c, host));
+    return host->serves && (!may_skip_hosts(c->op) || is_present(c, host));
 }
 
 static const struct host_record *find_absent(const struct context *c)
 {
     FOR_RECORDS (host, c->orders->hosts) {
-        bool is_unknown = host->heard_ns == 0 && (host->is_voter || host->may_serve);
-        if ((host->serves || is_unknown) && !is_present(c, host)) {
+        if (operation_skips(c->op, host, c->view)) {
             return host;
         }
     }
@@ -95,6 +106,13 @@ static enum mode_kind mode_after(enum verb verb)
         return MODE_STOPPED;
     }
     return verb == VERB_PAUSE ? MODE_PAUSED : MODE_RUNNING;
+}
+
+// A host that forgets a start only stays stopped until it meets another. A failing disk therefore
+// prevents no start, and so a stop that has failed on it can be undone.
+static bool needs_disks(const struct operation *op)
+{
+    return !op->is_forced && mode_after(op->verb) != MODE_RUNNING;
 }
 
 // Returns the host on which to pause, or NULL. A stopped service may be taken up on this one, if it
@@ -164,7 +182,7 @@ static enum progress change_mode(const struct context *c)
         return PROGRESS_TOO_MANY;
     }
     FOR_RECORDS (host, c->orders->hosts) {
-        if (!op->is_forced && host->serves && host_reports(host, REPORT_NO_DISK)) {
+        if (needs_disks(op) && host->serves && host_reports(host, REPORT_NO_DISK)) {
             return about(c, host->name, PROGRESS_NO_DISK);
         }
     }
@@ -173,7 +191,7 @@ static enum progress change_mode(const struct context *c)
 
 static enum progress await_storage(const struct context *c)
 {
-    int accepted = c->op->is_forced ? REPORT_STORED | REPORT_NO_DISK : REPORT_STORED;
+    int accepted = REPORT_STORED | (needs_disks(c->op) ? 0 : REPORT_NO_DISK);
     FOR_RECORDS (host, c->orders->hosts) {
         if (!is_required(c, host) || (host->has_mode && host_reports(host, accepted))) {
             continue;
@@ -187,10 +205,24 @@ static enum progress await_storage(const struct context *c)
     return PROGRESS_STORING;
 }
 
+// A host that was skipped and has returned is no longer named, so it must store the order too.
+static const struct host_record *find_latecomer(const struct context *c)
+{
+    FOR_RECORDS (host, c->orders->hosts) {
+        bool *has_stored = &c->op->has_stored[host - c->orders->hosts->list];
+        *has_stored |= host->has_mode && host_reports(host, REPORT_STORED);
+        bool is_settled = *has_stored || (host->has_mode && host_reports(host, REPORT_NO_DISK));
+        if (c->op->version != 0 && host->serves && is_present(c, host) && !is_settled) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
 static enum progress await_stop(const struct context *c)
 {
     FOR_RECORDS (host, c->orders->hosts) {
-        if (is_required(c, host) && host_reports(host, REPORT_ACTIVE)) {
+        if (is_required(c, host) && host_reports(host, REPORT_ACTIVE | REPORT_PROBING)) {
             return about(c, host->name, PROGRESS_STOPPING);
         }
     }
@@ -201,7 +233,7 @@ static enum progress await_pause(const struct context *c)
 {
     FOR_RECORDS (host, c->orders->hosts) {
         bool must_lead = strcmp(host->name, c->orders->mode.node) == 0;
-        if (must_lead && !host_reports(host, REPORT_LEADS)) {
+        if (must_lead && !(is_present(c, host) && host_reports(host, REPORT_LEADS))) {
             return PROGRESS_ELECTING;
         }
         if (is_required(c, host) && host_reports(host, REPORT_PAUSABLE) &&
@@ -368,7 +400,20 @@ static enum progress await_response(const struct context *c)
         return is_home ? drill_next(c) : request(c, VERB_MOVE, op->request.to, op->home);
     }
     op->stage = STAGE_FOLLOW;
-    return verb_switches_host(op->verb) ? PROGRESS_DONE : op->progress;
+    return op->progress;
+}
+
+// A disabled leader first looks for a successor. The last line must not say that the service runs
+// there, but the command does not wait for the stop.
+static enum progress await_switch(const struct context *c)
+{
+    const struct operation *op = c->op;
+    const struct host_record *host = host_table_find(c->orders->hosts, op->node);
+    if (op->verb == VERB_ENABLE || !is_present(c, host) || !host_reports(host, REPORT_LEADS)) {
+        return PROGRESS_DONE;
+    }
+    bool is_late = c->view->now_ns >= op->active_ns + poll_ns(c->view);
+    return host_reports(host, REPORT_UP) && !is_late ? op->progress : PROGRESS_DONE;
 }
 
 // --- Following the service -----------------------------------------------------------------------
@@ -457,6 +502,16 @@ static bool moves_service(const struct operation *op)
     return op->verb == VERB_DRILL || op->verb == VERB_MOVE || op->verb == VERB_RESTART;
 }
 
+// The host whose loss has failed a stop or a pause must not prevent its end too.
+static bool is_undoing(const struct context *c)
+{
+    const struct mode *mode = &c->orders->mode;
+    if (c->op->verb != VERB_START && c->op->verb != VERB_RESUME) {
+        return false;
+    }
+    return mode->kind != MODE_RUNNING && mode->version == c->orders->failed_version;
+}
+
 static enum progress poll(const struct context *c)
 {
     struct operation *op = c->op;
@@ -466,12 +521,15 @@ static enum progress poll(const struct context *c)
     bool lacks_service = find_reporting(c, REPORT_SERVES) == NULL;
     // A host that has just started, or has no service, may not know all hosts yet.
     bool is_sure = c->orders->self->serves && c->orders->inquiries == 0;
-    if (needs_key(op) && !c->view->has_key) {
-        return PROGRESS_NO_KEY;
-    }
     if ((absent != NULL || lacks_node || !is_sure) &&
         c->view->now_ns < op->begun_ns + poll_ns(c->view)) {
         return PROGRESS_ASKING;
+    }
+    if (needs_key(op) && !c->view->has_key) {
+        return PROGRESS_NO_KEY;
+    }
+    if (moves_service(op) && c->orders->mode.kind != MODE_RUNNING) {
+        return PROGRESS_WRONG_MODE;
     }
     if (lacks_node) {
         bool is_known = host_table_find(c->orders->hosts, op->node) != NULL;
@@ -480,7 +538,8 @@ static enum progress poll(const struct context *c)
     if (verb_switches_host(op->verb)) {
         return request(c, op->verb, op->node, "");
     }
-    if (absent != NULL && verb_needs_all_hosts(op->verb) && !op->is_forced) {
+    op->is_undoing = is_undoing(c);
+    if (absent != NULL && verb_needs_all_hosts(op->verb) && !may_skip_hosts(op)) {
         return about(c, absent->name, PROGRESS_ABSENT);
     }
     if (lacks_service && absent == NULL && c->orders->mode.kind == MODE_RUNNING) {
@@ -496,8 +555,37 @@ static enum progress poll(const struct context *c)
 static bool is_replaced(const struct context *c)
 {
     const struct mode *mode = &c->orders->mode;
+    if (moves_service(c->op)) {
+        return c->op->stage != STAGE_POLL && mode->kind != MODE_RUNNING;
+    }
     return c->op->version != 0 &&
            (mode->version != c->op->version || strcmp(mode->issuer, c->orders->self->name) != 0);
+}
+
+// Whether the operation keeps another host's from reaching its goal.
+static bool interrupts(const struct operation *op, enum verb other, bool has_just_acted)
+{
+    if (verb_sets_mode(other)) {
+        return op->version != 0;
+    }
+    if (verb_sets_mode(op->verb)) {
+        return mode_after(op->verb) != MODE_RUNNING;
+    }
+    return moves_service(op) && has_just_acted;
+}
+
+static void note_interruption(const struct context *c, bool has_just_acted)
+{
+    FOR_RECORDS (host, c->orders->hosts) {
+        int64_t other = host->report.operation - 1;
+        if (host == c->orders->self || !is_present(c, host) || other < 0 || other > VERB_RESTART) {
+            continue;
+        }
+        if (interrupts(c->op, (enum verb)other, has_just_acted)) {
+            orders_copy_name(c->op->interrupted, host->name);
+            c->op->interrupted_verb = (enum verb)other;
+        }
+    }
 }
 
 static enum progress advance(const struct context *c)
@@ -505,9 +593,6 @@ static enum progress advance(const struct context *c)
     const struct operation *op = c->op;
     if (is_replaced(c)) {
         return about(c, c->orders->mode.issuer, PROGRESS_REPLACED);
-    }
-    if (moves_service(op) && c->orders->mode.kind != MODE_RUNNING) {
-        return PROGRESS_WRONG_MODE;
     }
     if (c->view->now_ns - op->active_ns > stall_ns(c->view)) {
         return op->stage == STAGE_FOLLOW ? PROGRESS_STALLED : PROGRESS_SILENT;
@@ -522,6 +607,13 @@ static enum progress advance(const struct context *c)
     case STAGE_FOLLOW:
         break;
     }
+    if (verb_switches_host(op->verb)) {
+        return await_switch(c);
+    }
+    const struct host_record *latecomer = find_latecomer(c);
+    if (latecomer != NULL) {
+        return about(c, latecomer->name, PROGRESS_STORING);
+    }
     if (op->verb == VERB_STOP) {
         return await_stop(c);
     }
@@ -529,6 +621,30 @@ static enum progress advance(const struct context *c)
         return await_shards(c);
     }
     return op->verb == VERB_PAUSE ? await_pause(c) : await_service(c);
+}
+
+bool operation_begin(struct operation *operation, const struct operation *next, const char *node)
+{
+    bool was_running = operation_is_running(operation);
+    enum verb verb = operation->verb;
+    // A stop must be possible while a start hangs.
+    if (was_running && !verb_sets_mode(next->verb)) {
+        return false;
+    }
+    *operation = *next;
+    if (was_running) {
+        orders_copy_name(operation->interrupted, node);
+        operation->interrupted_verb = verb;
+    }
+    return true;
+}
+
+void operation_report(const struct operation *operation, struct host_report *report)
+{
+    if (operation_is_running(operation)) {
+        report->flags |= flag_if(operation->verb == VERB_DRILL, REPORT_DRILLING);
+        report->operation = operation->stage != STAGE_POLL ? 1 + (int)operation->verb : 0;
+    }
 }
 
 void operation_step(struct operation *operation, struct orders *orders,
@@ -552,7 +668,14 @@ void operation_step(struct operation *operation, struct orders *orders,
     if (operation->stage == STAGE_FOLLOW && find_reporting(&c, REPORT_BUSY) != NULL) {
         operation->active_ns = view->now_ns;
     }
+    bool was_polling = operation->stage == STAGE_POLL;
     operation->progress = advance(&c);
+    if (operation->stage != STAGE_POLL && !operation_has_failed(operation)) {
+        note_interruption(&c, was_polling);
+    }
+    if (operation_has_failed(operation) && operation->version != 0 && !is_replaced(&c)) {
+        orders->failed_version = operation->version;
+    }
     if (!operation_is_running(operation) || view->now_ns < operation->inquire_ns) {
         return;
     }

@@ -62,13 +62,17 @@ struct operation {
     int64_t version;   // of the mode that it has issued; 0: none
     int64_t outage_ms; // of the last move or restart
     struct host_response response;
-    char failure[ORDERS_TEXT_BYTES]; // the cause of PROGRESS_SERVICE_FAILED, if it is known
+    char failure[ORDERS_TEXT_BYTES];     // the cause of PROGRESS_SERVICE_FAILED, if it is known
+    char interrupted[ORDERS_NAME_BYTES]; // the host whose order it has interrupted; "": none
+    enum verb interrupted_verb;
 
     enum { STAGE_POLL, STAGE_STORE, STAGE_REQUEST, STAGE_FOLLOW } stage;
     struct host_request request;
     int requests;
+    bool is_undoing;                  // it ends a stop or a pause whose order has failed
     char home[ORDERS_NAME_BYTES];     // where the service ran at first
     int runners;                      // how many it had there
+    bool has_stored[HOST_TABLE_MAX];  // the mode that it has issued
     bool is_visited[HOST_TABLE_MAX];  // by a drill or a restart
     int64_t failures[HOST_TABLE_MAX]; // of each host at the beginning; -1: it has not reported
     int64_t begun_ns, inquire_ns;
@@ -81,10 +85,22 @@ static inline bool operation_is_running(const struct operation *operation)
     return operation->id != 0 && operation->progress < PROGRESS_RUNS;
 }
 
-static inline bool operation_is_drilling(const struct operation *operation)
+// Whether the command exits with an error.
+static inline bool operation_has_failed(const struct operation *operation)
 {
-    return operation_is_running(operation) && operation->verb == VERB_DRILL;
+    return operation->progress > PROGRESS_DONE;
 }
+
+// Replaces `operation` by `next`, which is given on the host `node`. Returns false if the running
+// operation must end first.
+bool operation_begin(struct operation *operation, const struct operation *next, const char *node);
+
+// Adds what other hosts must know of the operation to this host's report.
+void operation_report(const struct operation *operation, struct host_report *report);
+
+// Whether the host may have the service, but is not reached.
+bool operation_skips(const struct operation *operation, const struct host_record *host,
+                     const struct orders_view *view);
 
 // Whether the host has reported since the operation began, and recently.
 bool operation_reaches(const struct operation *operation, const struct host_record *host,

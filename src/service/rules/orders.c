@@ -9,8 +9,6 @@
 // Under `wait-for-all`, a standby that has seen no leader for longer than a failover takes may be
 // the one that is cut off.
 #define FAILOVER_NS (15 * NS_PER_S)
-// A start waits this long for a probe that does not return.
-#define PROBE_NS (30 * NS_PER_S)
 
 enum { INQUIRIES = 5 };  // they end before a newcomer can lead (rule L1)
 enum { INFORMANTS = 8 }; // all hosts answer each inquiry, so none is repeated after so many reports
@@ -31,6 +29,15 @@ static int64_t request_life_ns(const struct orders_view *view)
     return 2 * round_trip_ns(view);
 }
 
+const char *verb_name(enum verb verb)
+{
+    static const char *const names[] = {
+        [VERB_STOP] = "stop",       [VERB_START] = "start",     [VERB_PAUSE] = "pause",
+        [VERB_RESUME] = "resume",   [VERB_DRILL] = "drill",     [VERB_MOVE] = "move",
+        [VERB_RESTART] = "restart", [VERB_DISABLE] = "disable", [VERB_ENABLE] = "enable"};
+    return names[verb];
+}
+
 // --- Hosts ---------------------------------------------------------------------------------------
 
 void orders_copy_name(char to[ORDERS_NAME_BYTES], const char *from)
@@ -45,6 +52,7 @@ void orders_init(struct orders *orders, struct host_table *hosts, const struct m
 {
     *orders = (struct orders){.mode = *mode,
                               .joined_ns = now_ns,
+                              .probes.begun_ns = now_ns,
                               .send_ns = INT64_MAX,
                               .hosts = hosts,
                               .self = hosts->list};
@@ -69,7 +77,7 @@ void orders_forget(struct orders *orders)
         host->serves &= host->is_voter;
     }
     orders->hosts->has_overflowed = false;
-    orders_inquire(orders);
+    orders->inquiries = INQUIRIES;
 }
 
 bool orders_is_fresh(const struct host_record *host, const struct orders_view *view)
@@ -104,9 +112,12 @@ static int compare_modes(const struct mode *first, const struct mode *second)
 
 static void adopt(struct orders *orders, const struct orders_view *view, const struct mode *mode)
 {
-    bool was_held = orders->mode.kind != MODE_RUNNING || orders->awaits_probes;
-    orders->awaits_probes = was_held && mode->kind == MODE_RUNNING;
-    orders->probe = orders->awaits_probes ? mode->version : 0;
+    if (orders->mode.kind != MODE_RUNNING) {
+        probes_require(&orders->probes, PROBE_AFTER_ORDER);
+    }
+    if (mode->kind == MODE_STOPPED) {
+        probes_take(&orders->probes, mode->version, view->now_ns);
+    }
     orders->mode = *mode;
     orders->is_mode_lost = false;
     orders->is_dirty = true;
@@ -129,13 +140,19 @@ void orders_issue(struct orders *orders, const struct orders_view *view, struct 
 
 // The leader stays paused through a stop, and until the probes have ended, so that it starts
 // nothing.
-bool orders_is_paused(const struct orders *orders)
+static bool is_paused(const struct orders *orders)
 {
-    bool is_held = orders->mode.kind == MODE_STOPPED || orders->awaits_probes;
+    bool is_held = orders->mode.kind == MODE_STOPPED || orders->probes.holds_start;
     if (is_held && host_reports(orders->self, REPORT_LEADS)) {
-        return host_reports(orders->self, REPORT_PAUSED);
+        return orders->is_paused;
     }
     return orders->mode.kind == MODE_PAUSED;
+}
+
+bool orders_is_late(const struct orders *orders, int64_t now_ns)
+{
+    const struct host_record *issuer = host_table_find(orders->hosts, orders->mode.issuer);
+    return issuer == NULL || now_ns >= issuer->operates_until_ns;
 }
 
 // --- Who may lead --------------------------------------------------------------------------------
@@ -226,39 +243,6 @@ static bool is_uninformed(const struct orders *orders, const struct orders_view 
     return orders->self->serves && view->now_ns < orders->joined_ns + view->election_ns;
 }
 
-// Ends this host's probe if it is done or overdue. Returns the flags to add to its report.
-static int64_t review_probe(struct orders *orders, const struct orders_view *view)
-{
-    bool is_late = view->now_ns >= orders->adopted_ns + PROBE_NS;
-    if (!view->can_probe || view->probed == orders->probe ||
-        (view->report.flags & REPORT_LEADS) != 0) {
-        orders->probe = 0;
-    }
-    // A resource that is known to be active has no time limit, because a second start destroys
-    // data.
-    if (is_late && (view->report.flags & REPORT_ACTIVE) == 0) {
-        orders->probe = 0;
-    }
-    if (orders->probe == 0) {
-        return 0;
-    }
-    return REPORT_PROBING | flag_if(orders->self->condition.stuck[0] == '\0', REPORT_BUSY);
-}
-
-static bool is_any_probing(struct orders *orders, const struct orders_view *view)
-{
-    FOR_RECORDS (host, orders->hosts) {
-        bool is_fresh = orders_is_fresh(host, view);
-        int64_t due_ns = orders->adopted_ns + (is_fresh ? PROBE_NS : round_trip_ns(view));
-        bool may_begin = host->serves && !host->has_mode && view->now_ns < due_ns;
-        if (may_begin || (is_fresh && host_reports(host, REPORT_PROBING))) {
-            orders_copy_name(orders->awaited, host->name);
-            return true;
-        }
-    }
-    return false;
-}
-
 static enum bar decide(struct orders *orders, const struct orders_view *view, bool has_led)
 {
     enum bar waiting = view->waits_for_all ? wait_for_all(orders, view, has_led) : BAR_NONE;
@@ -272,12 +256,6 @@ static enum bar decide(struct orders *orders, const struct orders_view *view, bo
     if (orders->is_mode_lost && view->has_key) { // without a key, there is no stop or pause
         return BAR_MODE_LOST;
     }
-    orders->awaits_probes = orders->awaits_probes && is_any_probing(orders, view);
-    // A paused leader keeps the role meanwhile; see orders_is_paused().
-    if (orders->awaits_probes &&
-        (orders->bar != BAR_NONE || !host_reports(orders->self, REPORT_LEADS))) {
-        return BAR_PROBING;
-    }
     return is_uninformed(orders, view) ? BAR_UNINFORMED : waiting;
 }
 
@@ -289,8 +267,9 @@ static void send_soon(struct orders *orders, const struct orders_view *view)
     orders->send_ns = MIN(orders->send_ns, orders->sent_ns + repeat_ns(view));
 }
 
-void orders_inquire(struct orders *orders)
+void orders_connect(struct orders *orders)
 {
+    probes_require(&orders->probes, PROBE_AFTER_ABSENCE);
     orders->inquiries = INQUIRIES;
 }
 
@@ -346,7 +325,7 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
             orders->is_dirty = true;
         }
     }
-    if (message->inquiry == INQUIRY_WATCH) {
+    if (message->inquiry == INQUIRY_WATCH || message->report.probe_request != 0) {
         orders->watched_until_ns = view->now_ns + round_trip_ns(view);
         orders->send_ns = is_other ? 0 : orders->send_ns;
     } else if (message->inquiry == INQUIRY_ONCE && is_other) {
@@ -357,6 +336,12 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
     }
     if (host == NULL || (orders_is_fresh(host, view) && message->clock_ms < host->clock_ms)) {
         return false; // a later message has overtaken this one
+    }
+    if (is_other) {
+        probes_take(&orders->probes, message->report.probe_request, view->now_ns);
+    }
+    if (message->inquiry == INQUIRY_WATCH) {
+        host->operates_until_ns = view->now_ns + round_trip_ns(view);
     }
     host->report = message->report;
     host->heard_ns = view->now_ns;
@@ -379,7 +364,7 @@ static bool must_inquire(const struct orders *orders, const struct orders_view *
     if (view->waits_for_all && view->now_ns >= orders->current_until_ns) {
         return orders->mode.kind != MODE_STOPPED;
     }
-    bool is_waiting = orders->awaits_probes || orders->bar == BAR_MODE_LOST;
+    bool is_waiting = orders->self->report.probe_request != 0 || orders->bar == BAR_MODE_LOST;
     return (orders->inquiries > 0 || is_waiting) && orders->self->serves;
 }
 
@@ -392,26 +377,30 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     if (view->waits_for_all && self->serves) {
         witness_runs(orders, view);
     }
-    report.flags |= review_probe(orders, view) | flag_if(orders->is_mode_lost, REPORT_MODE_LOST);
+    probes_review(orders, view, &report);
+    report.flags |= flag_if(orders->is_mode_lost, REPORT_MODE_LOST);
     report.seen_epoch = orders->seen_epoch;
     if (orders->is_dirty) {
         report.flags &= ~REPORT_STORED;
     }
     bool has_changed = memcmp(&report, &self->report, sizeof report) != 0;
+    bool is_urgent = report.probe_request != self->report.probe_request ||
+                     ((report.flags ^ self->report.flags) & REPORT_PROBING) != 0;
     self->report = report;
     self->heard_ns = view->now_ns;
     self->clock_ms = view->now_ns / NS_PER_MS;
     self->has_mode = true;
     if (view->waits_for_all && has_changed && has_stored_run(self)) {
-        orders_inquire(orders); // repeats the report for the witnesses
+        orders->inquiries = INQUIRIES; // repeats the report for the witnesses
     }
     orders->bar = decide(orders, view, has_led);
+    orders->is_paused = is_paused(orders);
     if (orders->inquiries < INQUIRIES && count_fresh(orders, view) > INFORMANTS) {
         orders->inquiries = 0;
     }
-    if (has_changed && view->now_ns < orders->watched_until_ns) {
+    if (is_urgent || (has_changed && view->now_ns < orders->watched_until_ns)) {
         orders->send_ns = 0;
-    } else if (must_inquire(orders, view)) {
+    } else if (must_inquire(orders, view) || host_reports(self, REPORT_PROBING)) {
         send_soon(orders, view);
     } else if (orders->mode.kind != MODE_RUNNING) { // repairs any loss
         orders->send_ns = MIN(orders->send_ns, orders->sent_ns + view->cycle_ns);
@@ -434,7 +423,7 @@ bool orders_compose(struct orders *orders, const struct orders_view *view,
     message->mode = orders->mode;
     message->report = self->report;
     bool is_watched = view->now_ns < orders->watched_until_ns;
-    if (is_watched) {
+    if (is_watched && !view->is_flushing) {
         message->response = orders->response;
     }
     orders->sent_ns = view->now_ns;
@@ -448,7 +437,8 @@ int64_t orders_next_ns(const struct orders *orders, const struct orders_view *vi
     if (orders->bar == BAR_UNINFORMED) {
         next_ns = MIN(next_ns, orders->joined_ns + view->election_ns);
     }
-    if (view->waits_for_all || orders->awaits_probes || view->now_ns < orders->watched_until_ns) {
+    if (view->waits_for_all || probes_are_busy(&orders->probes) ||
+        view->now_ns < orders->watched_until_ns) {
         next_ns = MIN(next_ns, view->now_ns + repeat_ns(view));
     }
     return next_ns;

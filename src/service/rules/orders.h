@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The mode of a group's service, and the reports that its hosts exchange about it
-// (AGENT-PROTOCOL.md G1 to G4). Decides whether this host must keep away from the steady role. It
+// (AGENT-PROTOCOL.md G1 to G5). Decides whether this host must keep away from the steady role. It
 // never grants that role. Reads no clock and allocates nothing.
 #ifndef SERVICE_RULES_ORDERS_H
 #define SERVICE_RULES_ORDERS_H
 
 #include "host_table.h"
+#include "probes.h"
 
 enum { ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201 };
 
@@ -35,6 +36,9 @@ enum verb {
     VERB_ENABLE,
     VERB_RECORD_DRILL,
 };
+
+// Returns the name of the command, for any verb up to VERB_ENABLE.
+const char *verb_name(enum verb verb);
 
 static inline bool verb_sets_mode(enum verb verb)
 {
@@ -89,7 +93,6 @@ enum bar {
     BAR_PAUSED,       // on another host
     BAR_UNINFORMED,   // it has just started, and may have missed an order
     BAR_MODE_LOST,    // it may have had an order to stop
-    BAR_PROBING,      // a stop or a pause has ended, and a resource may be active on `awaited`
     BAR_VOTER_UNSEEN, // `wait-for-all`: the voter `awaited` may have run the service meanwhile
     BAR_OUTDATED,     // `wait-for-all`: the voter `awaited` has newer data than this host
 };
@@ -99,9 +102,9 @@ struct orders_view {
     int64_t time_s;      // the wall clock
     int64_t election_ns; // the election timeout of a strict group; otherwise 0
     bool has_key, waits_for_all;
-    bool has_leader; // some host holds the lease
-    bool can_probe;  // `actorctl serve` is connected, and takes requests to probe
-    int64_t probed;  // the last such request after which it has found all resources stopped
+    bool has_leader;  // some host holds the lease
+    bool is_flushing; // the effect of the last request is not yet on disk
+    struct probe_facts resources;
     struct host_report report; // of this host
 };
 
@@ -114,15 +117,16 @@ struct orders {
     bool is_dirty;     // what is stored has changed; the caller clears it to write
     bool is_mode_lost; // the stored mode was unreadable, and none has replaced it; stored
     bool is_informed;  // another host has reported its mode
+    bool is_paused;    // `actorctl serve` must leave the resources alone
     int inquiries;     // so many further messages ask for the others' reports
     int64_t joined_ns, adopted_ns;
     int64_t send_ns, sent_ns;
     int64_t watched_until_ns; // changes are reported at once until then
     int64_t drill_until_ns;   // this host must not preempt until then
     int64_t current_until_ns; // `wait-for-all`: this host has missed no run until then
-    bool awaits_probes;       // rule G5 holds the start back
-    int64_t probe;            // the request that the caller must send to `actorctl serve`; 0: none
-    int64_t seen_epoch;       // as in struct host_report; stored
+    int64_t failed_version;   // of the last mode whose order has failed on this host
+    struct probes probes;
+    int64_t seen_epoch; // as in struct host_report; stored
     struct host_response response;
 };
 
@@ -141,7 +145,7 @@ struct host_record *orders_add(struct orders *orders, const char *node, bool ser
 void orders_forget(struct orders *orders);
 
 // Call when this host has connected, and so may have missed an order.
-void orders_inquire(struct orders *orders);
+void orders_connect(struct orders *orders);
 
 // Call when a member has joined, which may have missed an order.
 void orders_inform(struct orders *orders, const struct orders_view *view);
@@ -172,8 +176,9 @@ int64_t orders_next_ns(const struct orders *orders, const struct orders_view *vi
 // Whether the mode keeps the service away from the node. Raft may elect it nevertheless.
 bool orders_exclude(const struct orders *orders, const char *node);
 
-// Whether `actorctl serve` must leave the resources alone.
-bool orders_is_paused(const struct orders *orders);
+// Whether no operator follows the order that has set the mode: a host has brought it back from an
+// absence.
+bool orders_is_late(const struct orders *orders, int64_t now_ns);
 
 // Whether the host's report is recent enough to describe the present.
 bool orders_is_fresh(const struct host_record *host, const struct orders_view *view);

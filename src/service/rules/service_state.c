@@ -318,7 +318,20 @@ int64_t service_state_flags(const struct service_state *state,
            flag_if(may_be_active(state, context), REPORT_ACTIVE) |
            flag_if(has_service && phase == SERVICE_UP, REPORT_UP) |
            flag_if(is_busy(phase, context), REPORT_BUSY) | flag_if(is_pausable, REPORT_PAUSABLE) |
-           flag_if(is_paused, REPORT_PAUSED);
+           flag_if(phase == SERVICE_STARTING, REPORT_STARTING) |
+           flag_if(phase == SERVICE_STOPPING, REPORT_STOPPING) | flag_if(is_paused, REPORT_PAUSED);
+}
+
+struct probe_facts service_state_probe_facts(const struct service_state *state,
+                                             const struct service_context *context)
+{
+    bool is_reported = service_state_is_reported(state, context->now_ns);
+    bool is_connected = is_reported && context->runners.servers > 0;
+    return (struct probe_facts){.can_probe = is_connected && state->can_probe,
+                                .is_expected = context->is_declared && !is_connected,
+                                .may_outlive = state->may_outlive,
+                                .is_active = is_reported && !state->is_down,
+                                .probed = state->probed};
 }
 
 // --- Conditions in announcements -----------------------------------------------------------------

@@ -6,6 +6,7 @@
 
 #include "phase.h"
 #include "placer.h"
+#include "probes.h"
 #include "succession.h"
 
 #include <jansson.h>
@@ -24,7 +25,7 @@ struct service_state {
     int64_t expires_ns;
     int64_t generation; // changes when `actorctl serve` restarts or reloads
     bool can_probe;     // release 0.5.0 cannot
-    int64_t probed;     // as in struct orders_view
+    int64_t probed;     // as in struct probe_facts
     bool is_up;         // all resources run
     bool is_down;       // all have stopped
     bool is_paused;     // `actorctl serve` leaves them alone
@@ -85,6 +86,9 @@ enum service_phase service_state_phase(const struct service_state *state,
 // Returns the flags of this host's report (enum report_flag) that describe its service.
 int64_t service_state_flags(const struct service_state *state,
                             const struct service_context *context, const struct host_record *self);
+
+struct probe_facts service_state_probe_facts(const struct service_state *state,
+                                             const struct service_context *context);
 
 // --- Conditions in announcements ---
 

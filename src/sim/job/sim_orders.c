@@ -19,14 +19,14 @@ static bool is_reachable(const struct host *host)
 static struct host_report report_of(const struct host *host)
 {
     const struct sim_orders *own = &host->agent.orders;
-    return (struct host_report){
-        .flags = own->flags | REPORT_PAUSABLE |
-                 flag_if(orders_is_paused(&own->state), REPORT_PAUSED) |
-                 flag_if(own->written_ns == 0, REPORT_STORED) |
-                 flag_if(operation_is_drilling(&own->operation), REPORT_DRILLING),
-        .run_epoch = own->run_epoch,
-        .prefer = host->fleet->config.prefer[host->number],
-        .optional_failures = host->agent.fails_optional_check};
+    struct host_report report = {.flags = own->flags | REPORT_PAUSABLE |
+                                          flag_if(own->state.is_paused, REPORT_PAUSED) |
+                                          flag_if(own->written_ns == 0, REPORT_STORED),
+                                 .run_epoch = own->run_epoch,
+                                 .prefer = host->fleet->config.prefer[host->number],
+                                 .optional_failures = host->agent.fails_optional_check};
+    operation_report(&own->operation, &report);
+    return report;
 }
 
 // The hosts' wall clocks differ.
@@ -139,7 +139,7 @@ int sim_orders_run(struct host *host, int64_t flags)
     struct sim_orders *own = &host->agent.orders;
     struct orders_message message = {0};
     if (host->agent.is_link_down) {
-        orders_inquire(&own->state);
+        orders_connect(&own->state);
     }
     own->flags = flags;
     own->successor = NO_HOST;
@@ -168,7 +168,7 @@ void sim_orders_start(struct host *host)
     }
     own->run_epoch = host->stored_epoch;
     own->state.seen_epoch = host->stored_seen_epoch;
-    orders_inquire(&own->state);
+    orders_connect(&own->state);
 }
 
 void fleet_order(struct fleet *fleet, int number, enum verb verb, bool is_forced)

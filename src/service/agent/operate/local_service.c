@@ -32,15 +32,16 @@ int64_t local_service_flags(const struct agent_group *group, int64_t *digest)
 
 void local_service_instruct(const struct agent_group *group, const struct orders *orders)
 {
-    bool is_paused = orders_is_paused(orders);
+    bool is_paused = orders->is_paused;
     for (struct runner_entry *item = NULL; (item = runners_next(group, item)) != NULL;) {
         if (item->takes_orders && item->is_paused != is_paused) {
             item->is_paused = is_paused;
             runners_send(item, json_pack("{s:s, s:s, s:b}", "event", "pause", "group", item->group,
                                          "paused", is_paused));
         }
-        if (item->is_server && orders->probe != 0 && item->probe != orders->probe) {
-            item->probe = orders->probe;
+        if (item->is_server && orders->probes.pending != 0 &&
+            item->probe != orders->probes.pending) {
+            item->probe = orders->probes.pending;
             runners_send(item, json_pack("{s:s, s:s, s:I}", "event", "probe", "group", item->group,
                                          "number", (json_int_t)item->probe));
         }

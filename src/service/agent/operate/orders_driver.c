@@ -2,17 +2,19 @@
 #include "orders_driver.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/agent/maintenance.h"
 #include "daemon/agent/stored_record.h"
 #include "daemon/base/log.h"
 #include "daemon/config/raw_values.h"
+#include "daemon/verdict/monitor.h"
 #include "local_service.h"
 #include "orders_json.h"
 #include "os/clock.h"
 #include "planned_move.h"
-#include "progress_text.h"
 #include "service/agent/failover/runners.h"
 #include "service/agent/failover/shard_holder.h"
 #include "service/agent/incidents/incidents.h"
+#include "service/rules/progress_text.h"
 #include "service/rules/service_state.h"
 
 #include "asyncactor/voting.h"
@@ -27,11 +29,6 @@
 
 enum { STEPS_MAX = 1000, MESSAGE_MAX_BYTES = 2048 };
 
-static const char *const verbs[] = {
-    [VERB_STOP] = "stop",       [VERB_START] = "start",     [VERB_PAUSE] = "pause",
-    [VERB_RESUME] = "resume",   [VERB_DRILL] = "drill",     [VERB_MOVE] = "move",
-    [VERB_RESTART] = "restart", [VERB_DISABLE] = "disable", [VERB_ENABLE] = "enable"};
-
 struct driver {
     struct orders orders; // first, because the group points to it
     struct agent_group *group;
@@ -41,6 +38,7 @@ struct driver {
     struct host_report own; // its counters and the last drill
     int64_t digest;
     bool waits_for_all;
+    bool is_flushing; // the response to `disable` or `enable` waits for the disk
     struct stored_record record;
     int64_t written_ns;
     struct host_request request; // to be carried out outside of the library's callback
@@ -90,7 +88,7 @@ static struct host_report report_of(struct driver *driver)
     report.optional_failures = MAX(driver->group->optional_failures, 0);
     report.flags = local_service_flags(driver->group, &driver->digest) |
                    disk_flags[stored_record_state(&driver->record)];
-    report.flags |= flag_if(operation_is_drilling(&driver->operation), REPORT_DRILLING);
+    operation_report(&driver->operation, &report);
     if (report.drill.digest != driver->digest) {
         report.drill = (struct drill_result){.digest = driver->digest};
     }
@@ -123,7 +121,7 @@ static void carry_out(struct driver *driver, const struct orders_view *view)
         return;
     }
     log_printf(ACTOR_LOG_NOTICE, "group %s: `actorctl %s` was given on %s",
-               driver->group->settings->name, verbs[request->verb], driver->requester);
+               driver->group->settings->name, verb_name(request->verb), driver->requester);
     if (verb_switches_host(request->verb) && !view->has_key) {
         error = "the group has no key";
     } else if (verb_switches_host(request->verb)) {
@@ -144,6 +142,22 @@ static void carry_out(struct driver *driver, const struct orders_view *view)
     }
     if (error != NULL) {
         orders_json_copy_text(driver->orders.response.error, ORDERS_TEXT_BYTES, error);
+    }
+}
+
+static void follow_flush(struct driver *driver)
+{
+    enum stored_record_state state = maintenance_state();
+    char *error = driver->orders.response.error;
+    if (!driver->is_flushing || state == STORED_RECORD_WRITING) {
+        return;
+    }
+    driver->is_flushing = false;
+    driver->orders.send_ns = 0;
+    if (state == STORED_RECORD_FAILED && error[0] == '\0') {
+        orders_json_copy_text(error, ORDERS_TEXT_BYTES,
+                              "the change is in force, but not on disk; repair the state directory "
+                              "there, and repeat the command");
     }
 }
 
@@ -188,13 +202,12 @@ static void receive(struct driver *driver, const char *sender, const struct orde
     copy.request.id = driver->request.id == 0 ? copy.request.id : 0; // its sender repeats it
     bool was_running = driver->orders.mode.kind == MODE_RUNNING &&
                        host_reports(driver->orders.self, REPORT_ACTIVE);
-    bool is_watched =
-        view.now_ns < driver->orders.watched_until_ns || copy.inquiry == INQUIRY_WATCH;
     if (orders_receive(&driver->orders, &view, sender, &copy)) {
         driver->request = copy.request;
         orders_copy_name(driver->requester, sender);
     }
-    if (was_running && !is_watched && driver->orders.mode.kind != MODE_RUNNING) {
+    if (was_running && driver->orders.mode.kind != MODE_RUNNING &&
+        orders_is_late(&driver->orders, view.now_ns)) {
         report_late_order(driver, sender);
     }
     operation_receive(&driver->operation, &copy);
@@ -219,10 +232,17 @@ static void send_message(struct driver *driver, const struct orders_message *mes
 // The last entry is replaced in a full list, so that the outcome is never lost.
 static void note_progress(struct driver *driver, const struct orders_view *view, bool is_slow)
 {
-    char text[SENTENCE_BYTES] = "";
+    const struct host_record subject = runners_record(driver->group, driver->operation.subject);
+    const struct progress_facts facts = {.operation = &driver->operation,
+                                         .orders = &driver->orders,
+                                         .view = view,
+                                         .subject = &subject,
+                                         .summary = monitor_summary(driver->group),
+                                         .is_slow = is_slow};
+    char text[PROGRESS_LINE_BYTES];
     size_t count = json_array_size(driver->steps);
     const char *last = json_string_value(json_array_get(driver->steps, count - 1));
-    progress_text(driver->group, &driver->operation, view, is_slow, text);
+    progress_text(&facts, text);
     bool is_repeated = last != NULL && strncmp(last, text, strlen(text)) == 0;
     if (!is_repeated) {
         json_array_remove(driver->steps, STEPS_MAX - 1);
@@ -259,12 +279,14 @@ static void review(uv_timer_t *timer)
     if (driver->request.id != 0) {
         carry_out(driver, &view);
         driver->request.id = 0;
+        driver->is_flushing = verb_switches_host(driver->request.verb);
     }
+    follow_flush(driver);
+    view.is_flushing = driver->is_flushing;
     store(driver, view.now_ns);
     view.report = report_of(driver);
-    view.can_probe =
-        runners_service(group)->can_probe && runners_context(group).runners.servers > 0;
-    view.probed = runners_service(group)->probed;
+    const struct service_context context = runners_context(group);
+    view.resources = service_state_probe_facts(runners_service(group), &context);
     if (view.report.failures != orders->self->report.failures) {
         memcpy(message.failure, driver->operation.failure, sizeof message.failure);
     }
@@ -276,8 +298,7 @@ static void review(uv_timer_t *timer)
         incidents_resign(group, INCIDENT_STOP, orders->mode.reason);
     }
     local_service_instruct(group, orders);
-    actor_strict_keep_leadership(group->strict,
-                                 orders->bar == BAR_STOPPED || orders->bar == BAR_PROBING);
+    actor_strict_keep_leadership(group->strict, orders->bar == BAR_STOPPED);
     agent_group_set_disabled(group, DISABLED_BY_ORDER, orders->bar != BAR_NONE);
     if (orders_compose(orders, &view, &message)) {
         send_message(driver, &message);
@@ -294,6 +315,12 @@ static void review(uv_timer_t *timer)
 
 // --- The API -------------------------------------------------------------------------------------
 
+bool orders_driver_holds_start(const struct agent_group *group)
+{
+    const struct driver *driver = driver_of(group);
+    return driver != NULL && driver->orders.probes.holds_start;
+}
+
 void orders_driver_notify(struct agent_group *group, const json_t *failure)
 {
     struct driver *driver = driver_of(group);
@@ -301,7 +328,8 @@ void orders_driver_notify(struct agent_group *group, const json_t *failure)
         return;
     }
     int64_t epoch = (int64_t)actor_epoch(group->actor);
-    bool has_started = agent_group_is_steady(group) && runners_service(group)->is_active;
+    bool has_started = agent_group_is_steady(group) && runners_service(group)->is_active &&
+                       !orders_driver_holds_start(group);
     if (driver->waits_for_all && has_started && epoch > driver->own.run_epoch) {
         driver->own.run_epoch = epoch;
         driver->orders.is_dirty = true;
@@ -330,7 +358,7 @@ static const char *read_order(const json_t *body, struct operation *op)
         return "the body must have the text order, and may have the texts node and reason, and the "
                "flag force";
     }
-    while (op->verb <= VERB_ENABLE && strcmp(verbs[op->verb], verb) != 0) {
+    while (op->verb <= VERB_ENABLE && strcmp(verb_name(op->verb), verb) != 0) {
         op->verb++;
     }
     if (op->verb > VERB_ENABLE) {
@@ -382,19 +410,18 @@ static bool begin(struct driver *driver, const json_t *body, struct response *re
         response_error(response, 400, "%s", error);
         return false;
     }
-    // A stop must be possible while a start hangs.
-    if (operation_is_running(&driver->operation) && !verb_sets_mode(next.verb)) {
+    if (!operation_begin(&driver->operation, &next, driver->orders.self->name)) {
         response_error(response, 409,
                        "`actorctl %s` is still in progress on this host; wait for it",
-                       verbs[driver->operation.verb]);
+                       verb_name(driver->operation.verb));
         return false;
     }
     json_array_clear(driver->steps);
-    if (operation_is_running(&driver->operation)) {
-        json_array_append_new(driver->steps, json_sprintf("interrupting `actorctl %s`",
-                                                          verbs[driver->operation.verb]));
+    if (driver->operation.interrupted[0] != '\0') {
+        json_array_append_new(driver->steps,
+                              json_sprintf("interrupting `actorctl %s`",
+                                           verb_name(driver->operation.interrupted_verb)));
     }
-    driver->operation = next;
     find_candidates(driver);
     review_soon(driver);
     return true;
@@ -411,9 +438,9 @@ void control_order(struct agent_group *group, const json_t *body, struct respons
         return;
     }
     const struct operation *op = &driver->operation;
-    const char *outcome = op->progress > PROGRESS_DONE ? "failed" : "done";
+    const char *outcome = operation_has_failed(op) ? "failed" : "done";
     json_t *state =
-        json_pack("{s:I, s:s, s:s, s:O}", "id", (json_int_t)op->id, "order", verbs[op->verb],
+        json_pack("{s:I, s:s, s:s, s:O}", "id", (json_int_t)op->id, "order", verb_name(op->verb),
                   "state", operation_is_running(op) ? "running" : outcome, "steps", driver->steps);
     response->body = json_dumps(state, 0);
     json_decref(state);
@@ -431,7 +458,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
         return;
     }
     if (event->type == ACTOR_EVENT_LINK_UP) {
-        orders_inquire(&driver->orders);
+        orders_connect(&driver->orders);
     } else if (event->type == ACTOR_EVENT_JOIN) {
         const struct orders_view view = view_of(driver);
         orders_inform(&driver->orders, &view);
@@ -505,7 +532,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     }
     json_decref(record);
     read_settings(driver);
-    orders_inquire(orders);
+    orders_connect(orders);
     agent_group_set_disabled(group, DISABLED_BY_ORDER,
                              orders->mode.kind != MODE_RUNNING || driver->waits_for_all ||
                                  orders->is_mode_lost);

@@ -10,6 +10,9 @@
 // NULL.
 void orders_driver_notify(struct agent_group *group, const struct json_t *failure);
 
+// Whether `actorctl serve` must wait for the probes of other hosts before it starts anything.
+bool orders_driver_holds_start(const struct agent_group *group);
+
 // The route `order` (doc/api.md). Without a body, only responds with the state of the last order.
 control_fn control_order;
 

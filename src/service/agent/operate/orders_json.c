@@ -81,10 +81,27 @@ static struct host_report read_report(const json_t *array)
         .prefer = number_at(array, 3),
         .drill = {number_at(array, 4), number_at(array, 5), number_at(array, 6)},
         .optional_failures = number_at(array, 7),
-        .seen_epoch = number_at(array, 8)};
+        .seen_epoch = number_at(array, 8),
+        .operation = number_at(array, 9),
+        .probe_request = number_at(array, 10),
+        .probe = number_at(array, 11)};
 }
 
 // --- Messages ------------------------------------------------------------------------------------
+
+// Omits the zeros at the end.
+static void append_rare_fields(json_t *array, const struct host_report *report)
+{
+    const int64_t fields[] = {report->seen_epoch, report->operation, report->probe_request,
+                              report->probe};
+    size_t count = sizeof fields / sizeof *fields;
+    while (count > 0 && fields[count - 1] == 0) {
+        count--;
+    }
+    for (size_t i = 0; i < count; i++) {
+        json_array_append_new(array, json_integer(fields[i]));
+    }
+}
 
 static json_t *write_message(const struct orders_message *message)
 {
@@ -100,9 +117,7 @@ static json_t *write_message(const struct orders_message *message)
     }
     json_t *report = write_report(&message->report);
     json_array_append_new(report, json_integer(message->report.optional_failures)); // not stored
-    if (message->report.seen_epoch != 0) {
-        json_array_append_new(report, json_integer(message->report.seen_epoch));
-    }
+    append_rare_fields(report, &message->report);
     return json_pack("[Iiooo?o?s*]", (json_int_t)message->clock_ms, (int)message->inquiry,
                      write_mode(&message->mode), report, asked, response,
                      message->failure[0] != '\0' ? message->failure : NULL);

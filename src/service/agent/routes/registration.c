@@ -168,8 +168,10 @@ void registration_resources(struct agent_group *group, const json_t *body,
         if (condition_is_text(reset, CONDITION_TEXT_MAX)) {
             incidents_note(group, INCIDENT_WATCHDOG, NULL, json_string_value(reset));
         }
-        json_t *lease = json_pack("{s:f, s:b}", "until", (double)succession->until_ns / 1e9,
-                                  "waits", succession_must_wait(succession, clock_boottime_ns()));
+        bool waits = succession_must_wait(succession, clock_boottime_ns()) ||
+                     orders_driver_holds_start(group);
+        json_t *lease =
+            json_pack("{s:f, s:b}", "until", (double)succession->until_ns / 1e9, "waits", waits);
         response->body =
             json_object_get(body, "active") != NULL ? json_dumps(lease, 0) : strdup("{}");
         json_decref(lease);

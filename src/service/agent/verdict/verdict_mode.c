@@ -71,9 +71,9 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
                    "start --force`",
                    self->name);
     }
-    if (orders->awaits_probes && causes->sentences[CAUSE_SERVICE_DOWN][0] != '\0') {
+    if (orders->probes.awaited[0] != '\0' && causes->sentences[CAUSE_SERVICE_DOWN][0] != '\0') {
         causes_add(causes, CAUSE_SERVICE_DOWN, "the start waits until no resource is active on %s",
-                   orders->awaited);
+                   orders->probes.awaited);
     }
     if (orders->bar >= BAR_VOTER_UNSEEN && causes->sentences[CAUSE_NO_LEADER][0] != '\0') {
         causes_add(

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "progress_text.h"
 
-#include "daemon/verdict/monitor.h"
-#include "os/clock.h"
-#include "service/agent/failover/runners.h"
-#include "service/rules/service_verdict.h"
+#include "service_verdict.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 
 // The subject's name stands between the two parts, if there is a second.
@@ -60,14 +58,14 @@ static const char *const texts[][2] = {
 };
 // NOLINTEND(bugprone-suspicious-missing-comma)
 
-static void add_detail(const struct agent_group *group, const struct operation *op, bool is_slow,
-                       char text[SENTENCE_BYTES])
+static void add_detail(const struct progress_facts *facts, char text[SENTENCE_BYTES])
 {
-    const struct host_record host = runners_record(group, op->subject);
+    const struct operation *op = facts->operation;
+    const struct host_record *host = facts->subject;
     enum progress progress = op->progress;
     bool is_changing = progress == PROGRESS_STOPPING || progress == PROGRESS_STARTING;
-    if (is_slow && is_changing && host.condition.pending[0] != '\0') {
-        sentence_add(text, ": ", "%s", host.condition.pending);
+    if (facts->is_slow && is_changing && host->condition.pending[0] != '\0') {
+        sentence_add(text, ": ", "%s", host->condition.pending);
     } else if (progress == PROGRESS_DRILLED || (progress == PROGRESS_RUNS && op->outage_ms > 0)) {
         sentence_add(text, ", ", "after an outage of %.1f s", (double)op->outage_ms / 1000);
     } else if (progress == PROGRESS_ABSENT && verb_needs_all_hosts(op->verb)) {
@@ -75,7 +73,7 @@ static void add_detail(const struct agent_group *group, const struct operation *
                      "--force proceeds without it; if it is gone for good, run "
                      "`actorctl reload`");
     } else if (progress == PROGRESS_WRONG_MODE) {
-        bool is_paused = group->orders->mode.kind == MODE_PAUSED;
+        bool is_paused = facts->orders->mode.kind == MODE_PAUSED;
         sentence_add(text, " ", "%s; run `actorctl %s`", is_paused ? "paused" : "stopped",
                      is_paused ? "resume" : "start");
     } else if (progress == PROGRESS_REFUSED) {
@@ -87,59 +85,130 @@ static void add_detail(const struct agent_group *group, const struct operation *
             op->failure[0] != '\0' ? op->failure : "see `actorctl history`");
     } else if (progress == PROGRESS_UNABLE) {
         sentence_add(text, "", ": ");
-        verdict_explain(&host, host_hindrance(&host, MAX(op->runners, 1), clock_boottime_ns()),
-                        NULL, text);
+        verdict_explain(host, host_hindrance(host, MAX(op->runners, 1), facts->view->now_ns), NULL,
+                        text);
     } else if (progress == PROGRESS_STALLED) {
-        sentence_add(text, ": ", "%s", monitor_summary(group));
+        sentence_add(text, ": ", "%s", facts->summary);
     }
 }
 
-static void add_skipped(const struct orders *orders, const struct operation *op,
-                        const struct orders_view *view, char text[SENTENCE_BYTES])
+// Returns NULL if no part of the service is active on the host.
+static const char *phase_text(const struct host_record *host)
+{
+    if (!host->serves || !host_reports(host, REPORT_ACTIVE)) {
+        return NULL;
+    }
+    if (host->condition.stuck[0] != '\0') {
+        return "is stuck";
+    }
+    if (host_reports(host, REPORT_SHARDS_ONLY)) {
+        return "has shards";
+    }
+    if (host_reports(host, REPORT_STOPPING) || !host_reports(host, REPORT_LEADS)) {
+        return "is stopping";
+    }
+    if (host_reports(host, REPORT_PAUSED)) {
+        return "is paused";
+    }
+    if (host_reports(host, REPORT_UP)) {
+        return "runs";
+    }
+    return host_reports(host, REPORT_STARTING) ? "is starting" : "is not up";
+}
+
+static void add_whereabouts(const struct progress_facts *facts, char text[SENTENCE_BYTES])
 {
     char list[SENTENCE_BYTES] = "";
-    FOR_RECORDS (host, orders->hosts) {
-        if (host->serves && !operation_reaches(op, host, view)) {
+    bool has_service = false;
+    FOR_RECORDS (host, facts->orders->hosts) {
+        const char *phase = phase_text(host);
+        has_service |= host->serves;
+        if (phase != NULL && operation_reaches(facts->operation, host, facts->view)) {
+            sentence_add(list, ", and ", "%s on %s", phase, host->name);
+        }
+    }
+    if (has_service) {
+        sentence_add(text, ". ", "The service %s",
+                     list[0] != '\0' ? list : "is down on all hosts that respond");
+    }
+}
+
+static void add_consequences(const struct progress_facts *facts, char text[SENTENCE_BYTES])
+{
+    const struct operation *op = facts->operation;
+    if (op->interrupted[0] != '\0' && op->progress != PROGRESS_REFUSED) {
+        sentence_add(text, "", "This order has interrupted `actorctl %s` on %s",
+                     verb_name(op->interrupted_verb), op->interrupted);
+    }
+    if (op->progress == PROGRESS_DONE && op->verb == VERB_DISABLE &&
+        host_reports(facts->subject, REPORT_NO_DISK)) {
+        sentence_add(text, ". ",
+                     "A reboot may enable it, because it reports no writable state directory");
+    }
+    if (op->version == 0 || op->progress == PROGRESS_REPLACED) {
+        return;
+    }
+    if (operation_has_failed(op)) {
+        sentence_add(text, ". ", "The order stays in force");
+        if (op->verb == VERB_STOP || op->verb == VERB_PAUSE) {
+            sentence_add(text, "; ", "`actorctl %s` on this host ends it",
+                         op->verb == VERB_STOP ? "start" : "resume");
+        }
+        return;
+    }
+    char list[SENTENCE_BYTES] = "";
+    FOR_RECORDS (host, facts->orders->hosts) {
+        if (host->serves && host_reports(host, REPORT_NO_DISK)) {
             sentence_add(list, ", ", "%s", host->name);
         }
     }
     if (list[0] != '\0') {
-        sentence_add(text, ". ", "But the order did not reach %s%s", list,
-                     orders->mode.kind != MODE_RUNNING ? ", where the service may still run" : "");
+        sentence_add(text, ". ", "The order cannot be stored on %s, so a reboot there loses it",
+                     list);
     }
 }
 
-// Says nothing unless a leader responds, because a host that does not may run the service.
-static void add_whereabouts(const struct orders *orders, const struct operation *op,
-                            const struct orders_view *view, char text[SENTENCE_BYTES])
+static void add_skipped(const struct progress_facts *facts, char text[SENTENCE_BYTES])
 {
-    FOR_RECORDS (host, orders->hosts) {
-        if (!host_reports(host, REPORT_LEADS) || !host->serves ||
-            !operation_reaches(op, host, view)) {
-            continue;
+    const struct operation *op = facts->operation;
+    char list[SENTENCE_BYTES] = "";
+    FOR_RECORDS (host, facts->orders->hosts) {
+        if (operation_skips(op, host, facts->view)) {
+            sentence_add(list, ", ", "%s", host->name);
         }
-        const char *phase = host_reports(host, REPORT_UP) ? "runs" : "is not up";
-        sentence_add(text, ". ", "The service %s on %s",
-                     host_reports(host, REPORT_PAUSED) ? "is paused" : phase, host->name);
+    }
+    if (list[0] != '\0') {
+        bool is_held = op->verb == VERB_STOP || op->verb == VERB_PAUSE;
+        sentence_add(text, "", "%s order did not reach %s%s",
+                     operation_has_failed(op) ? "The" : "But the", list,
+                     is_held ? ", where the service may still run" : "");
     }
 }
 
-void progress_text(const struct agent_group *group, const struct operation *operation,
-                   const struct orders_view *view, bool is_slow, char text[SENTENCE_BYTES])
+void progress_text(const struct progress_facts *facts, char line[PROGRESS_LINE_BYTES])
 {
-    const char *const *parts = texts[operation->progress];
-    sentence_add(text, "", "%s", parts[0]);
-    if (parts[1] != NULL) {
-        sentence_add(text, "", "%s%s", operation->subject, parts[1]);
+    const struct operation *op = facts->operation;
+    const char *const *words = texts[op->progress];
+    char parts[PROGRESS_PARTS][SENTENCE_BYTES] = {""};
+    sentence_add(parts[0], "", "%s", words[0]);
+    if (words[1] != NULL) {
+        sentence_add(parts[0], "", "%s%s", op->subject, words[1]);
     }
-    add_detail(group, operation, is_slow, text);
-    bool has_failed = operation->progress > PROGRESS_DONE;
-    if (has_failed && operation->version != 0 && operation->progress != PROGRESS_REPLACED) {
-        sentence_add(text, ". ", "The order stays in force");
+    add_detail(facts, parts[0]);
+    if (!operation_is_running(op)) {
+        add_consequences(facts, parts[1]);
+        add_skipped(facts, parts[3]);
     }
-    if (has_failed) {
-        add_whereabouts(group->orders, operation, view, text);
-    } else if (!operation_is_running(operation) && !verb_switches_host(operation->verb)) {
-        add_skipped(group->orders, operation, view, text);
+    // The other outcomes are about the service themselves.
+    if (operation_has_failed(op) || op->progress == PROGRESS_DONE) {
+        add_whereabouts(facts, parts[2]);
+    }
+    size_t len = 0;
+    line[0] = '\0';
+    for (int i = 0; i < PROGRESS_PARTS; i++) {
+        if (parts[i][0] != '\0') {
+            len += (size_t)snprintf(line + len, PROGRESS_LINE_BYTES - len, "%s%s",
+                                    len > 0 ? ". " : "", parts[i]);
+        }
     }
 }
