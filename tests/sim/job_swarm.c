@@ -22,6 +22,7 @@ enum { WORLDS = 500 };
 static const struct kind {
     const char *name;
     bool has_acks, has_presence, is_strict, is_declared, is_predicted, has_orders, is_move;
+    bool has_commands;
     enum takeover takeover;
 } kinds[] = {
     {.name = "udp"},
@@ -52,6 +53,7 @@ static const struct kind {
      .is_declared = true,
      .has_orders = true,
      .is_move = true},
+    {.name = "commands", .is_declared = true, .has_orders = true, .has_commands = true},
 };
 
 enum { KINDS = sizeof kinds / sizeof *kinds, SEED_STRIDE = 10 }; // a new kind keeps the seeds
@@ -102,10 +104,18 @@ static struct job_verdict play(const struct kind *kind, uint64_t seed, FILE *tra
         plan.hosts = MAX(plan.hosts, 3); // a pair leaves no choice
         plan.has_preemption = false;
     }
+    if (kind->has_commands) {
+        plan.hosts = plan.hosts < 5 ? MIN(plan.hosts, 3) : 4;
+        plan.params = params_default;
+        plan.has_preemption = false;
+    }
     plan.strict = kind->is_strict ? draw_strict(&plan, &prng) : NULL;
     if (trace != NULL) {
         fprintf(trace, "%d hosts, gap %g s%s\n", plan.hosts, (double)plan.params.gap_ns / 1e9,
                 plan.has_preemption ? ", a preempts" : "");
+    }
+    if (kind->has_commands) {
+        return episode_command(&plan, prng_bits(&prng));
     }
     if (kind->has_orders) {
         return (kind->is_move ? episode_move : episode_operate)(&plan, prng_bits(&prng));

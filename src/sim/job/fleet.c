@@ -267,6 +267,7 @@ static void cut_power(struct host *host)
         part->due_ns = host->fault_until_ns[part->number][FAULT_FREEZE] = 0;
     }
     host->watchdog = (struct sim_watchdog){0};
+    host->stray = (struct sim_stray){0};
     host->server.is_running = false;
     host->fault_until_ns[0][FAULT_PAUSE] = 0;
 }

@@ -66,6 +66,8 @@ enum job_event_type {
     JOB_AGENT_STARTED,
     JOB_ORDER_ISSUED,    // field: mode
     JOB_ORDER_CONFIRMED, // an unforced stop or pause has succeeded; field: mode
+    JOB_COMMAND_ENDED,   // fields: line, has_failed
+    JOB_REINSTALLED,
 };
 
 struct job_event {
@@ -76,6 +78,8 @@ struct job_event {
     int64_t until_ns;
     int successor;
     const struct mode *mode;
+    const char *line; // the last one that the command prints
+    bool has_failed;
 };
 
 struct fleet_config {
@@ -94,6 +98,7 @@ struct fleet_config {
     struct prng *prng;  // for the orders; NULL: the agents take none
     int order_loss;     // of their messages, in percent
     bool waits_for_all;
+    bool has_operator;             // all hosts vote, and pauses, probes and `disable` are modelled
     int watchdog_s[JOB_HOSTS_MAX]; // the timeouts for a declared service; 0: no watchdog
     void (*watch)(void *context, const struct job_event *event);
     void *watch_context;
@@ -113,6 +118,11 @@ void fleet_inject_part(struct fleet *fleet, enum fault fault, int host, int part
 void fleet_hand_over(struct fleet *fleet, int host, int successor);
 // Gives an order on `host`, which replaces one in progress there.
 void fleet_order(struct fleet *fleet, int host, enum verb verb, bool is_forced);
+// These need `has_operator`. The first returns whether the agent accepts the order.
+bool fleet_command(struct fleet *fleet, int number, struct operation order);
+void fleet_reinstall(struct fleet *fleet, int number, int64_t span_ns);
+void fleet_protect_disk(struct fleet *fleet, int number, int64_t span_ns); // makes it read-only
+void fleet_mount_by_hand(struct fleet *fleet, int number, int64_t unmount_ns);
 
 // With a watchdog: how long the disk needs to stop until the host's next boot, and a kill of the
 // feeder and the standby process.

@@ -177,6 +177,8 @@ void host_emit(const struct host *host, struct job_event event)
         [JOB_AGENT_STARTED] = "the agent starts",
         [JOB_ORDER_ISSUED] = "the mode changes",
         [JOB_ORDER_CONFIRMED] = "the order is confirmed",
+        [JOB_COMMAND_ENDED] = "the command has ended",
+        [JOB_REINSTALLED] = "the host is reinstalled",
     };
     const struct fleet_config *config = &host->fleet->config;
     event.now_ns = host->fleet->now_ns;

@@ -60,6 +60,15 @@ struct sim_server {
     uint32_t reported; // a code for its content
 };
 
+// The standby's probes, and a disk that the operator has mounted by hand.
+struct sim_stray {
+    bool is_mounted;
+    int64_t unmount_ns;      // how long that takes
+    int64_t found_ns;        // by a probe; 0: not yet
+    int64_t probe_ns;        // when the next probe returns
+    int64_t request, probed; // as in service/host/serve/standby_watch.c
+};
+
 enum { ORDER_PACKETS_MAX = 32 };
 
 struct sim_orders {
@@ -67,6 +76,10 @@ struct sim_orders {
     struct operation operation;
     int64_t flags, run_epoch;
     int64_t written_ns; // when the write in progress ends; 0: none
+    int64_t failed_ns;  // when the last write has failed; 0: it has not
+    int64_t led_ns;     // when the leader could last renew its lease here
+    struct probe_facts resources;
+    bool has_lost[JOB_HOSTS_MAX]; // the last message to that host
     int successor, queued;
     struct order_packet {
         int64_t due_ns;
@@ -165,6 +178,9 @@ struct host {
     bool has_stored_failure;
     struct mode stored_mode;
     int64_t stored_epoch, stored_seen_epoch;
+    bool is_stored_disabled, is_reinstalled;
+    int64_t read_only_until_ns;
+    struct sim_stray stray;
     struct sim_agent agent;
     struct sim_server server;
     struct sim_watchdog watchdog;
@@ -213,6 +229,10 @@ struct group_view sim_agent_view(const struct host *host);
 void sim_orders_start(struct host *host);
 // `flags` describe the service. Returns the successor of a requested move, or NO_HOST.
 int sim_orders_run(struct host *host, int64_t flags);
+
+// Defined in sim_stray.c.
+void sim_stray_run(struct host *host);
+bool sim_stray_admit(struct part *part); // returns whether the keeper may act
 
 // Defined in sim_server.c.
 void sim_server_run(struct host *host);

@@ -49,8 +49,8 @@ struct job_referee {
 const char *job_violation_name(enum job_violation violation)
 {
     static const char *const names[JOB_VIOLATIONS] = {
-        "overlap",     "late",      "unprovoked", "restless", "false-ok",
-        "false-alarm", "disobeyed", "diverged",   "stale",    "misplaced"};
+        "overlap",  "late",  "unprovoked", "restless", "false-ok", "false-alarm", "disobeyed",
+        "diverged", "stale", "misplaced",  "untrue",   "untold",   "unstored",    "refused"};
     return names[violation];
 }
 
@@ -542,6 +542,8 @@ void job_referee_observe(void *referee, const struct job_event *event)
         return;
     case JOB_ORDER_ISSUED:
     case JOB_ORDER_CONFIRMED:
+    case JOB_COMMAND_ENDED:
+    case JOB_REINSTALLED:
         return;
     case JOB_AGENT_STARTED:
         host->has_failed = host->is_departing = false;

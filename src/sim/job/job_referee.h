@@ -19,6 +19,11 @@ enum job_violation {
     JOB_STALE,
     // Found by episode_move().
     JOB_MISPLACED,
+    // Found by command_referee.h.
+    JOB_UNTRUE,
+    JOB_UNTOLD,
+    JOB_UNSTORED,
+    JOB_REFUSED,
     JOB_VIOLATIONS
 };
 

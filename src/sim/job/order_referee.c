@@ -7,8 +7,8 @@
 
 #define RECORDED_NS NS_PER_S // a shorter run may end before its epoch is on disk
 
-static void report(struct order_referee *r, enum job_violation violation, int host,
-                   const char *text)
+void order_referee_report(struct order_referee *r, enum job_violation violation, int host,
+                          const char *text)
 {
     if (r->verdict.counts[violation]++ == 0) {
         snprintf(r->verdict.first[violation], sizeof *r->verdict.first, "%s: %.3f %s %s",
@@ -26,10 +26,12 @@ static void judge_start(struct order_referee *r, const struct job_event *event)
 {
     r->started_ns[event->host] = event->now_ns;
     if (!may_run(&r->confirmed, event->host)) {
-        report(r, JOB_DISOBEYED, event->host, "starts the job after a confirmed stop or pause");
+        order_referee_report(r, JOB_DISOBEYED, event->host,
+                             "starts the job after a confirmed stop or pause");
     }
-    if (r->config->waits_for_all && r->is_stale[event->host]) {
-        report(r, JOB_STALE, event->host, "starts the job although it has missed the last run");
+    if (r->config->waits_for_all && !r->config->has_operator && r->is_stale[event->host]) {
+        order_referee_report(r, JOB_STALE, event->host,
+                             "starts the job although it has missed the last run");
     }
     memset(r->is_stale, 0, sizeof r->is_stale);
 }
@@ -54,6 +56,9 @@ void order_referee_observe(void *referee, const struct job_event *event)
     } else if (event->type == JOB_ORDER_CONFIRMED && event->mode->version == r->issued.version) {
         r->confirmed = *event->mode;
         r->verdict.was_ok = true;
+    } else if (event->type == JOB_REINSTALLED) {
+        r->confirmed = (struct mode){0};
+        r->issued.version++; // nor does an order in progress bind that host
     } else if (event->type == JOB_STARTED && event->part == PART_JOB) {
         judge_start(r, event);
     } else if (event->type == JOB_ENDED && event->part == PART_JOB) {
@@ -68,17 +73,19 @@ struct job_verdict order_referee_verdict(struct order_referee *r)
     for (int host = 0; host < r->config->hosts; host++) {
         const struct mode *mode = fleet_stored_mode(fleet, host);
         if (mode->kind != first->kind || strcmp(mode->node, first->node) != 0) {
-            report(r, JOB_DIVERGED, host, "has another mode than the first host");
+            order_referee_report(r, JOB_DIVERGED, host, "has another mode than the first host");
         }
         if (fleet_runs_job(fleet, host) && !may_run(mode, host)) {
-            report(r, JOB_DISOBEYED, host, "runs the job against its mode");
+            order_referee_report(r, JOB_DISOBEYED, host, "runs the job against its mode");
         }
     }
     if (first->kind == MODE_RUNNING && fleet_job_host(fleet) == NO_HOST) {
-        report(r, JOB_LATE, 0, "has the mode `running`, but the job runs nowhere");
+        order_referee_report(r, JOB_LATE, 0, "has the mode `running`, but the job runs nowhere");
     }
     const struct job_verdict *job = job_referee_verdict(r->job, fleet_now_ns(fleet));
-    r->verdict.counts[JOB_OVERLAP] = job->counts[JOB_OVERLAP];
-    memcpy(r->verdict.first[JOB_OVERLAP], job->first[JOB_OVERLAP], sizeof *job->first);
+    if (job->counts[JOB_OVERLAP] > 0) {
+        r->verdict.counts[JOB_OVERLAP] = job->counts[JOB_OVERLAP];
+        memcpy(r->verdict.first[JOB_OVERLAP], job->first[JOB_OVERLAP], sizeof *job->first);
+    }
     return r->verdict;
 }

@@ -20,6 +20,9 @@ struct order_referee {
 // Takes a `struct order_referee`; suits fleet_config.watch.
 void order_referee_observe(void *referee, const struct job_event *event);
 
+void order_referee_report(struct order_referee *referee, enum job_violation violation, int host,
+                          const char *text);
+
 // Call when the fleet has long been free of faults. `was_ok` says that an order was confirmed.
 struct job_verdict order_referee_verdict(struct order_referee *referee);
 

@@ -398,6 +398,8 @@ void sim_agent_run(struct host *host)
     struct sim_agent *agent = &host->agent;
     read_mail(host);
     if (host->fleet->config.prng != NULL) {
+        const struct service_context context = context_of(host);
+        agent->orders.resources = service_state_probe_facts(&agent->service, &context);
         int successor = sim_orders_run(host, flags_of(host));
         if (successor != NO_HOST) {
             sim_agent_hand_over(host, successor);

@@ -239,6 +239,10 @@ void sim_runner_run(struct part *part)
             return;
         }
     }
+    if (runner->control.is_restarting && !runner->control.is_running) {
+        runner->control.is_restarting = runner->has_started = false;
+        report(part, RUNNER_STOPPED);
+    }
     if (!runner->control.is_leaving) {
         update_registration(part);
     }

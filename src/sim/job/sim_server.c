@@ -7,13 +7,16 @@
 
 #define REPEAT_NS (3 * NS_PER_S)
 
-enum { RESOURCES = 3 };
+enum { DISK = 1, RESOURCES = 3 };
 
 enum state { STOPPED, STARTING, RUNNING, STOPPING, STATES };
 
 static enum state state_of(const struct part *part, int index)
 {
     const struct sequence *sequence = &part->task.sequence;
+    if (index == DISK && part->host->stray.found_ns != 0) {
+        return STOPPING;
+    }
     if (!part->supervisor.is_busy || sequence->items[index].phase == PHASE_IDLE) {
         return STOPPED;
     }
@@ -43,6 +46,9 @@ static void report(struct host *host)
                   "vip", "digest", host_has(host, FAULT_DIFFERENT) ? 2 + host->number : 1);
     json_object_set_new(body, "watchdog",
                         json_integer(host->fleet->config.watchdog_s[host->number]));
+    if (host->fleet->config.has_operator) {
+        json_object_set_new(body, "probed", json_integer(host->stray.probed));
+    }
     service_state_report(&host->agent.service, body, true, host->fleet->now_ns);
     json_decref(body);
     sim_agent_step(host, (struct placer_input){.type = PLACER_RUNNERS_CHANGED});
@@ -63,6 +69,7 @@ void sim_server_run(struct host *host)
     }
     server->is_running = is_running;
     server->is_unready = is_unready;
+    sim_stray_run(host);
     if (!is_running || !host->agent.is_running || host->agent.is_frozen) {
         return;
     }

@@ -88,7 +88,7 @@ static bool run_keeper(struct part *part)
 {
     struct sim_task *task = &part->task;
     int64_t now_ns = part_now_ns(part);
-    if (!sim_watchdog_admit(part)) {
+    if (!sim_watchdog_admit(part) || !sim_stray_admit(part)) {
         return false;
     }
     if (task->sequence.items[DISK].action != ACTION_NONE &&
