@@ -68,6 +68,30 @@ MUTANTS = (
         r"/sound$",
         is_slow=True,
     ),
+    Mutant(
+        "commands-no-probes",
+        "actord",
+        "src/service/rules/probes.c",
+        r"s/probes->holds_start =/& false \&\&/",
+        r"/stray-disk$",
+        is_slow=True,
+    ),
+    Mutant(
+        "commands-skipped-host",
+        "actord",
+        "src/service/rules/progress_text.c",
+        r"/^ *add_skipped(/d",
+        r"/forced-stop$",
+        is_slow=True,
+    ),
+    Mutant(
+        "commands-unstored",
+        "actord",
+        "src/daemon/agent/maintenance.c",
+        r"/^int maintenance_store/,/^}/s/return error/return 0/",
+        r"^commands/2/read-only$",
+        is_slow=True,
+    ),
 )
 
 

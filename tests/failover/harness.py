@@ -44,6 +44,7 @@ SAMPLE = (
     "vote-cable/2/unplugged",
 )
 SAMPLE_PHASES = 4  # the sample stays in the first quarter of a turn, to end sooner
+FINDING = re.compile("false alarm|violation")  # of a referee, as opposed to a trial that has broken down
 STAGGER = 0.3  # seconds between the starts of two fleets; only the start needs the CPU
 
 
@@ -78,6 +79,9 @@ def rerun_inconclusive(setup: Setup, results: list[Result], phases: int) -> None
 def describe(results: list[Result]) -> str:
     outcomes = [r.outcome for r in results if isinstance(r.outcome, Outcome)]
     parts = [f"{r.outcome.value:.3g} {r.outcome.unit}" for r in results if isinstance(r.outcome, Figure)]
+    if results[0].cell.row in trials.COMMAND_ROWS:
+        counts = [r.outcome.value for r in results if isinstance(r.outcome, Figure)]
+        parts = [f"{len(counts)} of {len(results)} episodes pass, with {sum(counts)} commands"]
     if warned := sum(outcome.note == prediction.WARNED for outcome in outcomes):
         parts.append(f"the verdict has warned in {warned} trials")
         outcomes = [outcome for outcome in outcomes if outcome.note != prediction.WARNED]
@@ -114,6 +118,8 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
         cells = [cell for cell in cells + trials.votes() if cell.name in SAMPLE] + trials.short_episodes()
     elif options.mode == "predict":
         cells = trials.episodes() + trials.lasting_episodes() + trials.resource_episodes() + shard_service.episodes()
+    elif options.mode == "commands":
+        cells = trials.command_episodes()
     elif options.mode == "voting":
         cells = trials.votes()
     elif options.mode == "soak":
@@ -131,7 +137,7 @@ def run_cells(setup: Setup, options: argparse.Namespace) -> bool:
             builds.release(builds.PREVIOUS_RELEASE)  # now, so that the compiler does not disturb the fleets
         except Skip:
             pass  # the cells report it
-    count = options.trials or {"long": 12, "voting": 12, "predict": 40}.get(options.mode, 1)
+    count = options.trials or {"long": 12, "voting": 12, "predict": 40, "commands": 100}.get(options.mode, 1)
     phases = max(count, SAMPLE_PHASES) if options.mode == "sample" else count
     results = run_side_by_side(setup, cells, count, phases, options.jobs)
     rerun_inconclusive(setup, results, phases)
@@ -148,14 +154,14 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
     for mutant in builds.MUTANTS:
         if re.search(options.k, mutant.name) and (options.k or not mutant.is_slow):
             build = builds.mutated(mutant, setup.directory / mutant.name)
-            cells = trials.matrix() + trials.services() + trials.short_episodes()
+            cells = trials.matrix() + trials.services() + trials.short_episodes() + trials.command_episodes()
             cells = [cell for cell in cells if re.search(mutant.cells, cell.name)]
             count = options.trials or 3
             results = run_side_by_side(dataclasses.replace(setup, build=build), cells, count, count, options.jobs)
             caught = [
                 f"{r.cell.name}: {r.problem.partition(' (files')[0]}"
                 for r in results
-                if r.problem and not r.is_inconclusive and (r.outcome or r.overlap > 0 or "false alarm" in r.problem)
+                if r.problem and not r.is_inconclusive and (r.outcome or r.overlap > 0 or FINDING.search(r.problem))
             ]
             if results and all(r.skipped for r in results):
                 print(f"skip mutant/{mutant.name} # {results[0].skipped}")
@@ -168,7 +174,7 @@ def run_mutants(setup: Setup, options: argparse.Namespace) -> bool:
 
 def main(description: str) -> int:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    modes = ("sample", "all", "long", "voting", "predict", "soak", "shards", "ends", "mutants")
+    modes = ("sample", "all", "long", "voting", "predict", "commands", "soak", "shards", "ends", "mutants")
     parser.add_argument("mode", nargs="?", default="sample", choices=modes)
     parser.add_argument("-k", default="", metavar="REGEX", help="only these names")
     parser.add_argument("--trials", type=int, metavar="N", help="trials for each cell")

@@ -11,6 +11,7 @@ import zlib
 from collections.abc import Callable
 
 import builds
+import commands
 import prediction
 import resources
 import soak
@@ -53,6 +54,10 @@ PREDICTION_ROWS = (
     Row("udp-predict", "udp", (2, 3), KEY, is_declared=True),
     Row("mqtt-predict", "mqtt", (2, 3), KEY, is_declared=True),
     Row("vote-predict", "unicast", (2,), KEY, is_declared=True, votes=True, witness=True),
+)
+COMMAND_ROWS = (
+    Row("commands", "unicast", (2,), KEY, is_declared=True, votes=True, witness=True),
+    Row("commands", "unicast", (3,), KEY, is_declared=True, votes=True),
 )
 LAN = Row("udp-lan", "udp", options=("--profile", "lan"))
 KEEPALIVED = Row("keepalived", "vrrp", advert=1.0)
@@ -232,6 +237,18 @@ def short_episodes() -> list[Cell]:
         return Cell(PREDICTION_ROWS[0], 2, kind, lambda fleet, number, _: prediction.play(fleet, number, names), True)
 
     return [cell("sound"), cell("unready", "unready"), cell("dead-runner", "dead-runner")]
+
+
+def command_cell(row: Row, kind: str) -> Cell:
+    def play(fleet: Fleet, number: int, _count: int) -> Figure:
+        return Figure(commands.play(fleet, number, commands.SCRIPTS.get(kind)), "commands")
+
+    return Cell(row, row.sizes[0], kind, play, repeats=kind not in commands.SCRIPTS)
+
+
+def command_episodes() -> list[Cell]:
+    scripted = [command_cell(COMMAND_ROWS[0], kind) for kind in commands.SCRIPTS]
+    return scripted + [command_cell(row, "random") for row in COMMAND_ROWS]
 
 
 def soaks() -> list[Cell]:
