@@ -74,11 +74,10 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_PEER_SILENT] = {"peer-silent", LEVEL_DEGRADED, true,
                            "run `systemctl start actord` there, and check the firewalls and `peer` "
                            "options of both hosts"},
-    [CAUSE_MEMBER_SILENT] =
-        {"member-silent", LEVEL_DEGRADED, false,
-         "check the network, and `systemctl status actord` on that host; if it "
-         "is gone for good, run "
-         "`actorctl forget NAME` and `actorctl reload` (strict groups: `actorctl strict remove`)"},
+    [CAUSE_MEMBER_SILENT] = {"member-silent", LEVEL_DEGRADED, false,
+                             "check the network, and `systemctl status actord` on that host; if it "
+                             "is gone for good, run "
+                             "`actorctl reload` (strict groups: `actorctl strict remove`)"},
     [CAUSE_NO_BEACONS] =
         {"no-beacons", LEVEL_DEGRADED, true,
          "start an agent of this group, and give this station the group's `cycle`"},

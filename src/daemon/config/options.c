@@ -219,7 +219,8 @@ const struct option_def options_table[] = {
     {.name = "never",
      .type = SWITCH,
      .is_per_group = true,
-     .help = "never become the steady leader or take index 1",
+     .help = "never become the steady leader or take index 1; unlike with --disabled, the node "
+             "still takes turns",
      .set_value = option_set_never},
     {.name = "preempt",
      .type = SWITCH,
