@@ -40,7 +40,7 @@ def install_core(guest: Guest) -> None:
     run_beacon_example(guest)
     guest.shut_down()
     guest.boot()
-    wait("the agent after a reboot", 60, lambda: guest.succeeds("actorctl check"))
+    wait("the agent after a reboot", 60, lambda: guest.succeeds("actorctl is-leader --turn"))
     guest.run("systemctl reload actord; ! systemctl --all --state=failed,not-found | grep actord")
 
 

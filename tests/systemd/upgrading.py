@@ -27,7 +27,7 @@ def start_broker(pair: Pair) -> None:
     broker = pair.witness
     rules = [image.released_file(PREVIOUS, f"doc/acl/{name}.acl") for name in ("fleet", "node")]
     broker.write("/etc/mosquitto/acl", "\n".join(rules))
-    broker.write("/etc/mosquitto/passwords", "\n".join(f"{user}:secret" for user in ("h1", "h2", "h3", "dashboard")))
+    broker.write("/etc/mosquitto/passwords", "\n".join(f"{user}:secret" for user in ("h1", "h2", "dashboard")))
     broker.write("/etc/mosquitto/conf.d/lan.conf", BROKER)
     broker.run("mosquitto_passwd -U /etc/mosquitto/passwords; systemctl restart mosquitto; touch /shared/events")
     subscriber = f"{SUBSCRIBE} -c -i recorder -q 1 -t actor/{GROUP}/event"
@@ -43,7 +43,8 @@ def changes(pair: Pair) -> list[str]:
     ]
 
 
-def start_previous(pair: Pair, hosts: Sequence[Guest], settings: str) -> None:
+def start_previous(pair: Pair, settings: str) -> None:
+    hosts = pair.guests
     (pair.witness.shared / "events").write_text("")
     for host in hosts:
         host.run(f"apt-get install -y /shared/{PREVIOUS}/*.deb; actord --version | grep -F {PREVIOUS}")
@@ -75,17 +76,15 @@ def upgrade(pair: Pair, hosts: Sequence[Guest]) -> None:
 
 def minimal_group(pair: Pair) -> None:
     """a running group with the profile minimal is upgraded without a false leave or a denied message"""
-    hosts = [*pair.guests, pair.witness]
-    start_previous(pair, hosts, f"profile = minimal\ngroup {GROUP} {{ }}")
-    upgrade(pair, hosts)
-    for host in hosts:
-        host.run("apt-get purge -y actord")
+    start_previous(pair, f"profile = minimal\ngroup {GROUP} {{ }}")
+    upgrade(pair, pair.guests)
+    pair.everywhere("apt-get purge -y actord")
 
 
 def service_pair(pair: Pair) -> None:
     """so is a running pair with nginx"""
     pair.everywhere("systemctl disable --now nginx")
-    start_previous(pair, pair.guests, f'group {GROUP} {{ service {{ vip = "{ADDRESS}/24" unit = nginx.service }} }}')
+    start_previous(pair, f'group {GROUP} {{ service {{ vip = "{ADDRESS}/24" unit = nginx.service }} }}')
     leader, standby = pair.roles()
     upgrade(pair, (standby, leader))
     pair.roles()
