@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Orders from any host: stop, start, pause, resume, restart, move, drill, and `wait-for-all`."""
 
+import contextlib
 import json
 import os
 import re
@@ -360,7 +361,8 @@ def start_waits_for_stray_resource(world: World) -> None:
         with subprocess.Popen(group.command(first, end, "--timeout", "60"), stdout=subprocess.PIPE, text=True) as order:
             try:
                 check(any(f"stopping the service on {second}" in line for line in order.stdout), "no stop is shown")
-                group.await_monitors(first, 3)
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    order.wait(6)  # a leader that waits runs no monitor that could be counted
                 group.expect()
             finally:
                 hang.unlink()

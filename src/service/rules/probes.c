@@ -29,6 +29,11 @@ static bool leads(const struct orders_view *view)
     return (view->report.flags & REPORT_LEADS) != 0;
 }
 
+static bool is_up(const struct host_report *report)
+{
+    return (report->flags & (REPORT_UP | REPORT_PAUSED)) == REPORT_UP;
+}
+
 void probes_require(struct probes *probes, enum probe_need need)
 {
     probes->need = MAX(probes->need, need);
@@ -130,8 +135,7 @@ static bool is_relieved(const struct probes *probes, const struct host_table *ho
 {
     FOR_RECORDS (host, hosts) {
         bool is_current = host->has_mode && host->heard_ns > probes->needed_ns;
-        if (host != hosts->list && is_current && host_reports(host, REPORT_UP) &&
-            !host_reports(host, REPORT_PAUSED)) {
+        if (host != hosts->list && is_current && is_up(&host->report)) {
             return true;
         }
     }
@@ -184,12 +188,14 @@ static void review_start(struct probes *probes, const struct host_table *hosts,
             orders_copy_name(probes->awaited, host->name);
         }
     }
-    if (probes->requested_ns != 0 && probes->awaited[0] == '\0') {
+    bool is_waiting = probes->awaited[0] != '\0' || (is_needed && probes->requested_ns == 0);
+    probes->holds_start = view->resources.can_probe && is_waiting;
+    // The request stands until the service is up, because only then has this host adopted what was
+    // active here. An earlier successor must have it probed.
+    if (probes->requested_ns != 0 && !is_waiting && is_up(&view->report)) {
         probes->need = PROBE_NEEDLESS;
         probes->requested_ns = 0;
-        is_needed = false;
     }
-    probes->holds_start = view->resources.can_probe && (is_needed || probes->awaited[0] != '\0');
 }
 
 void probes_review(struct orders *orders, const struct orders_view *view,
