@@ -38,10 +38,10 @@ static void add_url_file(void *paths, const char *path, bool is_password)
     json_array_append_new(paths, json_string(path));
 }
 
-// A setting that is not given appends nothing.
 static json_t *list_paths(const struct settings *settings)
 {
     static const char *const names[] = {"key-file",
+                                        "strict-key",
                                         "password-file",
                                         "redis-password-file",
                                         "token-file",
@@ -53,7 +53,11 @@ static json_t *list_paths(const struct settings *settings)
     json_t *paths = json_array();
     json_array_extend(paths, raw_values->sources);
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        json_array_append_new(paths, json_string(raw_values_text(raw_values, names[i])));
+        for (int j = 0; j < raw_values->count; j++) {
+            if (strcmp(raw_values->all[j].setting->name, names[i]) == 0) {
+                json_array_append_new(paths, json_string(raw_values->all[j].text));
+            }
+        }
     }
     for (int i = 0; i < settings->added_link_count; i++) {
         preflight_url_files(settings->added_links[i], add_url_file, paths);

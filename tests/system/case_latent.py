@@ -3,9 +3,9 @@
 
 import os
 import re
+import resource
 import shutil
 import signal
-import socket
 import subprocess
 import time
 
@@ -110,16 +110,17 @@ def latent_witness_certificate(world):
 
 @case(seconds=35, timing=STEADY)
 def latent_full_witness(world):
-    """The broker serves the deputy, but has no room for the connection that the leader would need."""
-    limit = 6
-    broker = world.start_broker("allow_anonymous true", f"max_connections {limit}")
+    """The broker serves the deputy, but has no descriptor for the connection that the leader would need."""
+    broker = world.start_broker()
     world.url = f"local:{world.dir}/bus"
     nodes = [start_agent(world, name, *PAIR, "--witness", broker.url) for name in "ab"]
     await_roles(world, nodes)
-    clients = [world.stack.enter_context(socket.create_connection(("127.0.0.1", broker.port))) for _ in range(limit)]
+    pid = broker.process.pid
+    limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    used = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, (min(set(range(len(used) + 1)) - used), limits[1]))
     await_causes(world, nodes, "witness-down", seconds=25)
-    for client in clients:
-        client.close()
+    resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
     await_causes(world, nodes)
 
 

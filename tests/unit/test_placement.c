@@ -544,6 +544,40 @@ START_TEST(failed_start_is_remembered_until_a_repair)
 }
 END_TEST
 
+START_TEST(reboot_is_no_repair)
+{
+    placement_restore_failed_start(placement);
+    strcpy(group.condition.unready, "no");
+    group.generation++;
+    review_at(1000);
+    group.condition.unready[0] = '\0';
+    review_at(1001);
+    ck_assert(placement_has_failed_start(placement));
+    STEP(PLACER_RELOAD);
+    ck_assert(!placement_has_failed_start(placement));
+}
+END_TEST
+
+static const struct {
+    int failures_s[3];
+    int end_s; // 0: they are no series
+} series_rows[] = {
+    {{100, 115, 130}, 175}, {{100, 600, 1100}, 1700}, {{100, 101, 130}, 0}, {{100, 115, 715}, 0}};
+
+START_TEST(repeated_failures_count_until_they_have_ceased)
+{
+    struct failure_series series = {0};
+    for (int i = 0; i < 3; i++) {
+        now_ns = series_rows[_i].failures_s[i] * S;
+        ck_assert(!failure_series_lasts(&series, now_ns));
+        failure_series_note(&series, now_ns);
+    }
+    for (; now_ns < 2000 * S; now_ns += S) {
+        ck_assert(failure_series_lasts(&series, now_ns) == (now_ns < series_rows[_i].end_s * S));
+    }
+}
+END_TEST
+
 START_TEST(only_a_repeated_interruption_is_a_failed_start)
 {
     lead_with(1);
@@ -659,6 +693,8 @@ int main(void)
     tcase_add_loop_test(tests, optional_check_moves_nothing_to_a_host_that_has_failed, 0, 2);
     tcase_add_test(tests, only_a_repeated_interruption_is_a_failed_start);
     tcase_add_loop_test(tests, failed_start_is_remembered_until_a_repair, 0, 3);
+    tcase_add_test(tests, reboot_is_no_repair);
+    tcase_add_loop_test(tests, repeated_failures_count_until_they_have_ceased, 0, 4);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
