@@ -195,6 +195,8 @@ enum actor_tls_state {
     ACTOR_TLS_EXPIRING, // a certificate is within both 14 days and a sixth of its life of its end
     ACTOR_TLS_FAILING   // a file cannot be used, or either side refuses the other's certificate
 };
+typedef enum actor_tls_state actor_tls_state_fn(struct actor_transport *transport, char *text,
+                                                size_t size);
 
 // Returns the worst state among the link's transports that are up, and unless that is ACTOR_TLS_OK
 // writes its cause to `text`. Never blocks: call it every few seconds, and it makes a handshake in
@@ -237,9 +239,7 @@ struct actor_transport_info {
     // Implements actor_link_delivery() for an open transport. May be NULL.
     int (*delivery)(struct actor_transport *transport, const char *topic);
     // Implement actor_link_tls_state() and actor_witness_tls_state(). May be NULL.
-    enum actor_tls_state (*tls_state)(struct actor_transport *transport, char *text, size_t size);
-    enum actor_tls_state (*witness_tls_state)(struct actor_transport *witness, char *text,
-                                              size_t size);
+    actor_tls_state_fn *tls_state, *witness_tls_state;
 };
 
 // Returns the facts about the built-in transport for `url`, of which only the scheme is read, or
