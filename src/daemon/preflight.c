@@ -3,21 +3,18 @@
 #include "preflight.h"
 
 #include "daemon/api/listener_check.h"
+#include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
 #include "format/url.h"
 #include "modules.h"
-#include "os/secret_file.h"
 
 #include "asyncactor/transport.h"
 
 #include <errno.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 #include <uv.h>
 
 // --- Links ---------------------------------------------------------------------------------------
@@ -138,119 +135,6 @@ void preflight_duplicate_listeners(const struct settings *settings, struct diagn
     }
 }
 
-// --- Files that are used later -------------------------------------------------------------------
-
-enum content { PEM, PASSWORD, TOKEN };
-
-static void check_path(const char *name, const char *path, enum content content,
-                       struct diagnostics *warnings)
-{
-    char secret[SECRET_MAX];
-    if (path == NULL || path[0] == '\0') {
-        return;
-    }
-    const char *error = content == PASSWORD ? secret_file_read_password(path, secret)
-                        : content == TOKEN  ? secret_file_read_token(path, SECRET_NO_WAIT, secret)
-                        : access(path, R_OK) != 0 ? strerror(errno)
-                                                  : NULL;
-    explicit_bzero(secret, sizeof secret);
-    if (error != NULL) {
-        diagnostics_add(warnings, name, "cannot read %s: %s", printable_text(path).text, error);
-    }
-}
-
-static void check_readable(const struct settings *settings, const char *name, enum content content,
-                           struct diagnostics *warnings)
-{
-    check_path(name, raw_values_text(settings->raw_values, name), content, warnings);
-}
-
-void preflight_url_files(const char *url, url_file_fn *visit, void *context)
-{
-    static const char *const keys[] = {"password-file=", "ca=", "cert=", "key="};
-    char path[PATH_MAX];
-    for (const char *at = strchr(url, '?'); at != NULL; at = strchr(at + 1, '&')) {
-        for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-            if (strncmp(at + 1, keys[i], strlen(keys[i])) != 0) {
-                continue;
-            }
-            const char *text = at + 1 + strlen(keys[i]);
-            if (url_decode(path, sizeof path, (struct url_span){text, strcspn(text, "&")},
-                           URL_STRICT)) {
-                visit(context, path, i == 0);
-            }
-        }
-    }
-}
-
-struct link_check {
-    const char *name;
-    struct diagnostics *warnings;
-};
-
-static void check_link_file(void *context, const char *path, bool is_password)
-{
-    const struct link_check *check = context;
-    check_path(check->name, path, is_password ? PASSWORD : PEM, check->warnings);
-}
-
-static void check_link_files(const char *name, const char *url, struct diagnostics *warnings)
-{
-    preflight_url_files(url, check_link_file, &(struct link_check){name, warnings});
-}
-
-static void check_writable(const char *name, const char *path, struct diagnostics *warnings)
-{
-    char copy[PATH_MAX];
-    snprintf(copy, sizeof copy, "%s", path != NULL ? path : "");
-    if (path != NULL && access(path, W_OK) != 0 && access(dirname(copy), W_OK) != 0) {
-        diagnostics_add(warnings, name, "cannot write %s: %s", printable_text(path).text,
-                        strerror(errno));
-    }
-}
-
-static void check_program(const char *name, const struct hook_action *task,
-                          struct diagnostics *warnings)
-{
-    const char *program = task->words != NULL ? task->words[0] : "";
-    if (strchr(program, '/') != NULL && access(program, X_OK) != 0) {
-        diagnostics_add(warnings, name, "cannot run %s: %s", printable_text(program).text,
-                        strerror(errno));
-    }
-}
-
-static void check_group_files(const struct group_settings *group, struct diagnostics *warnings)
-{
-    char where[80];
-    snprintf(where, sizeof where, "group %s", group->name);
-    check_writable(where, group->peers_file, warnings);
-    check_writable(where, group->hosts_file, warnings);
-    check_link_files("witness", group->witness != NULL ? group->witness : "", warnings);
-    for (int i = 0; i < group->hook_count; i++) {
-        check_program(where, &group->hooks[i].task, warnings);
-    }
-    for (int i = 0; i < group->check_count; i++) {
-        check_program(where, &group->checks[i].task, warnings);
-    }
-}
-
-void preflight_files(const struct settings *settings, struct diagnostics *warnings)
-{
-    for (int i = 0; i < settings->group_count; i++) {
-        check_group_files(&settings->groups[i], warnings);
-    }
-    for (int i = 0; i < settings->added_link_count; i++) {
-        check_link_files("link", settings->added_links[i], warnings);
-    }
-    check_readable(settings, "password-file", PASSWORD, warnings);
-    check_readable(settings, "redis-password-file", PASSWORD, warnings);
-    check_readable(settings, "token-file", TOKEN, warnings);
-    check_readable(settings, "read-token-file", TOKEN, warnings);
-    check_readable(settings, "ca", PEM, warnings);
-    check_readable(settings, "cert", PEM, warnings);
-    check_readable(settings, "key", PEM, warnings);
-}
-
 // --- Groups --------------------------------------------------------------------------------------
 
 static bool has_store(const struct settings *settings, const char *path)
@@ -310,5 +194,5 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
     check_name("node", raw_values_text(settings->raw_values, "name"), url_name_problem, warnings);
     check_name("prefix", raw_values_text(settings->raw_values, "prefix"), url_prefix_problem,
                warnings);
-    preflight_files(settings, warnings);
+    named_files_check(settings, warnings);
 }

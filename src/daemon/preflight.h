@@ -15,14 +15,9 @@ void preflight(const struct settings *settings, struct diagnostics *errors,
 // Individual checks of preflight(). A reload runs only those that it needs.
 void preflight_links(const struct settings *settings, struct diagnostics *errors);
 void preflight_duplicate_listeners(const struct settings *settings, struct diagnostics *errors);
-void preflight_files(const struct settings *settings, struct diagnostics *warnings);
 // Checks the settings of one Raft group. `running` are the settings now in force, or NULL; a
 // database file that they name is already open in this process, and is not checked.
 void preflight_group(const struct group_settings *group, const struct settings *running,
                      struct diagnostics *errors);
-
-// Visits the files named by the query options of a --link or --witness URL, such as ?ca=FILE.
-typedef void url_file_fn(void *context, const char *path, bool is_password);
-void preflight_url_files(const char *url, url_file_fn *visit, void *context);
 
 #endif

@@ -7,6 +7,7 @@
 #include "daemon/agent/maintenance.h"
 #include "daemon/api/listener_check.h"
 #include "daemon/base/log.h"
+#include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/output/events_link.h"
 #include "groups.h"
@@ -76,8 +77,8 @@ static void check_new_files(const struct settings *old, const struct settings *n
                             struct diagnostics *errors)
 {
     struct diagnostics before = {0}, after = {0};
-    preflight_files(old, &before);
-    preflight_files(next, &after);
+    named_files_check(old, &before);
+    named_files_check(next, &after);
     for (int i = 0; i < after.count && i < DIAGNOSTICS_MAX; i++) {
         if (after.lines[i] != NULL && !has_line(&before, after.lines[i])) {
             diagnostics_add_line(errors, after.lines[i]);

@@ -3,9 +3,9 @@
 // change a trial start (trial_start.h) checks them.
 #include "daemon/agent/module.h"
 #include "daemon/base/log.h"
+#include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/child.h"
-#include "daemon/trial_start.h"
 #include "os/background.h"
 #include "util/hash.h"
 #include "verdict/verdict.h"
@@ -254,7 +254,7 @@ static void forget(struct changed_files *files)
 static void adopt(struct changed_files *files)
 {
     const struct settings *settings = files->agent->settings;
-    files->loaded = trial_start_survey(settings);
+    files->loaded = named_files_survey(settings);
     watch(files, json_object_get(files->loaded, "paths"));
     files->stamp = stamp_of(files->paths);
     // A restart passes the settings on without their sources, which a trial then finds.

@@ -5,7 +5,7 @@
 #define TRANSPORTS_MQTT_NET_BROKER_PROBE_H
 
 #include "os/background.h"
-#include "transports/mqtt/tls.h"
+#include "tls.h"
 
 enum probe_depth {
     PROBE_NOTHING,

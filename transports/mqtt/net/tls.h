@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // TLS sessions of our own. Paho reports little about a failed handshake, and nothing about the
 // certificates of one that has succeeded. All functions may block for several seconds.
-#ifndef TRANSPORTS_MQTT_TLS_H
-#define TRANSPORTS_MQTT_TLS_H
+#ifndef TRANSPORTS_MQTT_NET_TLS_H
+#define TRANSPORTS_MQTT_NET_TLS_H
 
-#include "transports/mqtt/net/broker.h"
+#include "broker.h"
 
 #include <stddef.h>
 #include <stdint.h>
