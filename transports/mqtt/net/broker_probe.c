@@ -32,7 +32,7 @@ static void fail(struct probe *probe, enum probe_outcome outcome, const char *fa
 static bool exchange(struct probe *probe, int fd, const void *request, size_t len,
                      const char *expected)
 {
-    char answer[16];
+    char answer[16] = "";
     ssize_t got = 0;
     if (probe->broker.tls) {
         if (mqtt_tls_write(&probe->tls, request, len)) {
