@@ -420,8 +420,14 @@ static void make_flaky(struct episode *e)
     }
 }
 
+// Lets any attempt to start the service end first, because only that reveals some defects. Prefers
+// a host that has a failure to forget.
 static void reboot(struct episode *e, int host)
 {
+    pass(e, NOTICE_NS);
+    for (int other = 0; other < e->plan->hosts; other++) {
+        host = e->has_crashed[other] ? other : host;
+    }
     if (!fleet_has_fault(e->fleet, FAULT_POWER, host)) {
         fleet_inject(e->fleet, FAULT_POWER, host, draw_ns(e, 10, 300));
     }
