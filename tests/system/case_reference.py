@@ -114,13 +114,13 @@ def added_keys(text: str) -> set[str]:
 
 def stream_events() -> dict[str, set[str]]:
     """The keys of the events that the daemon builds itself."""
-    daemon = code("src/daemon/*/*.c", "src/service/agent/*/*.c", "src/directory/*.c")
+    daemon = code("src/daemon/*/*.c", "src/service/agent/*/*.c", "src/service/rules/incident.c", "src/directory/*.c")
     api = code("src/daemon/api/*.c", "src/service/agent/routes/*.c")
     events = {name: set() for name in re.findall(r'"event",\s+json_string\("([\w-]+)"\)', daemon)}
     for members in packed_objects(daemon):
         if re.fullmatch(r'"[\w-]+"', members.get("event", "")):
             events[members["event"].strip('"')] = set(members)
-    for name, function in (("health", "record_result"), ("incident", "incident_describe")):
+    for name, function in (("health", "record_result"), ("incident", "incident_to_json")):
         events[name] = set().union(*packed_objects(body(daemon, "hook_event_new") + body(daemon, function)))
     events["lost"] |= set(re.findall(r'\\"(\w+)\\":', body(code("src/daemon/output/stdout.c"), "format_lost")))
     events["state"] |= added_keys(body(api, "get_events")).union(*packed_objects(body(api, "agent_json")))

@@ -11,7 +11,6 @@
 #include "daemon/http/stream.h"
 #include "frozen.h"
 #include "os/clock.h"
-#include "service/agent/incidents/incidents.h"
 #include "service/rules/placer.h"
 #include "service/rules/service_state.h"
 
@@ -34,6 +33,8 @@ static const char query_prefix[] = "checks?", response_prefix[] = "checks=";
 
 enum { FAILURE_FORMAT = 1 };
 
+enum { HAND_OVER_GAPS = 7 }; // both timeouts of actor_hand_over_steady()
+
 struct group_runners {
     struct placer placer;
     struct service_state service;
@@ -46,6 +47,10 @@ struct group_runners {
         int64_t until_ns;
         struct role_end why;
     } move;
+    struct hand_over_request {
+        struct role_end why;
+        int64_t made_ns; // 0: none
+    } request;
     struct stored_record failure; // true after a failed start
     bool has_stored_failure;
     int64_t stored_ns;
@@ -191,6 +196,38 @@ static void announce(const struct agent_group *group, const struct announcement 
 
 static void step(struct agent_group *group, struct placer_input input);
 
+// The cause is stored first, because the role may end during the call. "" is any candidate.
+static int request_hand_over(const struct agent_group *group, const char *node,
+                             const struct role_end *why)
+{
+    struct group_runners *state = state_of(group);
+    if (state == NULL) {
+        return ACTOR_ESTATE;
+    }
+    const struct hand_over_request earlier = state->request;
+    state->request = (struct hand_over_request){*why, clock_boottime_ns()};
+    int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
+    if (error != ACTOR_OK) {
+        state->request = earlier;
+    }
+    return error;
+}
+
+const struct role_end *runners_hand_over_cause(const struct agent_group *group, int64_t since_ns)
+{
+    const struct group_runners *state = state_of(group);
+    if (state == NULL || state->request.made_ns < since_ns) {
+        return NULL;
+    }
+    // No event reports that the library has given a request up.
+    int64_t gap_ns =
+        group->settings->is_strict ? group->settings->election_ns : group->state.gap_ns;
+    if (clock_boottime_ns() - state->request.made_ns >= HAND_OVER_GAPS * gap_ns) {
+        return NULL;
+    }
+    return &state->request.why;
+}
+
 static struct role_end cause_of_motive(const struct agent_group *group)
 {
     const struct host_record self = runners_record(group, actor_link_name(group->agent->link));
@@ -224,7 +261,7 @@ static void hand_over(struct agent_group *group, const struct placer_effects *ef
     bool is_planned = is_named && placer_of(group)->motive == MOTIVE_OPTIONAL_CHECKS;
     const struct role_end why = cause_of_motive(group);
     bool is_accepted = (is_planned ? runners_move(group, node, &why)
-                                   : incidents_hand_over(group, node, &why)) == ACTOR_OK;
+                                   : request_hand_over(group, node, &why)) == ACTOR_OK;
     if (is_accepted && is_named) {
         log_printf(ACTOR_LOG_NOTICE, "group %s: %s -> handing the steady role to %s%s",
                    group->settings->name, effects->cause, node, choice);
@@ -288,8 +325,8 @@ static void step(struct agent_group *group, struct placer_input input)
     if (effects.changes_serving) {
         actor_set_serving(group->actor, effects.is_serving);
     }
-    if (effects.cancels) {
-        incidents_cancel_hand_over(group);
+    if (effects.cancels && actor_cancel_hand_over(group->actor) == ACTOR_OK) {
+        state_of(group)->request.made_ns = 0;
     }
     if (effects.hands_over) {
         hand_over(group, &effects);
@@ -394,7 +431,7 @@ int runners_move(struct agent_group *group, const char *node, const struct role_
     const struct host_record *host =
         group->is_steady ? placement_find(&placer_of(group)->placement, node) : NULL;
     if (host == NULL || host->condition.tests == 0) {
-        return incidents_hand_over(group, node, why);
+        return request_hand_over(group, node, why);
     }
     struct planned_move *move = &state_of(group)->move;
     *move = (struct planned_move){.tests = host->condition.tests,
@@ -425,7 +462,7 @@ static void continue_move(struct agent_group *group)
         return;
     }
     if (runners_refusal(group, node) != HINDRANCE_NONE ||
-        incidents_hand_over(group, node, &state_of(group)->move.why) != ACTOR_OK) {
+        request_hand_over(group, node, &state_of(group)->move.why) != ACTOR_OK) {
         log_printf(ACTOR_LOG_WARNING,
                    "group %s: the steady role stays, because %s is not ready; see actorctl status",
                    group->settings->name, node);
@@ -786,6 +823,15 @@ static void on_enabling(void *self, struct agent_group *group)
     runners_retest(group, true);
 }
 
+static void on_handing_over(void *self, struct agent_group *group, bool is_requested)
+{
+    (void)self;
+    if (state_of(group) != NULL) {
+        state_of(group)->request = (struct hand_over_request){
+            .why.cause = INCIDENT_MOVE, .made_ns = is_requested ? clock_boottime_ns() : 0};
+    }
+}
+
 static void on_fitness_changed(void *self, struct agent_group *group)
 {
     (void)self;
@@ -821,6 +867,7 @@ static void review_reload(void *self, const struct agent_group *group, const str
 const struct module runners_module = {.open = open_runners,
                                       .is_paused = is_paused,
                                       .enabling = on_enabling,
+                                      .handing_over = on_handing_over,
                                       .fitness_changed = on_fitness_changed,
                                       .departing = on_departing,
                                       .review_reload = review_reload,

@@ -83,6 +83,9 @@ void runners_retest(struct agent_group *group, bool is_stale);
 // does that first, and the role stays if it fails. Returns the result of actor_hand_over_steady().
 int runners_move(struct agent_group *group, const char *node, const struct role_end *why);
 
+// Returns the cause of a pending hand-over that was requested after `since_ns`, or NULL.
+const struct role_end *runners_hand_over_cause(const struct agent_group *group, int64_t since_ns);
+
 // Returns the host whose test a planned move is waiting for, or NULL.
 const char *runners_tested_successor(const struct agent_group *group);
 

@@ -38,6 +38,7 @@ struct group_history {
     uv_timer_t timer;
     int64_t changed_ns; // when the leader or the mode last changed
     enum mode_kind mode;
+    bool had_leader;      // at the last run of the timer
     int64_t unsettled_ns; // since when changes of leader have delayed the notifications
     enum incident_cause unshard_cause; // of the last `unshard`, until the next `shards`
     int64_t written_ns;
@@ -204,6 +205,14 @@ static int64_t save(struct group_history *history, int64_t now_ns)
     return rewrite_ns(history);
 }
 
+static void note_change(struct group_history *history, int64_t now_ns)
+{
+    if (now_ns - history->changed_ns >= VACANCY_NS) {
+        history->unsettled_ns = now_ns;
+    }
+    history->changed_ns = now_ns;
+}
+
 static bool is_sender(const struct group_history *history, int64_t now_ns)
 {
     const struct agent_group *group = history->group;
@@ -225,8 +234,15 @@ static void on_timer(uv_timer_t *timer)
     int64_t now_ns = clock_boottime_ns(), due_ns = tenures_run(&history->tenures);
     if (history->mode != agent_group_mode(history->group)) {
         history->mode = agent_group_mode(history->group);
-        history->changed_ns = now_ns;
+        note_change(history, now_ns);
     }
+    // No event reports that a host has released the role, just before its successor takes it.
+    bool has_leader =
+        agent_group_steady_leader(history->group) != NULL || history->group->is_stopping;
+    if (history->had_leader && !has_leader) {
+        note_change(history, now_ns);
+    }
+    history->had_leader = has_leader;
     history->awaits_verdict = false;
     bool sends = is_sender(history, now_ns);
     if (sends) {
@@ -290,29 +306,6 @@ void incidents_resign(struct agent_group *group, enum incident_cause cause, cons
     if (why->cause == INCIDENT_UNKNOWN) {
         why->cause = cause;
         incident_copy_text(why->detail, sizeof why->detail, detail);
-    }
-}
-
-// The cause is stored first, because the role may end during the call.
-int incidents_hand_over(struct agent_group *group, const char *node, const struct role_end *why)
-{
-    struct group_history *history = history_of(group);
-    if (history == NULL) {
-        return ACTOR_ESTATE;
-    }
-    const struct hand_over earlier = history->tenures.hand_over;
-    tenures_hand_over(&history->tenures, why);
-    int error = actor_hand_over_steady(group->actor, node[0] != '\0' ? node : NULL);
-    if (error != ACTOR_OK) {
-        history->tenures.hand_over = earlier;
-    }
-    return error;
-}
-
-void incidents_cancel_hand_over(struct agent_group *group)
-{
-    if (actor_cancel_hand_over(group->actor) == ACTOR_OK && history_of(group) != NULL) {
-        history_of(group)->tenures.hand_over.until_ns = 0;
     }
 }
 
@@ -430,10 +423,7 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     (void)self;
     (void)json;
     if (group->state.steady.has_changed) {
-        if (event->mono_ns - history->changed_ns >= VACANCY_NS) {
-            history->unsettled_ns = event->mono_ns;
-        }
-        history->changed_ns = event->mono_ns;
+        note_change(history, event->mono_ns);
     }
     if (group->settings->declares_shards) {
         follow_shards(history, event);
@@ -566,16 +556,6 @@ static void free_incidents(void *self)
     free(self);
 }
 
-static void on_handing_over(void *self, struct agent_group *group, bool is_requested)
-{
-    (void)self;
-    if (history_of(group) != NULL) {
-        tenures_hand_over(
-            &history_of(group)->tenures,
-            &(struct role_end){.cause = is_requested ? INCIDENT_MOVE : INCIDENT_UNKNOWN});
-    }
-}
-
 static void on_disabling(void *self, struct agent_group *group, enum disable_reason reason)
 {
     (void)self;
@@ -595,7 +575,6 @@ static void on_disabling(void *self, struct agent_group *group, enum disable_rea
 
 const struct module incidents_module = {.open = open_incidents,
                                         .disabling = on_disabling,
-                                        .handing_over = on_handing_over,
                                         .join = on_join,
                                         .event = on_event,
                                         .message = on_message,

@@ -15,12 +15,6 @@ void incidents_note(struct agent_group *group, enum incident_cause cause, const 
 // Call before this node is barred from leading. Of several causes, the first stands.
 void incidents_resign(struct agent_group *group, enum incident_cause cause, const char *detail);
 
-// Calls actor_hand_over_steady(), and records `why` if the role moves. "" is any candidate.
-int incidents_hand_over(struct agent_group *group, const char *node, const struct role_end *why);
-
-// Calls actor_cancel_hand_over().
-void incidents_cancel_hand_over(struct agent_group *group);
-
 // Records that a runner exits. `report` is its last report (AGENT-PROTOCOL.md, "The runner
 // interface"), or NULL if its connection has closed without one.
 void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report);

@@ -14,8 +14,6 @@
 #define POLL_NS (20 * NS_PER_MS)
 #define SLOW_POLL_NS NS_PER_S
 
-enum { HAND_OVER_GAPS = 7 }; // both timeouts of actor_hand_over_steady()
-
 static const char *own_name(const struct tenures *tenures)
 {
     return actor_link_name(tenures->group->agent->link);
@@ -138,8 +136,9 @@ static struct role_end cause_of_end(const struct tenures *tenures, const char *r
     if (strcmp(reason, "disabled") == 0) { // the node's value has become null
         return (struct role_end){.cause = INCIDENT_DISABLED};
     }
-    if (clock_boottime_ns() < tenures->hand_over.until_ns) {
-        return tenures->hand_over.why;
+    const struct role_end *requested = runners_hand_over_cause(tenures->group, tenures->taken_ns);
+    if (requested != NULL) {
+        return *requested;
     }
     // Raft also reports a higher term and a slow disk as a hand-over.
     bool is_strict = tenures->group->settings->is_strict;
@@ -170,7 +169,7 @@ static void end_own(struct tenures *tenures, const struct actor_event *event)
     }
     incident_collapse(&tenures->exchange->table, &end);
     add_end(tenures, &tenures->current, &end);
-    tenures->exit_ns = tenures->hand_over.until_ns = 0;
+    tenures->exit_ns = 0;
     tenures->resignation.cause = INCIDENT_UNKNOWN;
 }
 
@@ -306,13 +305,6 @@ static bool begin(struct tenures *tenures, const char *node, const struct actor_
 }
 
 // --- Interface -----------------------------------------------------------------------------------
-
-void tenures_hand_over(struct tenures *tenures, const struct role_end *why)
-{
-    const struct agent_group *group = tenures->group;
-    int64_t gap_ns = group->settings->is_strict ? lease_ns(tenures) : group->state.gap_ns;
-    tenures->hand_over = (struct hand_over){*why, clock_boottime_ns() + HAND_OVER_GAPS * gap_ns};
-}
 
 bool tenures_event(struct tenures *tenures, const struct actor_event *event)
 {

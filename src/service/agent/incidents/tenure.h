@@ -24,10 +24,6 @@ struct tenures {
     struct tenure previous;  // the predecessor of this node, until the entry is complete
     int64_t taken_ns, up_ns; // when this node took the role, and when its service ran; 0: not yet
     struct role_end resignation; // why this leader has been barred from leading
-    struct hand_over {
-        struct role_end why;
-        int64_t until_ns; // when the library gives the request up, which no event reports
-    } hand_over;
     struct incident exit; // why a runner has ended on this leader, until the service runs again
     int64_t exit_ns, reported_ns;
 };
@@ -39,9 +35,6 @@ json_t *tenures_encode(struct tenures *tenures);
 
 // Whether the result of tenures_encode() advances with the time.
 bool tenures_are_alive(const struct tenures *tenures);
-
-// Call before each request for a hand-over.
-void tenures_hand_over(struct tenures *tenures, const struct role_end *why);
 
 // Returns whether to call tenures_run().
 bool tenures_event(struct tenures *tenures, const struct actor_event *event);
