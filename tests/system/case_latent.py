@@ -86,6 +86,18 @@ def latent_certificates(world):
     check(ctl(node, "check").returncode == 1 and not world.events("link-down"), "the link has suffered")
 
 
+@case(seconds=15, timing=STEADY)
+def latent_metered_certificate(world):
+    """A metered agent finds its own expired certificate without a handshake."""
+    ca, url, files = start_tls_broker(world)
+    node = start_agent(world, "a", "--profile=metered", *(f"--{name}={path}" for name, path in files.items()), url=url)
+    await_ok(world, node)
+    log = world.broker.log.read_text()
+    redate(ca, "node", -DAY, -1)
+    await_cause(world, node, "tls-failing", "the client certificate expired")
+    check(world.broker.log.read_text() == log, "the agent has connected")
+
+
 @case(seconds=65, timing=STEADY)
 def latent_witness_certificate(world):
     """Probes find an expired certificate. They log little, and evict no voter that its certificate identifies."""
@@ -104,7 +116,7 @@ def latent_witness_certificate(world):
     await_cause(world, nodes[0], "tls-failing", "the certificate has expired")
     redate(ca, "broker", -300 * DAY, DAY)
     world.broker.process.send_signal(signal.SIGHUP)
-    await_causes(world, nodes)
+    await_causes(world, nodes, seconds=25)
     await_cause(world, nodes[0], "certificate-expiring", "the broker's certificate expires")
 
 
@@ -121,7 +133,7 @@ def latent_full_witness(world):
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (min(set(range(len(used) + 1)) - used), limits[1]))
     await_causes(world, nodes, "witness-down", seconds=25)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
-    await_causes(world, nodes)
+    await_causes(world, nodes, seconds=25)
 
 
 @case(seconds=60, timing=STEADY)

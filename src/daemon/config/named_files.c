@@ -42,13 +42,14 @@ static void check_readable(const struct settings *settings, const char *name, en
     check_path(name, raw_values_text(settings->raw_values, name), content, warnings);
 }
 
-// Visits the files named by the query options of a --link or --witness URL, such as ?ca=FILE.
+// Visits the files named by the query options of a URL, such as ?ca=FILE. Accepts NULL.
 typedef void url_file_fn(void *context, const char *path, bool is_password);
 static void visit_url_files(const char *url, url_file_fn *visit, void *context)
 {
     static const char *const keys[] = {"password-file=", "ca=", "cert=", "key="};
     char path[PATH_MAX];
-    for (const char *at = strchr(url, '?'); at != NULL; at = strchr(at + 1, '&')) {
+    for (const char *at = url != NULL ? strchr(url, '?') : NULL; at != NULL;
+         at = strchr(at + 1, '&')) {
         for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
             if (strncmp(at + 1, keys[i], strlen(keys[i])) != 0) {
                 continue;
@@ -104,7 +105,7 @@ static void check_group_files(const struct group_settings *group, struct diagnos
     snprintf(where, sizeof where, "group %s", group->name);
     check_writable(where, group->peers_file, warnings);
     check_writable(where, group->hosts_file, warnings);
-    check_link_files("witness", group->witness != NULL ? group->witness : "", warnings);
+    check_link_files("witness", group->witness, warnings);
     for (int i = 0; i < group->hook_count; i++) {
         check_program(where, &group->hooks[i].task, warnings);
     }
@@ -121,6 +122,8 @@ void named_files_check(const struct settings *settings, struct diagnostics *warn
     for (int i = 0; i < settings->added_link_count; i++) {
         check_link_files("link", settings->added_links[i], warnings);
     }
+    check_link_files("transport", raw_values_text(settings->raw_values, "transport"), warnings);
+    check_link_files("events-to", settings->events_to, warnings);
     check_readable(settings, "password-file", PASSWORD, warnings);
     check_readable(settings, "redis-password-file", PASSWORD, warnings);
     check_readable(settings, "token-file", TOKEN, warnings);
@@ -183,7 +186,7 @@ static json_t *list_paths(const struct settings *settings)
     }
     for (int i = 0; i < settings->group_count; i++) {
         const struct group_settings *group = &settings->groups[i];
-        visit_url_files(group->witness != NULL ? group->witness : "", add_url_file, paths);
+        visit_url_files(group->witness, add_url_file, paths);
         for (int j = 0; j < group->hook_count; j++) {
             add_program(paths, &group->hooks[j].task);
         }
@@ -191,6 +194,8 @@ static json_t *list_paths(const struct settings *settings)
             add_program(paths, &group->checks[j].task);
         }
     }
+    visit_url_files(raw_values_text(raw_values, "transport"), add_url_file, paths);
+    visit_url_files(settings->events_to, add_url_file, paths);
     return paths;
 }
 

@@ -244,6 +244,7 @@ static void note_expiry(struct mqtt_expiry *first, const X509 *certificate, cons
         snprintf(first->text, sizeof first->text, "%s %s at %s", subject,
                  left_s > 0 ? "expires" : "expired", date);
         first->warn_s = warn_s;
+        first->end_s = first->read_s + left_s;
     }
 }
 

@@ -37,7 +37,7 @@ size_t mqtt_tls_read(struct mqtt_tls *tls, void *bytes, size_t size);
 
 // The certificate whose end needs a warning first.
 struct mqtt_expiry {
-    int64_t read_s, warn_s; // when it was read, and when the warning is due, on the wall clock
+    int64_t read_s, warn_s, end_s;  // when it was read, needs a warning and ends, on the wall clock
     char text[MQTT_TLS_TEXT_BYTES]; // "": there is no certificate
 };
 

@@ -7,10 +7,23 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-enum {
-    SOUND_S = 24 * 3600, // between two probes
-    DOUBTFUL_S = 300,    // the same after a finding, so that a renewal ends it
-};
+// The time between two probes.
+enum { SOUND_S = 24 * 3600, EXPIRING_S = 6 * 3600, FAILING_S = 3600 };
+
+// Probes also when a warning or the end is due, because the broker may have renewed by then.
+static int64_t interval_s(const struct mqtt_expiry *expiry)
+{
+    if (expiry->text[0] == '\0') {
+        return SOUND_S;
+    }
+    if (expiry->read_s < expiry->warn_s) {
+        return MIN(expiry->warn_s - expiry->read_s, SOUND_S);
+    }
+    if (expiry->read_s < expiry->end_s) {
+        return MIN(expiry->end_s - expiry->read_s, EXPIRING_S);
+    }
+    return FAILING_S;
+}
 
 static void on_probed(void *context, const struct probe_report *report)
 {
@@ -25,15 +38,9 @@ static void on_probed(void *context, const struct probe_report *report)
     if (is_conclusive) {
         watch->last = *report;
     }
-    // Probe again when the warning is due, because the broker may have a new certificate by then.
-    int64_t wait_s = report->expiry.warn_s - report->expiry.read_s;
-    if (!is_conclusive || report->outcome == PROBE_REFUSED) {
-        wait_s = DOUBTFUL_S;
-    } else if (report->expiry.text[0] == '\0') {
-        wait_s = SOUND_S;
-    }
-    watch->due_ns =
-        clock_boottime_ns() + (wait_s > 0 ? MIN(wait_s, SOUND_S) : DOUBTFUL_S) * NS_PER_S;
+    bool has_passed = is_conclusive && report->outcome != PROBE_REFUSED;
+    int64_t wait_s = has_passed ? interval_s(&report->expiry) : FAILING_S;
+    watch->due_ns = clock_boottime_ns() + wait_s * NS_PER_S;
 }
 
 void tls_watch_update(struct tls_watch *watch, struct uv_loop_s *loop,
@@ -59,7 +66,7 @@ enum actor_tls_state tls_state_of(const struct probe_report *report,
     }
     if (expiry->text[0] != '\0' && expiry->read_s >= expiry->warn_s) {
         snprintf(text, size, "%s port %d: %s", broker->host, broker->port, expiry->text);
-        return ACTOR_TLS_EXPIRING;
+        return expiry->read_s < expiry->end_s ? ACTOR_TLS_EXPIRING : ACTOR_TLS_FAILING;
     }
     return ACTOR_TLS_OK;
 }

@@ -7,6 +7,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { PERIOD_MS = 3000, SESSION_PERIOD_MS = 20000 };
 enum { MISSES_MAX = 2 }; // a name server may return only some of the addresses
@@ -45,15 +46,13 @@ static const struct mqtt_address *choose_target(struct witness_probe *probe)
 }
 
 // Some brokers close the probe's session without an answer, so only one that has answered must do
-// so again. After an outage, another broker may have the address.
+// so again.
 static bool judge(struct witness_probe *probe, const struct probe_report *report)
 {
     if (report->outcome == PROBE_UNANSWERED) {
         return !probe->expects_answer;
     }
-    if (report->outcome == PROBE_UNREACHABLE) {
-        probe->expects_answer = false;
-    } else if (report->outcome == PROBE_PASSED && report->depth == PROBE_SESSION) {
+    if (report->outcome == PROBE_PASSED && report->depth == PROBE_SESSION) {
         probe->expects_answer = true;
     }
     return report->outcome == PROBE_PASSED;
@@ -70,7 +69,11 @@ static void on_probed(void *context, const struct probe_report *report)
     bool has_moved = false;
     probe->job = NULL;
     probe->has_failed = !judge(probe, report);
-    uv_timer_start(&probe->timer, begin, elapsed_ms < PERIOD_MS ? PERIOD_MS - elapsed_ms : 0, 0);
+    // Back off while sessions fail, because the broker logs each of them.
+    bool backs_off = probe->has_failed && report->outcome != PROBE_UNREACHABLE;
+    probe->backoff_ms = backs_off ? MIN(probe->backoff_ms + PERIOD_MS, SESSION_PERIOD_MS) : 0;
+    uint64_t period_ms = MAX(probe->backoff_ms, PERIOD_MS);
+    uv_timer_start(&probe->timer, begin, period_ms - MIN(elapsed_ms, period_ms), 0);
     if (report->depth == PROBE_SESSION) {
         probe->session = *report;
         probe->session_ms = probe->started_ms + SESSION_PERIOD_MS;
