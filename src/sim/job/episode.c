@@ -20,6 +20,8 @@ struct episode {
     struct fleet *fleet;
     int first;           // the job's host before the faults
     int64_t repaired_ns; // when the last fault ends
+    bool has_shown_defect[JOB_HOSTS_MAX],
+        has_failed_start[JOB_HOSTS_MAX]; // in fact; as its agent knows
     bool has_crashed[JOB_HOSTS_MAX], has_lost_runner[JOB_HOSTS_MAX];
     bool has_started[JOB_HOSTS_MAX];
     bool is_lost[JOB_HOSTS_MAX][JOB_HOSTS_MAX]; // the messages from one host to another
@@ -376,6 +378,9 @@ static void note_run(void *context, const struct job_event *event)
 {
     struct episode *e = context;
     e->has_crashed[event->host] |= event->type == JOB_FAILURE_KNOWN;
+    e->has_shown_defect[event->host] |= event->type == JOB_CRASHED;
+    e->has_failed_start[event->host] |=
+        event->type == JOB_FAILURE_KNOWN && e->has_shown_defect[event->host];
     e->has_started[event->host] |= event->type == JOB_STARTED;
 }
 
@@ -420,13 +425,18 @@ static void make_flaky(struct episode *e)
     }
 }
 
-// Lets any attempt to start the service end first, because only that reveals some defects. Prefers
-// a host that has a failure to forget.
+// Prefers a host that has a failure to forget.
 static void reboot(struct episode *e, int host)
 {
-    pass(e, NOTICE_NS);
     for (int other = 0; other < e->plan->hosts; other++) {
-        host = e->has_crashed[other] ? other : host;
+        host = e->has_failed_start[other] ? other : host;
+    }
+    // Interrupt no attempt to start, because only its end reveals these defects.
+    if (fleet_has_fault(e->fleet, FAULT_HANG, host)) {
+        return;
+    }
+    if (fleet_has_fault(e->fleet, FAULT_BROKEN, host) && !e->has_failed_start[host]) {
+        return;
     }
     if (!fleet_has_fault(e->fleet, FAULT_POWER, host)) {
         fleet_inject(e->fleet, FAULT_POWER, host, draw_ns(e, 10, 300));
