@@ -246,6 +246,8 @@ enum actor_delivery actor_link_delivery(const struct actor_link *link, const cha
         if (slot->transport != NULL && slot->info != NULL && slot->info->delivery != NULL) {
             int delivery = slot->info->delivery(slot->transport, topic);
             best = delivery > best ? delivery : best;
+        } else if (link->is_up && link->config.transport_count == 1 && link->ops->publish != NULL) {
+            best = ACTOR_DELIVERY_SENT; // this transport, such as a station's, tracks no outcomes
         }
     }
     return (enum actor_delivery)best;

@@ -51,7 +51,7 @@ def history_dates_a_power_cut(world: World) -> None:
 @case(seconds=20, timing=Timing(300.0, 30.0))
 def history_stores_its_life_rarely(world: World) -> None:
     """An idle leader, whose clock runs 60 times too fast, stores a new time after ten of its minutes."""
-    node = stored(world, "a", under=clock_of(world, rate=60))
+    node = stored(world, "a", "--on=steady=true", under=clock_of(world, rate=60))
 
     def life() -> int:
         api.ask(node.socket, "/v1/groups/g")  # wakes the loop, whose sleep is not accelerated

@@ -6,6 +6,7 @@
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/atomic_file.h"
 #include "daemon/config/raw_values.h"
+#include "daemon/hooks/hooks.h"
 #include "daemon/verdict/monitor.h"
 #include "notifier.h"
 #include "os/clock.h"
@@ -177,8 +178,10 @@ static int64_t rewrite_ns(const struct group_history *history)
     }
     // The time of life dates a power cut of all hosts. A standby stores it too, because the leader
     // may never return.
-    bool is_concerned = history->group->is_steady || has_work(history->group);
-    if (is_concerned && tenures_are_alive(&history->tenures)) {
+    const struct agent_group *group = history->group;
+    bool has_service =
+        group->retains_lease || hooks_time_ns(group->settings, ACTOR_EVENT_STEADY) > 0;
+    if (has_service && tenures_are_alive(&history->tenures)) {
         return history->written_ns + INCIDENT_ALIVE_MS * NS_PER_MS;
     }
     return INT64_MAX;
