@@ -483,3 +483,33 @@ def order_interrupts_that_of_another_host(world: World) -> None:
             check(re.search(f"from {second} has replaced.*The service .* on {second}", said), said)
             said = stop.stdout.read()
             check(f"has interrupted `actorctl restart` on {first}" in said, said)
+
+
+@case(seconds=20, timing=STEADY)
+def broken_standby_holds_no_start_back(world: World) -> None:
+    """Its OCF agent fails every action, which does not show that the resource is active."""
+    group = Group(world)
+    first, second = group.first, group.second
+    for action in ("stop", "monitor"):
+        (world.dir / f"{second}.{action}").touch()
+    group.await_cause(first, "service-stuck")
+    group.order(first, "restart", says=f"runs on {first}")
+    group.order(first, "pause", "--timeout", "2", status=75)  # the standby keeps trying to stop
+    group.order(first, "resume", "--timeout", "20", says=f"runs on {first}")
+
+
+@case(seconds=25, timing=STEADY)
+def standby_without_runner_is_probed(world: World) -> None:
+    """A host that lacks a program cannot run the service, but may have its disk mounted."""
+    group = Group(world)
+    first, second = group.first, group.second
+    group.order(first, "stop")
+    program = shutil.copy("/bin/true", world.dir / "resource.d/test/Other")
+    resources = 'ocf disk { agent = "test:Agent" interval = 600 } ocf other { agent = "test:Other" interval = 2 }'
+    (world.dir / f"{second}.conf").write_text(f"group g {{ service {{ {resources} }} }}\n")
+    group.order(second, "reload")
+    os.unlink(program)
+    world.wait("the dismissal", 10, lambda: ask(group.agents[second], "status")["groups"][0]["runners"] == 0)
+    (world.dir / f"{second}.runs").touch()
+    group.order(first, "start")
+    group.expect(f"{first} stop", f"{second} stop", f"{first} start")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tests the rules of the orders that random simulations rarely reach, and their encoding.
 #include "service/agent/operate/orders_json.h"
+#include "service/rules/operation.h"
 #include "service/rules/placer.h"
 #include "util/time_units.h"
 
@@ -182,6 +183,33 @@ START_TEST(start_waits_after_a_partition_but_not_in_a_failover)
 }
 END_TEST
 
+START_TEST(plain_member_ignores_a_request_to_probe)
+{
+    view.report.flags = REPORT_STORED;
+    receive((struct orders_message){.inquiry = INQUIRY_ONCE, .report.probe_request = 1});
+    pass(1);
+    ck_assert(!orders_compose(&orders, &view, &(struct orders_message){0}));
+}
+END_TEST
+
+START_TEST(failed_stop_is_undone_on_another_host_after_its_restart)
+{
+    receive((struct orders_message){.mode = {MODE_STOPPED, .version = 1, .issuer = "b"},
+                                    .report.flags = REPORT_ORDER_FAILED});
+    struct host_report own = {0};
+    json_t *record = orders_json_record(&orders, &own);
+    set_up();
+    ck_assert(orders_json_restore(record, &orders, &own));
+    json_decref(record);
+    struct operation start = {.id = 1, .verb = VERB_START};
+    for (int i = 0; i < 2; i++) {
+        pass(3);
+        operation_step(&start, &orders, &view, &(struct orders_message){0});
+    }
+    ck_assert(orders.mode.kind == MODE_RUNNING && !orders.has_failed);
+}
+END_TEST
+
 START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
 {
     orders.is_mode_lost = true;
@@ -269,6 +297,8 @@ int main(void)
     tcase_add_test(tests, start_waits_for_a_probe_but_not_for_a_silent_host);
     tcase_add_test(tests, only_an_active_resource_outlasts_the_limit_of_a_probe);
     tcase_add_test(tests, start_waits_after_a_partition_but_not_in_a_failover);
+    tcase_add_test(tests, plain_member_ignores_a_request_to_probe);
+    tcase_add_test(tests, failed_stop_is_undone_on_another_host_after_its_restart);
     tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
     tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);

@@ -505,11 +505,7 @@ static bool moves_service(const struct operation *op)
 // The host whose loss has failed a stop or a pause must not prevent its end too.
 static bool is_undoing(const struct context *c)
 {
-    const struct mode *mode = &c->orders->mode;
-    if (c->op->verb != VERB_START && c->op->verb != VERB_RESUME) {
-        return false;
-    }
-    return mode->kind != MODE_RUNNING && mode->version == c->orders->failed_version;
+    return c->orders->has_failed && (c->op->verb == VERB_START || c->op->verb == VERB_RESUME);
 }
 
 static enum progress poll(const struct context *c)
@@ -674,7 +670,7 @@ void operation_step(struct operation *operation, struct orders *orders,
         note_interruption(&c, was_polling);
     }
     if (operation_has_failed(operation) && operation->version != 0 && !is_replaced(&c)) {
-        orders->failed_version = operation->version;
+        orders_note_failure(orders);
     }
     if (!operation_is_running(operation) || view->now_ns < operation->inquire_ns) {
         return;

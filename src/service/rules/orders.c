@@ -119,6 +119,7 @@ static void adopt(struct orders *orders, const struct orders_view *view, const s
         probes_take(&orders->probes, mode->version, view->now_ns);
     }
     orders->mode = *mode;
+    orders->has_failed = false;
     orders->is_mode_lost = false;
     orders->is_dirty = true;
     orders->adopted_ns = view->now_ns;
@@ -136,6 +137,13 @@ void orders_issue(struct orders *orders, const struct orders_view *view, struct 
     mode.time_s = view->time_s;
     orders_copy_name(mode.issuer, orders->self->name);
     adopt(orders, view, &mode);
+}
+
+void orders_note_failure(struct orders *orders)
+{
+    if (orders->mode.kind != MODE_RUNNING && !orders->has_failed) {
+        orders->has_failed = orders->is_dirty = true;
+    }
 }
 
 // The leader stays paused through a stop, and until the probes have ended, so that it starts
@@ -325,7 +333,9 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
             orders->is_dirty = true;
         }
     }
-    if (message->inquiry == INQUIRY_WATCH || message->report.probe_request != 0) {
+    bool must_probe =
+        message->report.probe_request != 0 && (orders->self->serves || orders->self->is_voter);
+    if (message->inquiry == INQUIRY_WATCH || must_probe) {
         orders->watched_until_ns = view->now_ns + round_trip_ns(view);
         orders->send_ns = is_other ? 0 : orders->send_ns;
     } else if (message->inquiry == INQUIRY_ONCE && is_other) {
@@ -347,6 +357,9 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
     host->heard_ns = view->now_ns;
     host->clock_ms = message->clock_ms;
     host->has_mode = compare_modes(&message->mode, &orders->mode) == 0;
+    if (host->has_mode && host_reports(host, REPORT_ORDER_FAILED)) {
+        orders_note_failure(orders);
+    }
     return accept_request(orders, view, host, &message->request);
 }
 
@@ -379,6 +392,7 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     }
     probes_review(orders, view, &report);
     report.flags |= flag_if(orders->is_mode_lost, REPORT_MODE_LOST);
+    report.flags |= flag_if(orders->has_failed, REPORT_ORDER_FAILED);
     report.seen_epoch = orders->seen_epoch;
     if (orders->is_dirty) {
         report.flags &= ~REPORT_STORED;

@@ -116,6 +116,7 @@ struct orders {
     struct host_record *self;
     bool is_dirty;     // what is stored has changed; the caller clears it to write
     bool is_mode_lost; // the stored mode was unreadable, and none has replaced it; stored
+    bool has_failed;   // the command that has set this stop or pause has failed; stored
     bool is_informed;  // another host has reported its mode
     bool is_paused;    // `actorctl serve` must leave the resources alone
     int inquiries;     // so many further messages ask for the others' reports
@@ -124,7 +125,6 @@ struct orders {
     int64_t watched_until_ns; // changes are reported at once until then
     int64_t drill_until_ns;   // this host must not preempt until then
     int64_t current_until_ns; // `wait-for-all`: this host has missed no run until then
-    int64_t failed_version;   // of the last mode whose order has failed on this host
     struct probes probes;
     int64_t seen_epoch; // as in struct host_report; stored
     struct host_response response;
@@ -152,6 +152,9 @@ void orders_inform(struct orders *orders, const struct orders_view *view);
 
 // Replaces the mode. Sets its version, time and issuer.
 void orders_issue(struct orders *orders, const struct orders_view *view, struct mode mode);
+
+// Call when the command that has set the mode fails.
+void orders_note_failure(struct orders *orders);
 
 // Lets this host start although `wait-for-all` would make it wait.
 void orders_override(struct orders *orders, int64_t now_ns);

@@ -208,6 +208,10 @@ void probes_review(struct orders *orders, const struct orders_view *view,
         *probes = (struct probes){.begun_ns = probes->begun_ns};
         return;
     }
+    // An agent that has restarted during a stop does not know whether that has ended.
+    if (orders->mode.kind == MODE_STOPPED && probes->taken == 0) {
+        probes_take(probes, orders->mode.version, view->now_ns);
+    }
     // A leader adopts what is active on its host.
     if (leads(view) && orders->mode.kind == MODE_RUNNING) {
         probes->pending = 0;

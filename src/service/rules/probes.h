@@ -11,8 +11,8 @@ struct orders_view;
 
 // What `actorctl serve` reports on this host.
 struct probe_facts {
-    bool can_probe;   // it is connected, and takes requests to probe
-    bool is_expected; // the host has a declared service, but no report and runner yet
+    bool can_probe;   // it reports, and takes requests to probe
+    bool is_expected; // the host has a declared service, but no report yet
     bool may_outlive; // a resource can stay active without its processes
     bool is_active;   // a resource is known to be active
     int64_t probed;   // the last request after which it has found all resources stopped

@@ -151,7 +151,7 @@ static void add_consequences(const struct progress_facts *facts, char text[SENTE
     if (operation_has_failed(op)) {
         sentence_add(text, ". ", "The order stays in force");
         if (op->verb == VERB_STOP || op->verb == VERB_PAUSE) {
-            sentence_add(text, "; ", "`actorctl %s` on this host ends it",
+            sentence_add(text, "; ", "`actorctl %s` ends it",
                          op->verb == VERB_STOP ? "start" : "resume");
         }
         return;

@@ -80,6 +80,23 @@ bool sequence_is_stopped(const struct sequence *sequence)
     return sequence_is_probed(sequence);
 }
 
+bool sequence_is_inconclusive(const struct sequence *sequence)
+{
+    const struct item *item;
+    bool has_failed_stop = false;
+    FOR_ITEMS(item, sequence)
+    {
+        if (item->phase == PHASE_IDLE) {
+            continue;
+        }
+        if (item->status != RESOURCE_FAILED) {
+            return false;
+        }
+        has_failed_stop |= item->failures > 0;
+    }
+    return has_failed_stop;
+}
+
 int sequence_find_absent(const struct sequence *sequence)
 {
     const struct item *item;

@@ -117,6 +117,9 @@ bool sequence_is_probed(const struct sequence *sequence);
 // On a standby: whether every resource is known to be inactive.
 bool sequence_is_stopped(const struct sequence *sequence);
 
+// On a standby: whether a stop has failed, but no probe has found a resource running.
+bool sequence_is_inconclusive(const struct sequence *sequence);
+
 // On a standby: returns the index of a resource that this host cannot run, or -1.
 int sequence_find_absent(const struct sequence *sequence);
 

@@ -146,6 +146,7 @@ bool service_state_report(struct service_state *state, const json_t *report, boo
     state->is_up = state->resources != NULL;
     state->may_outlive = false;
     state->can_probe = json_is_integer(json_object_get(report, "probed"));
+    state->is_inconclusive = json_is_true(json_object_get(report, "inconclusive"));
     state->probed = json_integer_value(json_object_get(report, "probed"));
     state->is_down = true;
     state->is_paused = json_is_true(json_object_get(report, "paused"));
@@ -326,11 +327,11 @@ struct probe_facts service_state_probe_facts(const struct service_state *state,
                                              const struct service_context *context)
 {
     bool is_reported = service_state_is_reported(state, context->now_ns);
-    bool is_connected = is_reported && context->runners.servers > 0;
-    return (struct probe_facts){.can_probe = is_connected && state->can_probe,
-                                .is_expected = context->is_declared && !is_connected,
+    return (struct probe_facts){.can_probe = is_reported && state->can_probe,
+                                .is_expected = context->is_declared && !is_reported,
                                 .may_outlive = state->may_outlive,
-                                .is_active = is_reported && !state->is_down,
+                                .is_active =
+                                    is_reported && !state->is_down && !state->is_inconclusive,
                                 .probed = state->probed};
 }
 

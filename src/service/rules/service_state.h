@@ -23,13 +23,14 @@ struct service_state {
     // From the last report:
     json_t *resources, *digests; // NULL: none
     int64_t expires_ns;
-    int64_t generation; // changes when `actorctl serve` restarts or reloads
-    bool can_probe;     // release 0.5.0 cannot
-    int64_t probed;     // as in struct probe_facts
-    bool is_up;         // all resources run
-    bool is_down;       // all have stopped
-    bool is_paused;     // `actorctl serve` leaves them alone
-    bool may_outlive;   // a resource would stay active although all processes of `serve` froze
+    int64_t generation;   // changes when `actorctl serve` restarts or reloads
+    bool can_probe;       // release 0.5.0 cannot
+    int64_t probed;       // as in struct probe_facts
+    bool is_up;           // all resources run
+    bool is_inconclusive; // those that have not stopped were never seen to run
+    bool is_down;         // all have stopped
+    bool is_paused;       // `actorctl serve` leaves them alone
+    bool may_outlive;     // a resource would stay active although all processes of `serve` froze
     struct condition reported;
 };
 

@@ -150,7 +150,11 @@ static void separate_all(struct episode *e, enum fault fault)
         fleet_inject(e->fleet, fault, host, PARTITION_NS);
     }
     pass(e, PARTITION_NS - NS_PER_S);
-    mount_if_unused(e, false);
+    bool is_total = true; // no agent can be killed on a host without power, which may boot early
+    for (int host = 0; host < e->hosts; host++) {
+        is_total &= fleet_has_fault(e->fleet, fault, host);
+    }
+    mount_if_unused(e, !is_total);
     pass(e, NS_PER_S);
 }
 
@@ -206,7 +210,15 @@ static void recover(struct episode *e)
             demand(e, VERB_ENABLE, host);
         }
     }
-    demand(e, verb_to_run(e, 0), NO_HOST);
+    enum verb verb = verb_to_run(e, 0);
+    give(e, 0, verb, NO_HOST, false);
+    await_commands(e);
+    // The host may have learned only now that the mode needs the other command.
+    if (verb_to_run(e, 0) != verb && orders_of(e, 0)->operation.progress == PROGRESS_WRONG_MODE) {
+        demand(e, verb_to_run(e, 0), NO_HOST);
+    } else if (!e->referee.hosts[0].has_succeeded) {
+        order_referee_report(&e->referee.orders, JOB_REFUSED, 0, "fails in a sound group");
+    }
 }
 
 struct job_verdict episode_command(const struct episode_plan *plan, uint64_t seed)

@@ -196,7 +196,7 @@ static void judge_command(struct command_referee *r, const struct job_event *eve
     const struct command c = {r, order, event->line, event->host,
                               MAX(order->begun_ns, fresh_ns) - TRANSIT_NS};
     r->hosts[c.host].has_succeeded = !event->has_failed;
-    r->hosts[c.host].is_undoable = says(&c, "on this host ends it");
+    r->hosts[c.host].is_undoable = says(&c, "` ends it");
     judge_phase(&c);
     judge_omissions(&c);
     if (event->has_failed) {

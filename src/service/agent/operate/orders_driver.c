@@ -315,6 +315,12 @@ static void review(uv_timer_t *timer)
 
 // --- The API -------------------------------------------------------------------------------------
 
+int64_t orders_driver_probe(const struct agent_group *group)
+{
+    const struct driver *driver = driver_of(group);
+    return driver != NULL ? driver->orders.probes.pending : 0;
+}
+
 bool orders_driver_holds_start(const struct agent_group *group)
 {
     const struct driver *driver = driver_of(group);

@@ -10,6 +10,9 @@
 // NULL.
 void orders_driver_notify(struct agent_group *group, const struct json_t *failure);
 
+// Returns the request to probe that `actorctl serve` has yet to carry out, or 0.
+int64_t orders_driver_probe(const struct agent_group *group);
+
 // Whether `actorctl serve` must wait for the probes of other hosts before it starts anything.
 bool orders_driver_holds_start(const struct agent_group *group);
 

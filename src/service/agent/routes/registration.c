@@ -170,11 +170,15 @@ void registration_resources(struct agent_group *group, const json_t *body,
         }
         bool waits = succession_must_wait(succession, clock_boottime_ns()) ||
                      orders_driver_holds_start(group);
-        json_t *lease =
-            json_pack("{s:f, s:b}", "until", (double)succession->until_ns / 1e9, "waits", waits);
-        response->body =
-            json_object_get(body, "active") != NULL ? json_dumps(lease, 0) : strdup("{}");
-        json_decref(lease);
+        json_t *result = json_object();
+        if (json_object_get(body, "active") != NULL) {
+            json_object_set_new(result, "until", json_real((double)succession->until_ns / 1e9));
+            json_object_set_new(result, "waits", json_boolean(waits));
+        } else if (orders_driver_probe(group) != 0) {
+            json_object_set_new(result, "probe", json_integer(orders_driver_probe(group)));
+        }
+        response->body = json_dumps(result, 0);
+        json_decref(result);
     } else {
         response_error(
             response, 400,

@@ -17,6 +17,7 @@ enum {
     OCF_ERR_INSTALLED = 5,
     OCF_ERR_CONFIGURED = 6,
     OCF_NOT_RUNNING = 7,
+    OCF_PROMOTED = 8,
     OCF_DEGRADED = 190
 };
 
@@ -112,9 +113,14 @@ static enum resource_status stop(struct resource *resource)
 static enum resource_status probe(struct resource *resource)
 {
     int code = run_agent(resource, "monitor", 0);
-    return is_missing(code)                              ? RESOURCE_ABSENT
-           : code == OCF_NOT_RUNNING || is_refusal(code) ? RESOURCE_STOPPED
-                                                         : RESOURCE_RUNNING;
+    if (is_missing(code)) {
+        return RESOURCE_ABSENT;
+    }
+    if (code == OCF_NOT_RUNNING || is_refusal(code)) {
+        return RESOURCE_STOPPED;
+    }
+    bool is_active = code == OCF_SUCCESS || code == OCF_PROMOTED || code == OCF_DEGRADED;
+    return is_active ? RESOURCE_RUNNING : RESOURCE_FAILED;
 }
 
 static enum resource_status validate(struct resource *resource)

@@ -60,11 +60,6 @@ static json_t *request(const struct agent *to, json_t *body)
     return response;
 }
 
-static void send_report(const struct agent *to, json_t *body)
-{
-    json_decref(request(to, body));
-}
-
 bool resource_report_activity(const struct service *service, const struct watchdog *watchdog,
                               bool is_active)
 {
@@ -106,6 +101,8 @@ void resource_report_update(struct resource_report *report, struct service *serv
     bool is_paused = service->is_paused;
     uint64_t hash = FNV1A_BASIS + 2 * (uint64_t)(inspection->results + service->terms) + is_paused;
     hash = fnv1a(hash, &service->probed, sizeof service->probed);
+    bool is_inconclusive = service->is_inconclusive && !is_leading;
+    hash = fnv1a(hash, &is_inconclusive, sizeof is_inconclusive);
     int count = 0, running = 0;
     bool has_policy = false;
     for (int i = 0; i < SEQUENCE_ITEMS_MAX; i++) {
@@ -122,21 +119,27 @@ void resource_report_update(struct resource_report *report, struct service *serv
     unsigned unanswered = has_keeper ? atomic_fetch_add(&service->unanswered, is_due) + is_due : 0;
     char unready[SERVICE_FINDING_BYTES];
     memcpy(unready, inspection->unready, sizeof unready);
-    send_report(service->agent,
-                json_pack("{s:i, s:b, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b, s:I}", "watchdog",
-                          watchdog_s, "paused", is_paused, "broken",
-                          inspection->is_broken && running == count, "resources",
-                          list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
-                          (json_int_t)inspection->generation, "tests", inspection->tests, "unready",
-                          unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests",
-                          inspection->digests, "secret",
-                          json_object_get(inspection->definition, "secret"), "autostart",
-                          has_policy, "probed", (json_int_t)service->probed));
+    json_t *response = request(
+        service->agent,
+        json_pack(
+            "{s:i, s:b, s:b, s:o, s:I, s:i, s:o*, s:O*, s:O*, s:b, s:I, s:b}", "watchdog",
+            watchdog_s, "paused", is_paused, "broken", inspection->is_broken && running == count,
+            "resources", list_in_order(resources, unanswered < DOUBT_REPORTS), "generation",
+            (json_int_t)inspection->generation, "tests", inspection->tests, "unready",
+            unready[0] != '\0' ? service_plain_text(unready) : NULL, "digests", inspection->digests,
+            "secret", json_object_get(inspection->definition, "secret"), "autostart", has_policy,
+            "probed", (json_int_t)service->probed, "inconclusive", is_inconclusive));
+    // A host that cannot run the service has no runner to receive the event.
+    json_int_t probe = json_integer_value(json_object_get(response, "probe"));
+    if (probe != 0) {
+        service->view.probe = probe;
+    }
+    json_decref(response);
     *report = (struct resource_report){hash, clock_boottime_ns() + REPEAT_NS, running == count,
                                        unanswered >= FROZEN_REPORTS};
 }
 
 void resource_report_end(const struct agent *agent)
 {
-    send_report(agent, json_array());
+    json_decref(request(agent, json_array()));
 }

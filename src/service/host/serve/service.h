@@ -28,6 +28,7 @@ struct service {
     _Atomic pid_t action_group; // with a watchdog: of the OCF start or stop that has not returned
     struct role_view view;
     atomic_bool is_paused;  // the process that has the resources leaves them alone
+    bool is_inconclusive;   // resources count as active only because their actions fail
     int64_t probed;         // the last `view.probe` after which no resource was found active
     atomic_uint terms;      // the number of keepers so far
     atomic_uint unanswered; // repeated reports since the keeper last went through its loop

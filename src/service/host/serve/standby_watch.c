@@ -112,8 +112,12 @@ static void follow_probe_request(struct watch *watch)
         executor_cancel_monitors(&watch->executor);
         sequence_probe_again(sequence);
     }
-    // A manager that does not respond must not hold the start back.
-    bool has_ended = sequence_is_probed(sequence) && sequence_is_idle(sequence);
+    // Neither a manager that does not respond nor a broken OCF agent may hold the start back,
+    // unless this host has started the resource.
+    bool has_started = watch->terms > 0 && !watch->has_confirmed;
+    service->is_inconclusive = !has_started && sequence_is_inconclusive(sequence);
+    bool has_ended =
+        sequence_is_probed(sequence) && (sequence_is_idle(sequence) || service->is_inconclusive);
     if (has_ended || sequence_is_stopped(sequence)) {
         service->probed = watch->probe;
     }
