@@ -152,6 +152,12 @@ def standby_is_tested(pair: Pair) -> None:
         print(f"# `{words}` after {now() - start:.0f} s", flush=True)
 
     await_verdict("1 standby can take over", 30)
+    drop_in = "/etc/systemd/system/nginx.service.d/site.conf"
+    standby.write(drop_in, "[Service]\nEnvironmentFile=/etc/default/site\nEnvironmentFile=-/etc/default/optional")
+    standby.run("systemctl daemon-reload")
+    await_verdict("/etc/default/site is missing", 45)
+    standby.run("touch /etc/default/site")
+    await_verdict("1 standby can take over", 45)
     standby.run(f"echo nonsense >>{conf}")
     await_verdict("`ready` check number 1 fails", 70)
     standby.run(f"sed -i '$d' {conf}")

@@ -5,6 +5,7 @@
 #include "loadable.h"
 #include "os/clock.h"
 #include "os/ip_prefix.h"
+#include "service/host/unit/unit_files.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -119,6 +120,27 @@ static void run_test(struct service *service, struct resource *resource, const c
     }
 }
 
+// Ends the round if a unit lacks a file. Unless the service is up, only the first resource after
+// the addresses is tested, because it may provide the files of the others.
+static void test_units(const json_t *resources, bool is_up, char unready[SERVICE_FINDING_BYTES])
+{
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        const json_t *resource = json_array_get(resources, i);
+        const char *name = text_of(resource, "name");
+        limit_step(READ_MAX_NS);
+        const char *missing =
+            strcmp(text_of(resource, "kind"), "unit") == 0 ? unit_missing_file(name) : NULL;
+        if (missing != NULL) {
+            snprintf(unready, SERVICE_FINDING_BYTES, "unit %.60s cannot run (%.100s is missing)",
+                     name, missing);
+            _exit(0);
+        }
+        if (!is_up && json_object_get(resource, "addresses") == NULL) {
+            return;
+        }
+    }
+}
+
 // Ends the round if the command or a check could not be started. Changes the user. Unless the
 // service is up, a program that follows an OCF resource may be on a disk that is not mounted.
 static void test_programs(const json_t *resources, bool is_up, char unready[SERVICE_FINDING_BYTES])
@@ -128,6 +150,7 @@ static void test_programs(const json_t *resources, bool is_up, char unready[SERV
     bool follows_ocf = false;
     int checks = 0;
     snprintf(unready, SERVICE_FINDING_BYTES, "the search for its user and programs has timed out");
+    test_units(resources, is_up, unready);
     limit_step(READ_MAX_NS);
     for (size_t i = 0; i < json_array_size(resources); i++) {
         resource.definition = json_array_get(resources, i);
