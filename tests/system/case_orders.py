@@ -513,3 +513,21 @@ def standby_without_runner_is_probed(world: World) -> None:
     (world.dir / f"{second}.runs").touch()
     group.order(first, "start")
     group.expect(f"{first} stop", f"{second} stop", f"{first} start")
+
+
+@case(seconds=15, timing=STEADY)
+def restart_yields_to_a_move(world: World) -> None:
+    """The restart ends as soon as the service runs elsewhere, and claims no interruption."""
+    group = Group(world)
+    first, second = group.first, group.second
+    hang = world.dir / f"{first}.stop.hangs"
+    hang.touch()
+    command = group.command(second, "restart", "--timeout", "60")
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as restart:
+        try:
+            world.wait("the stop", 10, (world.dir / f"{first}.stop.waits").exists)
+            group.order(first, "move", "--timeout", "3", status=75)
+        finally:
+            hang.unlink()
+        said = restart.stderr.read()
+    check(re.search(f"from {first} has replaced.*runs on {second}", said) and "interrupted" not in said, said)

@@ -458,6 +458,9 @@ static enum progress await_service(const struct context *c)
         if (!is_present(c, target)) {
             return about(c, target->name, PROGRESS_TARGET_LOST);
         }
+        if (op->rival[0] != '\0' && strcmp(up->name, op->request.to) != 0) {
+            return about(c, op->rival, PROGRESS_REPLACED);
+        }
         bool is_pending = host_reports(up, REPORT_BUSY) || host_reports(target, REPORT_ABLE);
         return about(c, target->name, is_pending ? PROGRESS_TESTING : PROGRESS_UNABLE);
     }
@@ -576,6 +579,9 @@ static void note_interruption(const struct context *c, bool has_just_acted)
         int64_t other = host->report.operation - 1;
         if (host == c->orders->self || !is_present(c, host) || other < 0 || other > VERB_RESTART) {
             continue;
+        }
+        if (other == VERB_MOVE || other == VERB_DRILL) {
+            orders_copy_name(c->op->rival, host->name);
         }
         if (interrupts(c->op, (enum verb)other, has_just_acted)) {
             orders_copy_name(c->op->interrupted, host->name);

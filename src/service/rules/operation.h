@@ -69,6 +69,7 @@ struct operation {
     enum { STAGE_POLL, STAGE_STORE, STAGE_REQUEST, STAGE_FOLLOW } stage;
     struct host_request request;
     int requests;
+    char rival[ORDERS_NAME_BYTES];    // another host whose order has moved the service meanwhile
     bool is_undoing;                  // it ends a stop or a pause whose order has failed
     char home[ORDERS_NAME_BYTES];     // where the service ran at first
     int runners;                      // how many it had there

@@ -20,7 +20,7 @@ static int64_t repeat_ns(const struct orders_view *view)
 
 static int64_t round_trip_ns(const struct orders_view *view)
 {
-    return 2 * view->gap_ns;
+    return ROUND_TRIP_GAPS * view->gap_ns;
 }
 
 // A request carries the clock of a report, which may be a round trip old when the request is sent.
@@ -78,11 +78,6 @@ void orders_forget(struct orders *orders)
     }
     orders->hosts->has_overflowed = false;
     orders->inquiries = INQUIRIES;
-}
-
-bool orders_is_fresh(const struct host_record *host, const struct orders_view *view)
-{
-    return host->heard_ns != 0 && view->now_ns - host->heard_ns < round_trip_ns(view);
 }
 
 const struct host_record *orders_find_unconfirmed(const struct orders *orders)

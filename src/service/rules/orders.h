@@ -8,7 +8,7 @@
 #include "host_table.h"
 #include "probes.h"
 
-enum { ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201 };
+enum { ORDERS_NAME_BYTES = 65, ORDERS_TEXT_BYTES = 201, ROUND_TRIP_GAPS = 2 };
 
 // At equal versions, a later one of these wins.
 enum mode_kind { MODE_RUNNING, MODE_PAUSED, MODE_STOPPED };
@@ -184,7 +184,10 @@ bool orders_exclude(const struct orders *orders, const char *node);
 bool orders_is_late(const struct orders *orders, int64_t now_ns);
 
 // Whether the host's report is recent enough to describe the present.
-bool orders_is_fresh(const struct host_record *host, const struct orders_view *view);
+static inline bool orders_is_fresh(const struct host_record *host, const struct orders_view *view)
+{
+    return host->heard_ns != 0 && view->now_ns - host->heard_ns < ROUND_TRIP_GAPS * view->gap_ns;
+}
 
 // Returns a serving host that is not known to have stored the mode, or NULL.
 const struct host_record *orders_find_unconfirmed(const struct orders *orders);

@@ -4,7 +4,7 @@
 #include "orders.h"
 #include "util/time_units.h"
 
-#include <stddef.h>
+#include <string.h>
 #include <sys/param.h>
 
 // A start waits this long for a probe that does not return.
@@ -21,7 +21,7 @@ static int64_t partition_ns(const struct orders_view *view)
 // A host that has not responded by then is unreachable.
 static int64_t silence_ns(const struct orders_view *view)
 {
-    return 2 * view->gap_ns;
+    return ROUND_TRIP_GAPS * view->gap_ns;
 }
 
 static bool leads(const struct orders_view *view)
@@ -185,7 +185,7 @@ static void review_start(struct probes *probes, const struct host_table *hosts,
     probes->awaited[0] = '\0';
     FOR_RECORDS (host, hosts) {
         if (host != hosts->list && is_awaited(probes, host, view)) {
-            orders_copy_name(probes->awaited, host->name);
+            memcpy(probes->awaited, host->name, sizeof probes->awaited);
         }
     }
     bool is_waiting = probes->awaited[0] != '\0' || (is_needed && probes->requested_ns == 0);

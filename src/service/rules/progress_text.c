@@ -136,7 +136,9 @@ static void add_whereabouts(const struct progress_facts *facts, char text[SENTEN
 static void add_consequences(const struct progress_facts *facts, char text[SENTENCE_BYTES])
 {
     const struct operation *op = facts->operation;
-    if (op->interrupted[0] != '\0' && op->progress != PROGRESS_REFUSED) {
+    // A move or a restart that fails has not prevailed over the other order.
+    bool has_prevailed = verb_sets_mode(op->verb) || !operation_has_failed(op);
+    if (op->interrupted[0] != '\0' && has_prevailed) {
         sentence_add(text, "", "This order has interrupted `actorctl %s` on %s",
                      verb_name(op->interrupted_verb), op->interrupted);
     }

@@ -324,6 +324,17 @@ void fleet_inject(struct fleet *fleet, enum fault fault, int host, int64_t span_
     fleet_inject_part(fleet, fault, host, PART_JOB, span_ns);
 }
 
+void fleet_reinstall(struct fleet *fleet, int number, int64_t span_ns)
+{
+    struct host *host = &fleet->hosts[number];
+    fleet_inject(fleet, FAULT_POWER, number, span_ns);
+    host->stored_mode = (struct mode){0};
+    host->stored_epoch = host->stored_seen_epoch = 0;
+    host->is_stored_disabled = false;
+    host->is_reinstalled = true;
+    host_emit(host, (struct job_event){.type = JOB_REINSTALLED});
+}
+
 void fleet_hand_over(struct fleet *fleet, int number, int successor)
 {
     struct host *host = &fleet->hosts[number];

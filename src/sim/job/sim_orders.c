@@ -214,13 +214,12 @@ static void end_command(const struct host *host, const struct orders_view *view)
 {
     const struct sim_agent *agent = &host->agent;
     const struct operation *op = &agent->orders.operation;
-    const struct group_view group = sim_agent_view(host);
-    const struct host_record subject =
-        placer_describe(&agent->placer, &agent->table, &group, op->subject);
+    const struct host_record *subject = host_table_find(agent->orders.state.hosts, op->subject);
+    subject = subject != NULL ? subject : agent->orders.state.self;
     char line[PROGRESS_LINE_BYTES];
-    progress_text(&(struct progress_facts){op, &agent->orders.state, view, &subject,
-                                           .summary = "the verdict"},
-                  line);
+    progress_text(
+        &(struct progress_facts){op, &agent->orders.state, view, subject, .summary = "the verdict"},
+        line);
     host_trace(host, operation_has_failed(op) ? "status 1: " : "status 0: ", line);
     host_emit(host, (struct job_event){JOB_COMMAND_ENDED, .line = line,
                                        .has_failed = operation_has_failed(op)});
@@ -318,17 +317,6 @@ bool fleet_command(struct fleet *fleet, int number, struct operation order)
     host_trace(host, "actorctl ", text);
     host_wake_at(host, fleet->now_ns);
     return true;
-}
-
-void fleet_reinstall(struct fleet *fleet, int number, int64_t span_ns)
-{
-    struct host *host = &fleet->hosts[number];
-    fleet_inject(fleet, FAULT_POWER, number, span_ns);
-    host->stored_mode = (struct mode){0};
-    host->stored_epoch = host->stored_seen_epoch = 0;
-    host->is_stored_disabled = false;
-    host->is_reinstalled = true;
-    host_emit(host, (struct job_event){.type = JOB_REINSTALLED});
 }
 
 void fleet_protect_disk(struct fleet *fleet, int number, int64_t span_ns)
