@@ -8,6 +8,7 @@ from clock import check
 from timeline import Run
 
 TRANSIT = 1.5  # seconds from a change on a host until the command has printed it
+LOADING = 0.5  # seconds from the start of the job's process to its first timestamp
 FRESH = 3.0  # seconds for which an agent believes a report
 MODES = {"start": 0, "resume": 0, "pause": 1, "stop": 2}  # as stored
 PHASE = r"runs on|is (starting|stopping|paused|not up) on|is down on all|is stopped until"
@@ -46,7 +47,7 @@ class Command:
 
 def judge_line(command: Command, runs: list[Run]) -> None:
     since = max(command.begun, command.ended - FRESH) - TRANSIT
-    sometimes = {run.host for run in runs if run.last >= since and run.first <= command.ended}
+    sometimes = {run.host for run in runs if run.last >= since and run.first <= command.ended + LOADING}
     always = {run.host for run in runs if run.first <= since and run.last >= command.ended}
     skipped = command.names("did not reach")
     named = command.names("(?:runs|starting|stopping|paused|not up) on")

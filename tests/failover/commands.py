@@ -244,6 +244,7 @@ def stray_disk(episode: Episode, is_partition: bool) -> None:
     """The operator mounts the disk on a standby while the service is down, and forgets it."""
     leader = episode.recover()
     standby = episode.chance.choice([member for member in episode.members if member is not leader])
+    episode.ctl(standby, "disable")  # as the next leader, it would adopt the disk
     if is_partition:
         with episode.cut_off(*episode.members):
             time.sleep(PARTITION)
@@ -252,6 +253,7 @@ def stray_disk(episode: Episode, is_partition: bool) -> None:
         episode.demand(leader, "stop", "--force")
         episode.mount_by_hand(standby)
     episode.recover()
+    episode.ctl(standby, "enable")
 
 
 def forced_stop(episode: Episode) -> None:
