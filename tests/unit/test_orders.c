@@ -210,6 +210,23 @@ START_TEST(failed_stop_is_undone_on_another_host_after_its_restart)
 }
 END_TEST
 
+START_TEST(pause_fails_if_a_standby_is_lost_before_it_has_paused)
+{
+    struct operation pause = {.id = 1, .verb = VERB_PAUSE};
+    view.report.flags |= REPORT_LEADS | REPORT_BUSY | REPORT_PAUSABLE | REPORT_PAUSED;
+    for (int i = 0; i < 30; i++) {
+        orders.is_dirty = false;
+        pass(1);
+        if (pause.stage != STAGE_FOLLOW) {
+            receive((struct orders_message){.mode = orders.mode,
+                                            .report.flags = REPORT_STORED | REPORT_PAUSABLE});
+        }
+        operation_step(&pause, &orders, &view, &(struct orders_message){0});
+    }
+    ck_assert(pause.progress == PROGRESS_STALLED && orders.has_failed);
+}
+END_TEST
+
 START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
 {
     orders.is_mode_lost = true;
@@ -299,6 +316,7 @@ int main(void)
     tcase_add_test(tests, start_waits_after_a_partition_but_not_in_a_failover);
     tcase_add_test(tests, plain_member_ignores_a_request_to_probe);
     tcase_add_test(tests, failed_stop_is_undone_on_another_host_after_its_restart);
+    tcase_add_test(tests, pause_fails_if_a_standby_is_lost_before_it_has_paused);
     tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
     tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);

@@ -625,6 +625,18 @@ static enum progress advance(const struct context *c)
     return op->verb == VERB_PAUSE ? await_pause(c) : await_service(c);
 }
 
+// A paused host whose service is not up stays busy, but a pause has nothing more to expect from it.
+static bool is_any_busy(const struct context *c)
+{
+    FOR_RECORDS (host, c->orders->hosts) {
+        bool is_done = c->op->verb == VERB_PAUSE && host_reports(host, REPORT_PAUSED);
+        if (is_present(c, host) && host_reports(host, REPORT_BUSY) && !is_done) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool operation_begin(struct operation *operation, const struct operation *next, const char *node)
 {
     bool was_running = operation_is_running(operation);
@@ -667,7 +679,7 @@ void operation_step(struct operation *operation, struct orders *orders,
             *failures = host->report.failures;
         }
     }
-    if (operation->stage == STAGE_FOLLOW && find_reporting(&c, REPORT_BUSY) != NULL) {
+    if (operation->stage == STAGE_FOLLOW && is_any_busy(&c)) {
         operation->active_ns = view->now_ns;
     }
     bool was_polling = operation->stage == STAGE_POLL;
