@@ -520,6 +520,8 @@ static enum progress poll(const struct context *c)
     bool lacks_service = find_reporting(c, REPORT_SERVES) == NULL;
     // A host that has just started, or has no service, may not know all hosts yet.
     bool is_sure = c->orders->self->serves && c->orders->inquiries == 0;
+    // Nor does an agent that has just restarted know whether its service has stopped.
+    is_sure &= find_reporting(c, REPORT_UNSURE) == NULL;
     if ((absent != NULL || lacks_node || !is_sure) &&
         c->view->now_ns < op->begun_ns + poll_ns(c->view)) {
         return PROGRESS_ASKING;

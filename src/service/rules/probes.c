@@ -204,6 +204,7 @@ void probes_review(struct orders *orders, const struct orders_view *view,
     struct probes *probes = &orders->probes;
     const struct host_table *hosts = orders->hosts;
     report->flags |= flag_if(can_probe(probes, view), REPORT_CAN_PROBE);
+    report->flags |= flag_if(can_probe(probes, view) && view->resources.is_expected, REPORT_UNSURE);
     if (orders->mode.kind == MODE_PAUSED) {
         *probes = (struct probes){.begun_ns = probes->begun_ns};
         return;
