@@ -12,7 +12,8 @@ from world import World
 
 def build_reader(world: World) -> pathlib.Path:
     program = world.dir / "print_settings"
-    sources = [path for path in (SOURCE / "src/daemon/config").glob("*.c") if path.name != "config_file_stub.c"]
+    sources = [path for path in (SOURCE / "src/daemon/config").glob("*.c") if not path.name.endswith("_stub.c")]
+    sources += [SOURCE / "src/service/agent/config/service_section.c", SOURCE / "src/os/secret_file.c"]
     compile_c("-D_GNU_SOURCE", "-DHAVE_CURL", f"-I{SOURCE}/src", HERE / "print_settings.c", *sources,
               SOURCE / "src/format/duration.c", SOURCE / "src/format/url.c", SOURCE / "src/os/ip_prefix.c",
               SOURCE / "src/format/shard_layout.c", *LINK_FLAGS,
