@@ -559,15 +559,18 @@ START_TEST(reboot_is_no_repair)
 END_TEST
 
 static const struct {
-    int failures_s[3];
-    int end_s; // 0: they are no series
-} series_rows[] = {
-    {{100, 115, 130}, 175}, {{100, 600, 1100}, 1700}, {{100, 101, 130}, 0}, {{100, 115, 715}, 0}};
+    int failures_s[6]; // ends with 0
+    int end_s;         // 0: they are no series
+} series_rows[] = {{{100, 115, 130}, 175},
+                   {{100, 200, 300, 800, 1100}, 1700},
+                   {{100, 200, 300, 400}, 0},
+                   {{100, 101, 130}, 0},
+                   {{100, 115, 715}, 0}};
 
 START_TEST(repeated_failures_count_until_they_have_ceased)
 {
     struct failure_series series = {0};
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; series_rows[_i].failures_s[i] != 0; i++) {
         now_ns = series_rows[_i].failures_s[i] * S;
         ck_assert(!failure_series_lasts(&series, now_ns));
         failure_series_note(&series, now_ns);
