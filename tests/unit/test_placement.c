@@ -697,7 +697,7 @@ int main(void)
     tcase_add_test(tests, only_a_repeated_interruption_is_a_failed_start);
     tcase_add_loop_test(tests, failed_start_is_remembered_until_a_repair, 0, 3);
     tcase_add_test(tests, reboot_is_no_repair);
-    tcase_add_loop_test(tests, repeated_failures_count_until_they_have_ceased, 0, 4);
+    tcase_add_loop_test(tests, repeated_failures_count_until_they_have_ceased, 0, 5);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
