@@ -317,6 +317,8 @@ static void receive_mode(struct orders *orders, const struct orders_view *view,
 bool orders_receive(struct orders *orders, const struct orders_view *view, const char *sender,
                     const struct orders_message *message)
 {
+    bool must_probe =
+        message->report.probe_request != 0 && (orders->self->serves || orders->self->is_voter);
     struct host_record *host =
         orders_add(orders, sender, (message->report.flags & REPORT_SERVES) != 0);
     bool is_other = host != orders->self;
@@ -328,8 +330,6 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
             orders->is_dirty = true;
         }
     }
-    bool must_probe =
-        message->report.probe_request != 0 && (orders->self->serves || orders->self->is_voter);
     if (message->inquiry == INQUIRY_WATCH || must_probe) {
         orders->watched_until_ns = view->now_ns + round_trip_ns(view);
         orders->send_ns = is_other ? 0 : orders->send_ns;

@@ -117,7 +117,8 @@ static void undo(struct episode *e, int host)
     const struct mode before = own->state.mode;
     give(e, host, verb_to_run(e, host), NO_HOST, false);
     await_commands(e);
-    if (own->state.mode.version == version && own->state.mode.kind == before.kind) {
+    const struct mode after = orders_of(e, host)->state.mode;
+    if (after.version == before.version && after.kind == before.kind) {
         order_referee_report(&e->referee.orders, JOB_REFUSED, host, "cannot undo a failed order");
     }
 }
