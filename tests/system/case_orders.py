@@ -208,6 +208,8 @@ def pause_in_strict_group(world: World) -> None:
     group.await_cause(second, "no-leader", "resume --force")
     group.boot(first)
     world.wait("the role", 20, lambda: ctl(group.agents[first], "is-leader").returncode == 0)
+    # A leader that has no runner yet would pass the role on at the resume.
+    world.wait("its runner", 20, lambda: ask(group.agents[first], "status")["groups"][0]["runners"])
     group.order(second, "resume")
     group.order(first, "strict", "handover", second)
     world.wait("the move", 10, lambda: f"on request; {second} took over" in ctl(group.agents[second], "history").stdout)
