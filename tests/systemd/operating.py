@@ -84,6 +84,9 @@ def add_and_remove(pair: Pair) -> None:
     join(pair, pair.witness, pair.guests[0])
     wait("three votes", 60, lambda: pair.witness.succeeds("actorctl --json status | grep '\"redundancy\": *\"full'"))
     pair.witness.run("systemctl disable --now actord")
+    # The third host's nginx also receives the alerts, which have failed while it was a standby.
+    wait("the receiver", 30, lambda: pair.witness.succeeds("systemctl start nginx; systemctl is-active nginx"))
+    pair.everywhere("actorctl notify --test")
     for guest in reversed(pair.roles()):
         guest.run(add.replace("/ }/, h3 }/", "/, h3//"))
     await_full_redundancy(pair)

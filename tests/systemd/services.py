@@ -151,6 +151,7 @@ def standby_is_tested(pair: Pair) -> None:
         wait(f"`{words}` on the leader", seconds, lambda: words in leader.attempt("actorctl check").stdout)
         print(f"# `{words}` after {now() - start:.0f} s", flush=True)
 
+    pair.everywhere("actorctl reload")  # the hosts have stored the failed starts of earlier steps
     await_verdict("1 standby can take over", 30)
     drop_in = "/etc/systemd/system/nginx.service.d/site.conf"
     standby.write(drop_in, "[Service]\nEnvironmentFile=/etc/default/site\nEnvironmentFile=-/etc/default/optional")
