@@ -57,7 +57,7 @@ def manual_commands_exist(world: World) -> None:
     del world
     require_ctl()
     helps = {path.name: output(path, "--help") for path in (ACTORD, ACTORCTL, ACTORD.parent / "actor-sim")}
-    helps["configure"] = (ROOT / "configure.ac").read_text()
+    helps["configure"] = (ROOT / "configure.ac").read_text() + output(ROOT / "configure", "--help")
     stages = output(ROOT / "check", "--list").split()
     errors = []
     for page, text in prose().items():
