@@ -112,6 +112,7 @@ class Episode:
         pids = [member.agent.pid, *family(member.runner.pid)]
         send(pids, signal.SIGSTOP)
         send(pids, signal.SIGKILL)
+        self.frozen = [pid for pid in self.frozen if pid not in pids]  # their numbers will be reused
         member.agent.wait()
         member.runner.wait()
         self.fleet.start_agent(member, self.fleet.setup.build)
