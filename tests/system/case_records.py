@@ -39,13 +39,14 @@ def await_members(world: World, nodes: list[Node]) -> None:
         await_said(world, [other for other in nodes if other is not node], "join", None, node.name, 0, 15)
 
 
-def lose_site(world: World, *options: str, periods: int = 6) -> None:
+def lose_site(world: World, *options: str, periods: int = 6, uptime: float = 0) -> None:
     world.start_broker()
     site = start_site(world)
     living = world.group("ab", *options)
     dead = [world.node(name, *options, url=site.url) for name in ("c", 'd"\\e')]  # a query escapes this name
     world.await_all_tagged(living + dead)
     await_members(world, living + dead)
+    wait_until(world.events("link-up")[-1].mono + uptime)
     cut = site.kill()
     for node in dead:
         node.kill()
@@ -76,7 +77,8 @@ def bridged_site_dies_encrypted(world: World) -> None:
     key = world.dir / "key"
     key.touch(mode=0o600)
     key.write_text("5a" * 32 + "\n")
-    lose_site(world, "--key-file", str(key), periods=2 * 5 * (4 + 2))  # until a member is forgotten
+    # A newcomer queries the retained records once, and would report a member that is dead by then as `lost`.
+    lose_site(world, "--key-file", str(key), uptime=ASKED, periods=2 * 5 * (4 + 2))  # until a member is forgotten
 
 
 @case(seconds=40, timing=STEADY, long_lease=True)
