@@ -49,7 +49,7 @@ enum incident_cause {
     INCIDENT_CAUSES
 };
 
-// Why a leader gives up its role. Whoever decides that passes this on.
+// Why a leader gives up its role. The code that ends the role passes this on.
 struct role_end {
     enum incident_cause cause; // INCIDENT_UNKNOWN: none
     bool is_for_runner;        // a runner's own report of its end takes precedence

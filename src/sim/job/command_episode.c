@@ -125,7 +125,7 @@ static void undo(struct episode *e, int host)
 
 // --- Faults --------------------------------------------------------------------------------------
 
-// The operator mounts the disk only where nothing else has it, and no start is under way.
+// The operator mounts the disk only where nothing else has it, and no start is in progress.
 static void mount_if_unused(struct episode *e, bool needs_order)
 {
     for (int i = 0; i < e->hosts; i++) {
