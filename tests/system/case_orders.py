@@ -65,6 +65,8 @@ def forced_stop_reaches_returning_host(world: World) -> None:
     group.order(first, "stop", status=1, says=f"{second} cannot store.*stays in force")
     group.await_cause(first, "mode-differs", second)
     group.order(first, "start", says=f"runs on .*cannot be stored on {second}")
+    group.order(first, "stop", "--force", says=f"cannot be stored on {second}")
+    group.order(first, "start", status=1, says=f"{second} cannot store.*is down")
 
 
 @case(seconds=25, timing=STEADY)

@@ -77,6 +77,7 @@ static bool is_sharded(const struct context *c)
     return find_reporting(c, REPORT_SHARDS_ONLY) != NULL;
 }
 
+// Whether the operation proceeds without hosts that are absent or cannot store the order.
 static bool may_skip_hosts(const struct operation *op)
 {
     return op->is_forced || op->is_undoing;
@@ -106,13 +107,6 @@ static enum mode_kind mode_after(enum verb verb)
         return MODE_STOPPED;
     }
     return verb == VERB_PAUSE ? MODE_PAUSED : MODE_RUNNING;
-}
-
-// A host that forgets a start only stays stopped until it meets another. A failing disk therefore
-// prevents no start, and so a stop that has failed on it can be undone.
-static bool needs_disks(const struct operation *op)
-{
-    return !op->is_forced && mode_after(op->verb) != MODE_RUNNING;
 }
 
 // Returns the host on which to pause, or NULL. A stopped service may be taken up on this one, if it
@@ -182,7 +176,7 @@ static enum progress change_mode(const struct context *c)
         return PROGRESS_TOO_MANY;
     }
     FOR_RECORDS (host, c->orders->hosts) {
-        if (needs_disks(op) && host->serves && host_reports(host, REPORT_NO_DISK)) {
+        if (!may_skip_hosts(op) && host->serves && host_reports(host, REPORT_NO_DISK)) {
             return about(c, host->name, PROGRESS_NO_DISK);
         }
     }
@@ -191,7 +185,7 @@ static enum progress change_mode(const struct context *c)
 
 static enum progress await_storage(const struct context *c)
 {
-    int accepted = REPORT_STORED | (needs_disks(c->op) ? 0 : REPORT_NO_DISK);
+    int accepted = REPORT_STORED | (may_skip_hosts(c->op) ? REPORT_NO_DISK : 0);
     FOR_RECORDS (host, c->orders->hosts) {
         if (!is_required(c, host) || (host->has_mode && host_reports(host, accepted))) {
             continue;
@@ -208,11 +202,14 @@ static enum progress await_storage(const struct context *c)
 // A host that was skipped and has returned is no longer named, so it must store the order too.
 static const struct host_record *find_latecomer(const struct context *c)
 {
+    if (c->op->version == 0) {
+        return NULL;
+    }
     FOR_RECORDS (host, c->orders->hosts) {
         bool *has_stored = &c->op->has_stored[host - c->orders->hosts->list];
         *has_stored |= host->has_mode && host_reports(host, REPORT_STORED);
         bool is_settled = *has_stored || (host->has_mode && host_reports(host, REPORT_NO_DISK));
-        if (c->op->version != 0 && host->serves && is_present(c, host) && !is_settled) {
+        if (host->serves && is_present(c, host) && !is_settled) {
             return host;
         }
     }
@@ -505,7 +502,7 @@ static bool moves_service(const struct operation *op)
     return op->verb == VERB_DRILL || op->verb == VERB_MOVE || op->verb == VERB_RESTART;
 }
 
-// The host whose loss has failed a stop or a pause must not prevent its end too.
+// The host or disk whose loss has failed a stop or a pause must not prevent its end too.
 static bool is_undoing(const struct context *c)
 {
     return c->orders->has_failed && (c->op->verb == VERB_START || c->op->verb == VERB_RESUME);
@@ -578,8 +575,11 @@ static bool interrupts(const struct operation *op, enum verb other, bool has_jus
 static void note_interruption(const struct context *c, bool has_just_acted)
 {
     FOR_RECORDS (host, c->orders->hosts) {
+        if (host == c->orders->self || !is_present(c, host)) {
+            continue;
+        }
         int64_t other = host->report.operation - 1;
-        if (host == c->orders->self || !is_present(c, host) || other < 0 || other > VERB_RESTART) {
+        if (other < 0 || other > VERB_RESTART) {
             continue;
         }
         if (other == VERB_MOVE || other == VERB_DRILL) {
