@@ -490,6 +490,24 @@ def order_interrupts_that_of_another_host(world: World) -> None:
 
 
 @case(seconds=20, timing=STEADY)
+def unfinished_command_gives_the_phase(world: World) -> None:
+    """One command is replaced by another on its own host, which then times out."""
+    group = Group(world)
+    first, second = group.first, group.second
+    hang = world.dir / f"{first}.stop.hangs"
+    hang.touch()
+    command = group.command(second, "restart", "--timeout", "60")
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as restart:
+        try:
+            world.wait("the stop", 10, (world.dir / f"{first}.stop.waits").exists)
+            group.order(second, "stop", "--timeout", "6", status=75, says=f"continues.*is stopping on {first}")
+        finally:
+            hang.unlink()
+        said = restart.stderr.read()
+    check(re.search(f"has followed.*The service is .* on {first}", said) and restart.returncode == 1, said)
+
+
+@case(seconds=20, timing=STEADY)
 def broken_standby_holds_no_start_back(world: World) -> None:
     """Its OCF agent fails every action, which does not show that the resource is active."""
     group = Group(world)

@@ -187,6 +187,28 @@ static void add_skipped(const struct progress_facts *facts, char text[SENTENCE_B
     }
 }
 
+static void join(char parts[PROGRESS_PARTS][SENTENCE_BYTES], char line[PROGRESS_LINE_BYTES])
+{
+    size_t len = 0;
+    line[0] = '\0';
+    for (int i = 0; i < PROGRESS_PARTS; i++) {
+        if (parts[i][0] != '\0') {
+            len += (size_t)snprintf(line + len, PROGRESS_LINE_BYTES - len, "%s%s",
+                                    len > 0 ? ". " : "", parts[i]);
+        }
+    }
+}
+
+void progress_whereabouts(const struct progress_facts *facts, char line[PROGRESS_LINE_BYTES])
+{
+    char parts[PROGRESS_PARTS][SENTENCE_BYTES] = {""};
+    if (facts->operation->progress != PROGRESS_ASKING) {
+        add_whereabouts(facts, parts[0]);
+        add_skipped(facts, parts[1]);
+    }
+    join(parts, line);
+}
+
 void progress_text(const struct progress_facts *facts, char line[PROGRESS_LINE_BYTES])
 {
     const struct operation *op = facts->operation;
@@ -205,12 +227,5 @@ void progress_text(const struct progress_facts *facts, char line[PROGRESS_LINE_B
     if (operation_has_failed(op) || op->progress == PROGRESS_DONE) {
         add_whereabouts(facts, parts[2]);
     }
-    size_t len = 0;
-    line[0] = '\0';
-    for (int i = 0; i < PROGRESS_PARTS; i++) {
-        if (parts[i][0] != '\0') {
-            len += (size_t)snprintf(line + len, PROGRESS_LINE_BYTES - len, "%s%s",
-                                    len > 0 ? ". " : "", parts[i]);
-        }
-    }
+    join(parts, line);
 }

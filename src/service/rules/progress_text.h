@@ -22,4 +22,8 @@ struct progress_facts {
 // was interrupted, and the hosts that were skipped or cannot store the order.
 void progress_text(const struct progress_facts *facts, char line[PROGRESS_LINE_BYTES]);
 
+// Writes only the service's phase and host, and the skipped hosts, for a command that stops
+// waiting. The line is empty while the hosts are still being asked.
+void progress_whereabouts(const struct progress_facts *facts, char line[PROGRESS_LINE_BYTES]);
+
 #endif

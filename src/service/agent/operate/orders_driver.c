@@ -36,6 +36,7 @@ struct driver {
     json_t *steps;          // of the operation, as texts
     int64_t step_ns;        // when its progress last changed
     struct host_report own; // its counters and the last drill
+    char whereabouts[PROGRESS_LINE_BYTES];
     int64_t digest;
     bool waits_for_all;
     bool is_flushing; // the response to `disable` or `enable` waits for the disk
@@ -243,6 +244,7 @@ static void note_progress(struct driver *driver, const struct orders_view *view,
     size_t count = json_array_size(driver->steps);
     const char *last = json_string_value(json_array_get(driver->steps, count - 1));
     progress_text(&facts, text);
+    progress_whereabouts(&facts, driver->whereabouts);
     bool is_repeated = last != NULL && strncmp(last, text, strlen(text)) == 0;
     if (!is_repeated) {
         json_array_remove(driver->steps, STEPS_MAX - 1);
@@ -423,6 +425,7 @@ static bool begin(struct driver *driver, const json_t *body, struct response *re
         return false;
     }
     json_array_clear(driver->steps);
+    driver->whereabouts[0] = '\0';
     if (driver->operation.interrupted[0] != '\0') {
         json_array_append_new(driver->steps,
                               json_sprintf("interrupting `actorctl %s`",
@@ -446,8 +449,9 @@ void control_order(struct agent_group *group, const json_t *body, struct respons
     const struct operation *op = &driver->operation;
     const char *outcome = operation_has_failed(op) ? "failed" : "done";
     json_t *state =
-        json_pack("{s:I, s:s, s:s, s:O}", "id", (json_int_t)op->id, "order", verb_name(op->verb),
-                  "state", operation_is_running(op) ? "running" : outcome, "steps", driver->steps);
+        json_pack("{s:I, s:s, s:s, s:O, s:s}", "id", (json_int_t)op->id, "order",
+                  verb_name(op->verb), "state", operation_is_running(op) ? "running" : outcome,
+                  "steps", driver->steps, "service", driver->whereabouts);
     response->body = json_dumps(state, 0);
     json_decref(state);
 }

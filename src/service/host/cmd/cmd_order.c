@@ -11,13 +11,12 @@
 
 #define POLL_NS (50 * NS_PER_MS)
 
-static const char continues[] =
-    "actorctl: the order continues, and stays in force once a host has stored it; see `actorctl "
-    "status`\n";
+#define CONTINUES "the order continues, and stays in force once a host has stored it"
 
 static void on_interrupt(int number)
 {
-    (void)!write(STDERR_FILENO, continues, sizeof continues - 1);
+    static const char line[] = "actorctl: " CONTINUES "; see `actorctl status`\n";
+    (void)!write(STDERR_FILENO, line, sizeof line - 1);
     signal(number, SIG_DFL);
     raise(number);
 }
@@ -26,6 +25,13 @@ static bool has_state(const json_t *order, const char *wanted)
 {
     const char *state = json_string_value(json_object_get(order, "state"));
     return state != NULL && strcmp(state, wanted) == 0;
+}
+
+// Whether the agent has yet to learn where the service is. One of release 0.5.0 never reports that.
+static bool awaits_hosts(const json_t *order)
+{
+    const json_t *service = json_object_get(order, "service");
+    return service != NULL && json_string_length(service) == 0;
 }
 
 // Prints the steps from `*printed` on. The last step of a failed order is its error.
@@ -44,6 +50,14 @@ static void print_steps(const json_t *order, bool is_quiet, size_t *printed)
     }
 }
 
+// Prints the last line of a command that does not see its order end.
+static int fail_unfinished(int status, const char *cause, const json_t *order)
+{
+    const char *service = rest_text(order, "service");
+    return fail(status, "%s; see `actorctl status`%s%s", cause, service[0] != '\0' ? ". " : "",
+                service);
+}
+
 // Takes `order`, the response to the request.
 static int follow(const struct agent *agent, const struct args *args, const char *path,
                   json_t *order)
@@ -52,6 +66,7 @@ static int follow(const struct agent *agent, const struct args *args, const char
     int64_t end_ns = clock_boottime_ns() + (int64_t)(args->timeout_s * 1e9);
     int status = STATUS_IN_PROGRESS;
     size_t printed = 0;
+    bool is_replaced = false;
     while (has_state(order, "running") && (args->timeout_s == 0 || clock_boottime_ns() < end_ns)) {
         json_decref(order);
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
@@ -59,18 +74,21 @@ static int follow(const struct agent *agent, const struct args *args, const char
         if (order == NULL) {
             return fail(status, "an order that a host has stored stays in force");
         }
-        if (json_integer_value(json_object_get(order, "id")) != id) {
-            json_decref(order);
-            return fail(STATUS_REFUSED, "another order has followed; see `actorctl status`");
+        is_replaced = json_integer_value(json_object_get(order, "id")) != id;
+        if (!is_replaced) {
+            print_steps(order, args->is_json, &printed);
+        } else if (!awaits_hosts(order)) {
+            break;
         }
-        print_steps(order, args->is_json, &printed);
     }
-    status = has_state(order, "done") ? STATUS_OK : STATUS_REFUSED;
-    if (has_state(order, "running")) {
-        fputs(continues, stderr);
-        status = STATUS_IN_PROGRESS;
+    if (is_replaced) {
+        status = fail_unfinished(STATUS_REFUSED, "another order has followed", order);
+    } else if (has_state(order, "running")) {
+        status = fail_unfinished(STATUS_IN_PROGRESS, CONTINUES, order);
+    } else {
+        status = has_state(order, "done") ? STATUS_OK : STATUS_REFUSED;
     }
-    if (args->is_json) {
+    if (args->is_json && !is_replaced) {
         print_json(order);
     }
     json_decref(order);
