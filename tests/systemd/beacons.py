@@ -25,7 +25,7 @@ def await_change(pair: Pair, script: str, *expected: str) -> None:
 def await_members(pair: Pair, count: int) -> None:
     def listed() -> list[str]:
         printed = pair.witness.attempt("timeout 2 " + manual.block("beacons-members")).stdout
-        return json.loads(printed or "{}").get("members")
+        return sorted(json.loads(printed or "{}").get("members", []))
 
     wait(f"a list of {count}", 30, lambda: listed() == [guest.name for guest in pair.guests[:count]])
 
