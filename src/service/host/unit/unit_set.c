@@ -59,7 +59,7 @@ static bool add_unit(struct unit_set *set, const char *name)
     }
     struct unit *unit = &set->list[set->count];
     snprintf(unit->name, sizeof unit->name, "%s", name);
-    unit->has_cgroup_path = unit->is_empty = unit->only_cleans_up = false;
+    unit->has_cgroup_path = unit->is_empty = unit->is_stopping = false;
     unit->active_us = 0;
     unit->stop_pid = 0;
     unit->duty = (struct unit_duty){.since_us = clock_monotonic_ns() / 1000};
@@ -139,7 +139,7 @@ static void note_workload(struct unit *unit)
     if (!is_stopping || !unit_state_is_same_run(&unit->state, unit->active_us)) {
         unit->is_empty = unit->state.activity == UNIT_ACTIVE && !unit->has_cgroup;
     }
-    unit->only_cleans_up = unit->is_empty && is_stopping;
+    unit->is_stopping = is_stopping;
     unit->stop_pid = unit->state.runs_stop_command ? unit->state.control_pid : 0;
     unit->active_us = unit->state.active_us;
 }
@@ -343,10 +343,13 @@ enum resource_status unit_set_stop(struct unit_set *set)
 void unit_set_kill_cgroups(struct unit_set *set)
 {
     for (struct unit *unit = set->list; unit < set->list + set->count; unit++) {
-        if (unit->has_cgroup_path && !unit->only_cleans_up) {
+        // Spare a stopping unit whose workload has ended, since its processes are stop commands.
+        if (unit->is_stopping && unit->is_empty) {
+            continue;
+        }
+        if (unit->has_cgroup_path) {
             unit_cgroup_kill(unit->cgroup_path, unit->stop_pid);
-            // A second call would hit the stop commands that follow the workload's end.
-            unit->only_cleans_up = unit->state.activity == UNIT_DEACTIVATING;
+            unit->is_empty |= unit->is_stopping;
         }
     }
 }

@@ -30,10 +30,11 @@ struct unit_set {
         // From the last complete poll:
         int64_t active_us; // when it last became active
         int stop_pid;      // its running stop command, or 0
-        bool is_empty;     // it had no processes before its stop, like a oneshot unit that remains
-        bool only_cleans_up; // it is empty and stopping, so its processes are stop commands
-        bool is_wanted;      // the first unit pulls it in
-        bool is_blocked;     // its stop waits for the job of another unit
+        bool is_stopping;
+        bool is_empty; // it has no workload: a oneshot unit that remains, or killed during its stop
+        // From the current poll, which may be incomplete:
+        bool is_wanted;  // the first unit pulls it in
+        bool is_blocked; // its stop waits for the job of another unit
         struct unit_state state;
         struct unit_duty duty;
     } list[UNIT_SET_MAX];
