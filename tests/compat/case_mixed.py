@@ -9,7 +9,7 @@ import sys
 import api
 from bridge import reasons, start_site
 from cases import case
-from clock import check, now
+from clock import check, now, wait_until
 from ctl import Runner, ask, ctl, start_agent
 from operated_group import Group
 from processes import ROOT, Node, free_port
@@ -18,6 +18,8 @@ from world import STEADY, World
 
 sys.path.append(str(ROOT / "tests/failover"))
 import builds
+
+QUERIED = 18  # s after connecting: a node of the previous release has queried the retained records
 
 
 def previous_actord() -> pathlib.Path:
@@ -129,6 +131,8 @@ def mixed_bridge(world: World) -> None:
     dead = world.node("dead", program=previous_actord(), url=site.url)
     world.wait("join of the silent member", 20, lambda: reasons(world, new, "silent", 0))
     world.await_all_tagged([new, dead])
+    # A first query would clear the record of a member that is dead by then, which is reported as `lost`.
+    wait_until(world.events("link-up")[-1].mono + QUERIED)
     cut = site.kill()
     dead.kill()
     world.wait("leave of the dead member", 45, lambda: reasons(world, new, "dead", cut))
