@@ -99,6 +99,16 @@ static const struct host_record *find_absent(const struct context *c)
     return NULL;
 }
 
+static const struct host_record *find_diskless(const struct context *c)
+{
+    FOR_RECORDS (host, c->orders->hosts) {
+        if (host->serves && host_reports(host, REPORT_NO_DISK)) {
+            return host;
+        }
+    }
+    return NULL;
+}
+
 // --- Orders that change the mode -----------------------------------------------------------------
 
 static enum mode_kind mode_after(enum verb verb)
@@ -175,10 +185,9 @@ static enum progress change_mode(const struct context *c)
     if (!op->is_forced && c->orders->hosts->has_overflowed) {
         return PROGRESS_TOO_MANY;
     }
-    FOR_RECORDS (host, c->orders->hosts) {
-        if (!may_skip_hosts(op) && host->serves && host_reports(host, REPORT_NO_DISK)) {
-            return about(c, host->name, PROGRESS_NO_DISK);
-        }
+    const struct host_record *diskless = find_diskless(c);
+    if (!may_skip_hosts(op) && diskless != NULL) {
+        return about(c, diskless->name, PROGRESS_NO_DISK);
     }
     return issue(c);
 }
@@ -519,6 +528,10 @@ static enum progress poll(const struct context *c)
     bool is_sure = c->orders->self->serves && c->orders->inquiries == 0;
     // Nor does an agent that has just restarted know whether its service has stopped.
     is_sure &= find_reporting(c, REPORT_UNSURE) == NULL;
+    // A disk may have been repaired since its last write, which its host now repeats.
+    if (verb_sets_mode(op->verb) && c->view->has_key && !op->is_forced) {
+        is_sure &= find_diskless(c) == NULL;
+    }
     if ((absent != NULL || lacks_node || !is_sure) &&
         c->view->now_ns < op->begun_ns + poll_ns(c->view)) {
         return PROGRESS_ASKING;

@@ -42,6 +42,7 @@ struct driver {
     bool is_flushing; // the response to `disable` or `enable` waits for the disk
     struct stored_record record;
     int64_t written_ns;
+    bool is_rewriting;           // the last write repeats one that has failed
     struct host_request request; // to be carried out outside of the library's callback
     char requester[ORDERS_NAME_BYTES];
     uv_timer_t timer;
@@ -89,6 +90,10 @@ static struct host_report report_of(struct driver *driver)
     report.optional_failures = MAX(driver->group->optional_failures, 0);
     report.flags = local_service_flags(driver->group, &driver->digest) |
                    disk_flags[stored_record_state(&driver->record)];
+    // A disk counts as failed until the repeated write has succeeded.
+    if (driver->is_rewriting && stored_record_state(&driver->record) == STORED_RECORD_WRITING) {
+        report.flags |= REPORT_NO_DISK;
+    }
     operation_report(&driver->operation, &report);
     if (report.drill.digest != driver->digest) {
         report.drill = (struct drill_result){.digest = driver->digest};
@@ -164,12 +169,16 @@ static void follow_flush(struct driver *driver)
 
 static void store(struct driver *driver, int64_t now_ns)
 {
+    // Repeat a failed write sooner while a command waits, so that a repaired disk does not fail it.
+    bool is_watched = now_ns < driver->orders.watched_until_ns;
+    int64_t pause_ns = is_watched ? driver->group->state.gap_ns / 2 : REWRITE_NS;
     bool must_repeat = stored_record_state(&driver->record) == STORED_RECORD_FAILED &&
-                       now_ns - driver->written_ns >= REWRITE_NS;
+                       now_ns - driver->written_ns >= pause_ns;
     if (driver->orders.is_dirty || must_repeat) {
         json_t *record = orders_json_record(&driver->orders, &driver->own);
         stored_record_write(&driver->record, record);
         json_decref(record);
+        driver->is_rewriting = !driver->orders.is_dirty;
         driver->orders.is_dirty = false;
         driver->written_ns = now_ns;
     }
