@@ -53,9 +53,12 @@ def listener_that_left_is_no_lost_standby(world: World) -> None:
     await_verdict(world, agent, "the steady leader is x")
     second = start_listener(world, "a")
     world.await_word(second, "another process already uses the node name a")
-    for listener in (first, second):
-        listener.terminate()
-    wait_until(world.await_event("leave", 5).mono + 1.5 * DEFAULTS.cycle)
+    second.terminate()
+    second.wait(5)
+    # Until the survivor has announced itself again, its departure may count as another process's (rule H1).
+    world.await_event("tag", 2 * DEFAULTS.cycle, after=now())
+    stopped = first.terminate()
+    wait_until(world.await_event("leave", 5, after=stopped).mono + 1.5 * DEFAULTS.cycle)
     done = ctl(agent, "check")
     check(done.returncode == 0, done.stdout)
 
