@@ -4,7 +4,7 @@
 // (200), and FIRST the first seed. TRACE prints the faults and the events.
 #include <check.h>
 
-#include "topic/station_publisher.h"
+#include "presence/station_publisher.h"
 #include "util/hash.h"
 #include "util/time_units.h"
 

@@ -4,8 +4,8 @@
 // FIRST the first seed. TRACE prints what the agents see and publish.
 #include <check.h>
 
+#include "presence/member_register.h"
 #include "sim/world/world.h"
-#include "topic/member_register.h"
 #include "util/byte_order.h"
 
 #include <inttypes.h>

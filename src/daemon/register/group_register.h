@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The register of one group in the agent, which the files of this folder share. member_driver.c and
-// station_driver.c run the state machines of src/topic, register_output.c publishes for both, and
-// register_module.c connects them to the agent.
+// station_driver.c run the state machines of src/presence, register_output.c publishes for both,
+// and register_module.c connects them to the agent.
 #ifndef DAEMON_REGISTER_GROUP_REGISTER_H
 #define DAEMON_REGISTER_GROUP_REGISTER_H
 
@@ -9,9 +9,9 @@
 #include "daemon/base/log.h"
 #include "daemon/output/retained.h"
 #include "os/clock.h"
+#include "presence/member_register.h"
+#include "presence/station_publisher.h"
 #include "register_store.h"
-#include "topic/member_register.h"
-#include "topic/station_publisher.h"
 
 #include <uv.h>
 

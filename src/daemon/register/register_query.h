@@ -4,7 +4,7 @@
 #define DAEMON_REGISTER_REGISTER_QUERY_H
 
 #include "daemon/agent/module.h"
-#include "topic/register.h"
+#include "presence/register.h"
 
 bool register_has_stations(const struct agent_group *group);
 

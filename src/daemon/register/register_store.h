@@ -6,7 +6,7 @@
 #define DAEMON_REGISTER_REGISTER_STORE_H
 
 #include "daemon/agent/module.h"
-#include "topic/register.h"
+#include "presence/register.h"
 
 #include <stdio.h>
 

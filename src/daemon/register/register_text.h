@@ -4,7 +4,7 @@
 #ifndef DAEMON_REGISTER_REGISTER_TEXT_H
 #define DAEMON_REGISTER_REGISTER_TEXT_H
 
-#include "topic/station_publisher.h"
+#include "presence/station_publisher.h"
 
 enum {
     REPORT_MAX_BYTES = 1024,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The publisher's knowledge: the rows with what the topic says of members, and the queue of the
 // changes that it lacks. Only publisher.c includes this file.
-#ifndef TOPIC_CHANGE_QUEUE_H
-#define TOPIC_CHANGE_QUEUE_H
+#ifndef PRESENCE_CHANGE_QUEUE_H
+#define PRESENCE_CHANGE_QUEUE_H
 
 #include "notice.h"
 

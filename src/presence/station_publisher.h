@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Decides which agent publishes the joins and leaves of stations, and keeps the agents' rows alike
 // (AGENT-PROTOCOL.md, "Stations"). All its messages use one connection, which keeps their order.
-#ifndef TOPIC_STATION_PUBLISHER_H
-#define TOPIC_STATION_PUBLISHER_H
+#ifndef PRESENCE_STATION_PUBLISHER_H
+#define PRESENCE_STATION_PUBLISHER_H
 
 #include "station_register.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The format of the claims and receipts of AGENT-PROTOCOL.md S8.
-#ifndef TOPIC_NOTICE_H
-#define TOPIC_NOTICE_H
+#ifndef PRESENCE_NOTICE_H
+#define PRESENCE_NOTICE_H
 
 #include "publisher.h"
 #include "util/byte_order.h"

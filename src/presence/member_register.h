@@ -3,8 +3,8 @@
 // are prompt, because roles depend on them, and so may rest on an outage of the broker or of this
 // agent. This state machine passes on only those that a subscriber can trust, and corrects the
 // topic where it differs from them.
-#ifndef TOPIC_MEMBER_REGISTER_H
-#define TOPIC_MEMBER_REGISTER_H
+#ifndef PRESENCE_MEMBER_REGISTER_H
+#define PRESENCE_MEMBER_REGISTER_H
 
 #include "publisher.h"
 

@@ -3,8 +3,8 @@
 // say. An event is a difference between the two. This file has the table and the timeouts that
 // members (member_register.h) and stations (station_register.h) share. Nothing in this folder reads
 // a clock or allocates memory.
-#ifndef TOPIC_REGISTER_H
-#define TOPIC_REGISTER_H
+#ifndef PRESENCE_REGISTER_H
+#define PRESENCE_REGISTER_H
 
 #include <stdbool.h>
 #include <stddef.h>

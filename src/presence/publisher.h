@@ -3,8 +3,8 @@
 // publishes a member's join or leave, and under which identifier. Every agent queues its changes
 // until a receipt shows that the broker has them, and keeps what the receipts say in the rows of
 // the register. member_register.c calls it.
-#ifndef TOPIC_PUBLISHER_H
-#define TOPIC_PUBLISHER_H
+#ifndef PRESENCE_PUBLISHER_H
+#define PRESENCE_PUBLISHER_H
 
 #include "register.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The stations in the register (AGENT-PROTOCOL.md, "Stations"): what their reports and their
 // silence mean. station_publisher.h turns these observations into events.
-#ifndef TOPIC_STATION_REGISTER_H
-#define TOPIC_STATION_REGISTER_H
+#ifndef PRESENCE_STATION_REGISTER_H
+#define PRESENCE_STATION_REGISTER_H
 
 #include "register.h"
 
