@@ -6,10 +6,10 @@
 
 #include "lib/group/group.h"
 #include "os/ratelimit.h"
-#include "raft/leadership.h"
 #include "strict/client/locks.h"
 #include "strict/client/reads.h"
 #include "strict/cluster/membership.h"
+#include "strict/raft/leadership.h"
 #include "strict_config.h"
 
 enum { ADMIN_MAX = 16 };

@@ -2,7 +2,7 @@
 // Measures what it costs to apply one small command, of each kind, and to save and load; and counts
 // the allocations. `objects COUNT` only applies so many counter calls, for `instructions`. Prints
 // numbers for people. Asserts nothing, since times on a busy machine mean nothing.
-#include "objects/objects.h"
+#include "strict/objects/objects.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,9 +4,9 @@
 // bytes that are no command. Two members apply it; one of them is saved and loaded now and then.
 // Their answers and their states must be the same. Or an input is the records of a snapshot, which
 // is refused, or taken and written again as it was.
-#include "objects/base/bytes.h"
-#include "objects/base/snapshot.h"
-#include "objects/objects.h"
+#include "strict/objects/base/bytes.h"
+#include "strict/objects/base/snapshot.h"
+#include "strict/objects/objects.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Fuzzes what members of a strict group tell each other: by the first byte a message of src/raft, a
-// list of members, or a hello. What is read stays within the bytes, and is the same when it is
-// written and read again.
+// Fuzzes what members of a strict group tell each other: by the first byte a message of
+// src/strict/raft, a list of members, or a hello. What is read stays within the bytes, and is the
+// same when it is written and read again.
 #include "strict/cluster/discovery.h"
 #include "strict/replica/raft_codec.h"
 

@@ -126,7 +126,7 @@ def judge_finds_stale_reads(world: World) -> None:
 @case(seconds=30)
 def judge_finds_two_holders(world: World) -> None:
     """A lock is given to the next while its holder still counts on it."""
-    find_planted(world, "has two holders", "src/objects/base/ttl.c", "return since_ns + ttl->ttl_ms * NS_PER_MS;",
+    find_planted(world, "has two holders", "src/strict/objects/base/ttl.c", "return since_ns + ttl->ttl_ms * NS_PER_MS;",
                  "return since_ns + ttl->ttl_ms * NS_PER_MS / 4;")
 
 
@@ -134,7 +134,7 @@ def judge_finds_two_holders(world: World) -> None:
 def judge_finds_calls_done_twice(world: World) -> None:
     """A call that is sent again, since its leader has died, is carried out again."""
     again = "resend_response(objects, session, command);"
-    find_planted(world, "is not linearizable", "src/objects/objects.c", again,
+    find_planted(world, "is not linearizable", "src/strict/objects/objects.c", again,
                  "{ struct request r; bool reads; if (request_read(command->request, &r)) "
                  "request_run(objects, session, command->number, &r, &reads); } " + again)
 
@@ -142,4 +142,4 @@ def judge_finds_calls_done_twice(world: World) -> None:
 @case(seconds=30)
 def judge_finds_two_leaders(world: World) -> None:
     """A leader counts on its lease for longer than the others are loyal."""
-    find_planted(world, "two lead for", "src/raft/leader.c", "election_ns * 9 / 10", "election_ns * 3")
+    find_planted(world, "two lead for", "src/strict/raft/leader.c", "election_ns * 9 / 10", "election_ns * 3")

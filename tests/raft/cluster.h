@@ -5,8 +5,8 @@
 #ifndef TESTS_RAFT_CLUSTER_H
 #define TESTS_RAFT_CLUSTER_H
 
-#include "raft/raft.h"
 #include "sim/world/prng.h"
+#include "strict/raft/raft.h"
 
 enum { CLUSTER_NODES_MAX = 9 };
 

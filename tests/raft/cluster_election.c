@@ -4,8 +4,8 @@
 #include "cluster_election.h"
 
 #include "cluster_state.h"
-#include "raft/leadership.h"
 #include "sim/world/xalloc.h"
+#include "strict/raft/leadership.h"
 
 #include <sys/param.h>
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// The pieces of src/raft: the log in its ring, lists of members, and one member that anybody may
-// write to. Whole groups are in cluster_swarm.c and schedules.
+// The pieces of src/strict/raft: the log in its ring, lists of members, and one member that anybody
+// may write to. Whole groups are in cluster_swarm.c and schedules.
 #include <check.h>
 
-#include "raft/configuration.h"
-#include "raft/leadership.h"
-#include "raft/raft.h"
-#include "raft/raft_log.h"
 #include "sim/world/prng.h"
+#include "strict/raft/configuration.h"
+#include "strict/raft/leadership.h"
+#include "strict/raft/raft.h"
+#include "strict/raft/raft_log.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef TESTS_OBJECTS_HOST_H
 #define TESTS_OBJECTS_HOST_H
 
-#include "objects/objects.h"
+#include "strict/objects/objects.h"
 
 enum { HOST_ENTRIES_MAX = 40000, HOST_TOLD_MAX = 4000 };
 

@@ -3,8 +3,8 @@
 // members.
 #include <check.h>
 
-#include "objects/base/canonical.h"
 #include "objects_host.h"
+#include "strict/objects/base/canonical.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #ifndef STRICT_CLUSTER_PROMOTION_H
 #define STRICT_CLUSTER_PROMOTION_H
 
-#include "raft/raft.h"
+#include "strict/raft/raft.h"
 
 struct promotion_node {
     uint64_t id;

@@ -4,7 +4,7 @@
 #define STRICT_REPLICA_RAFT_CODEC_H
 
 #include "os/buffer.h"
-#include "raft/raft.h"
+#include "strict/raft/raft.h"
 
 enum frame_type {
     FRAME_RAFT = 1,       // a Raft message

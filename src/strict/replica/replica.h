@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
-// One member's copy of a Raft-replicated group. Connects the pure state machines (src/raft and
-// src/objects) to a clock, a store and the network. Call all functions in the event loop's thread.
-// Raft events are queued and delivered from the loop, never from within a call.
+// One member's copy of a Raft-replicated group. Connects the pure state machines (src/strict/raft
+// and src/strict/objects) to a clock, a store and the network. Call all functions in the event
+// loop's thread. Raft events are queued and delivered from the loop, never from within a call.
 #ifndef STRICT_REPLICA_REPLICA_H
 #define STRICT_REPLICA_REPLICA_H
 
-#include "objects/objects.h"
-#include "raft/raft.h"
 #include "strict/net/mesh.h"
+#include "strict/objects/objects.h"
+#include "strict/raft/raft.h"
 #include "strict/storage/store.h"
 
 struct replica;

@@ -4,10 +4,10 @@
 #ifndef STRICT_REPLICA_SNAPSHOTS_H
 #define STRICT_REPLICA_SNAPSHOTS_H
 
-#include "objects/objects.h"
 #include "os/buffer.h"
-#include "raft/raft.h"
 #include "strict/net/mesh.h"
+#include "strict/objects/objects.h"
+#include "strict/raft/raft.h"
 #include "strict/storage/store.h"
 
 enum snapshots_stage {
