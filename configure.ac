@@ -230,5 +230,8 @@ AC_CONFIG_COMMANDS_PRE([AS_IF([test -f Makefile && test -f libtool], [
 ])])
 
 AC_SUBST([PC_REQUIRES]) # what a program needs that is linked statically, beside what all need
-AC_CONFIG_FILES([Makefile asyncactor.pc asyncactor-config.cmake asyncactor-config-version.cmake])
+AC_CONFIG_FILES([Makefile
+                 asyncactor.pc:src/lib/install/asyncactor.pc.in
+                 asyncactor-config.cmake:src/lib/install/asyncactor-config.cmake.in
+                 asyncactor-config-version.cmake:src/lib/install/asyncactor-config-version.cmake.in])
 AC_OUTPUT

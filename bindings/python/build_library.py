@@ -22,7 +22,7 @@ WITHOUT = ["check", "confuse", "curl", "hiredis", "microhttpd", "mnl", "sim"]  #
 
 
 def uses_source_tree() -> bool:
-    return (ROOT / "asyncactor.pc.in").exists() and os.environ.get("ASYNCACTOR_USE_SYSTEM") != "1"
+    return (ROOT / "src/lib/install/asyncactor.pc.in").exists() and os.environ.get("ASYNCACTOR_USE_SYSTEM") != "1"
 
 
 def succeeds(*command: str, given: str = "") -> bool:
