@@ -41,7 +41,7 @@ int64_t actor_shard_until(const struct actor *actor, uint32_t shard);
 bool actor_shard_may_act(const struct actor *actor, uint32_t shard, int64_t for_ns);
 
 // Returns the number of the shard, below `count`, to which a key belongs. The result is the same on
-// all hosts and in all releases; PROTOCOL.md N0 has test vectors. Returns 0 if `count` is 0.
+// all hosts and in all releases; rule N0 has test vectors. Returns 0 if `count` is 0.
 uint32_t actor_shard_of(const void *key, size_t len, uint32_t count);
 
 // Calls `tell`, unless it is NULL, for each shard in order. `owner` is NULL for a vacant shard. The

@@ -5,7 +5,7 @@
 // A transport is a table of functions, none of which may block. The host calls them in the link's
 // thread, and the transport must call the host in that thread only; a transport with its own
 // threads hands over through uv_async_t. The built-in transports use this same interface.
-// Rule numbers refer to PROTOCOL.md. examples/peers.c is a complete transport, and
+// Rule numbers refer to doc/protocol. examples/peers.c is a complete transport, and
 // tests/transport/conformance.h tests this contract. A transport must also:
 //
 // - call up() only when this node can receive. If a server can confirm a subscription and still
@@ -37,7 +37,7 @@ extern "C" {
 struct uv_loop_s;
 struct actor_transport; // defined by each transport; opaque to the host
 
-// A presence notification about another node (PROTOCOL.md H1).
+// A presence notification about another node (rule H1).
 struct actor_transport_peer {
     const char *name;
     uint64_t incarnation; // random ID of the node's process; 0: given in `about`, or unknown
@@ -127,7 +127,7 @@ struct actor_transport_ops {
     const char *const *schemes; // e.g. {"mqtt", "mqtts", NULL}
     const char *const *options; // the allowed URL query keys, NULL-terminated; NULL: none
     // Set if the transport reports acknowledged packets through the host's proof() callback. A
-    // leader then steps down when the acknowledgements stop (PROTOCOL.md J3).
+    // leader then steps down when the acknowledgements stop (rule J3).
     bool proves;
     bool echoes; // the transport may deliver this node's own packets
     // Set if the transport may report a dead node as present indefinitely. The host then trusts
@@ -146,7 +146,7 @@ struct actor_transport_ops {
     int (*open)(struct actor_transport **transport, const struct actor_transport_config *config,
                 char *why, size_t why_size);
     // Subscribes to a group, also across reconnects. Returns 0 or a negative errno. `group` is a
-    // name that PROTOCOL.md allows, optionally followed by "/@". The host does not join a group
+    // name that doc/protocol allows, optionally followed by "/@". The host does not join a group
     // twice without leave() in between. The subscription may take effect after this call returns.
     int (*join)(struct actor_transport *transport, const char *group);
     // Unsubscribes from a joined group. No further events for the group may follow.
@@ -223,7 +223,7 @@ struct actor_transport_info {
     const char *(*warning)(const char *scheme);
     // Implements actor_link_diagnose() for an open transport that is up. May be NULL.
     void (*diagnose)(struct actor_transport *transport, actor_finding_fn *tell, void *context);
-    // The server as witness for voting (PROTOCOL.md U4), or NULL if it cannot be one. open() does
+    // The server as witness for voting (rule U4), or NULL if it cannot be one. open() does
     // not connect. join() makes one attempt under `client_id`, which ends in up() or down(); a
     // connection ends in down(), or silently by leave(). prove() sends a request, and proof()
     // reports its answer. Only close() and other_end() exist besides, and groups are ignored.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Voting: a steady leader that needs a majority, so that there are never two, even in a network
-// partition (PROTOCOL.md U1 to U9). The turn and the index are not affected.
+// partition (rules U1 to U9). The turn and the index are not affected.
 #ifndef ASYNCACTOR_VOTING_H
 #define ASYNCACTOR_VOTING_H
 

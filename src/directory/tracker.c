@@ -13,7 +13,7 @@
 #include <uv.h>
 
 // A transport reports all present nodes within PRESENCE_TIMEOUT_MS after the link is up
-// (PROTOCOL.md H1).
+// (rule H1).
 enum { PRESENCE_TIMEOUT_MS = 5000, WAIT_MAX_MS = 86400000 };
 
 struct tracker {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The layout of a group's shards as users write it: a count, or names separated by commas. Also the
-// function that maps a key to its shard (PROTOCOL.md N0).
+// function that maps a key to its shard (rule N0).
 #ifndef FORMAT_SHARD_LAYOUT_H
 #define FORMAT_SHARD_LAYOUT_H
 

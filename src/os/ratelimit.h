@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Limits a recurring log message to one line a minute (PROTOCOL.md M2).
+// Limits a recurring log message to one line a minute (rule M2).
 #ifndef OS_RATELIMIT_H
 #define OS_RATELIMIT_H
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// The members in the register (AGENT-PROTOCOL.md, "The register"). The engine's joins and leaves
-// are prompt, because roles depend on them, and so may rest on an outage of the broker or of this
-// agent. This state machine passes on only those that a subscriber can trust, and corrects the
+// The members in the register (doc/protocol/presence.md, "The register"). The engine's joins and
+// leaves are prompt, because roles depend on them, and so may rest on an outage of the broker or of
+// this agent. This state machine passes on only those that a subscriber can trust, and corrects the
 // topic where it differs from them.
 #ifndef PRESENCE_MEMBER_REGISTER_H
 #define PRESENCE_MEMBER_REGISTER_H

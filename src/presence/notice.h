@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The format of the claims and receipts of AGENT-PROTOCOL.md S8.
+// The format of the claims and receipts of rule S8.
 #ifndef PRESENCE_NOTICE_H
 #define PRESENCE_NOTICE_H
 

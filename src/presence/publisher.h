@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The state machine of AGENT-PROTOCOL.md S8 for one group of one agent. It decides which agent
+// The state machine of rule S8 for one group of one agent. It decides which agent
 // publishes a member's join or leave, and under which identifier. Every agent queues its changes
 // until a receipt shows that the broker has them, and keeps what the receipts say in the rows of
 // the register. member_register.c calls it.

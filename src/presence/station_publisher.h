@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides which agent publishes the joins and leaves of stations, and keeps the agents' rows alike
-// (AGENT-PROTOCOL.md, "Stations"). All its messages use one connection, which keeps their order.
+// (doc/protocol/presence.md, "Stations"). All its messages use one connection, which keeps their
+// order.
 #ifndef PRESENCE_STATION_PUBLISHER_H
 #define PRESENCE_STATION_PUBLISHER_H
 

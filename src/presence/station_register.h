@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The stations in the register (AGENT-PROTOCOL.md, "Stations"): what their reports and their
+// The stations in the register (doc/protocol/presence.md, "Stations"): what their reports and their
 // silence mean. station_publisher.h turns these observations into events.
 #ifndef PRESENCE_STATION_REGISTER_H
 #define PRESENCE_STATION_REGISTER_H

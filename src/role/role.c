@@ -97,7 +97,7 @@ static void apply_stopping(struct role *role, const json_t *event, int64_t now_n
 
 // Handles the agent's loss of its network connection by shortening the command's deadline, as if
 // the agent had died. The other nodes may learn that this node is gone, and take over early. Where
-// they cannot, the agent has not ended the steady role (PROTOCOL.md L9).
+// they cannot, the agent has not ended the steady role (rule L9).
 static void apply_link_down(struct role *role, const json_t *event, int64_t now_ns)
 {
     (void)event;

@@ -36,7 +36,7 @@ struct role {
 void role_event(struct role *role, const struct json_t *event, int64_t now_ns);
 
 // Handles the loss of the connection to the agent. If the agent has died, another node may take
-// over after the maximum message latency (`gap_ns`; PROTOCOL.md L6), so the command's deadline is
+// over after the maximum message latency (`gap_ns`; rule L6), so the command's deadline is
 // cut to half that time from now. A lock is lost immediately.
 void role_disconnect(struct role *role, int64_t now_ns);
 

@@ -414,7 +414,7 @@ int sim_options_parse(struct sim_options *options, int argc, char **argv)
 void sim_options_print_help(void)
 {
     printf("Usage: actor-sim [OPTION]...\n"
-           "Runs a group in virtual time, checks the invariants of PROTOCOL.md and prints\n"
+           "Runs a group in virtual time, checks the invariants of doc/protocol and prints\n"
            "statistics. Defaults are in parentheses.\n\n");
     for (int i = 0; i < SPECS; i++) {
         char left[32];

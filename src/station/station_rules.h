@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides when a station reports, when it misses the beacons, and when it steps in as the turn
-// holder of last resort (AGENT-PROTOCOL.md, "A station"). Pure: it reads no clock and does no I/O.
+// holder of last resort (doc/protocol/presence.md, "A station"). Pure: it reads no clock and does
+// no I/O.
 #ifndef STATION_STATION_RULES_H
 #define STATION_STATION_RULES_H
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A bridged site dies in a group with Python nodes, which have no presence records (PROTOCOL.md H4)."""
+"""A bridged site dies in a group with Python nodes, which have no presence records (rule H4)."""
 
 from bridge import reasons, start_site
 from cases import case

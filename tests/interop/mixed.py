@@ -103,7 +103,7 @@ class Mixed:
         self.restart_unheard()
 
     def restart_unheard(self) -> None:
-        """Ours may never hear a Python node that began before them, and then never let it in. PROTOCOL.md
+        """Ours may never hear a Python node that began before them, and then never let it in. doc/protocol
         names that limit before X1, and its remedy: the node is started again."""
         world = self.world
         end = now() + UNAIDED_CYCLES * world.timing.cycle

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The slot protocol (PROTOCOL.md) of three nodes in discrete time, for spin: at most one node is
+/* The slot protocol (doc/protocol) of three nodes in discrete time, for spin: at most one node is
    tagged (I1), and tag and untag alternate (I5), whatever the latencies within their bound, and
    whenever nodes start or are killed. `run` checks it. The model has W1 (the waits for the head's
    turn and for listening), D1, D2, E1, Y1, F1 to F5 and J1.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* A strict group (PROTOCOL.md) of three members in discrete time, for spin. A term has one leader
+/* A strict group (doc/protocol/strict.md) of three members in discrete time, for spin. A term has one leader
    (RA1). A leader has all that was committed in earlier terms (RA3). No two are tagged at one time
    (RA8). That holds whatever is lost or late, and whenever members are killed. `run strict`
    checks it.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the invariants of PROTOCOL.md against the events of a simulated strict group.
+// Checks the invariants of doc/protocol/strict.md against the events of a simulated strict group.
 #ifndef TESTS_RAFT_CLUSTER_REFEREE_H
 #define TESTS_RAFT_CLUSTER_REFEREE_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Random worlds with several links, each with its own faults at each node (PROTOCOL.md B1 to B3).
+// Random worlds with several links, each with its own faults at each node (rules B1 to B3).
 //
 // usage: link_swarm WORLDS [FIRST_SEED]
 //

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Random worlds of stations and the agents that keep them (AGENT-PROTOCOL.md, "Stations"), judged
-// by a subscriber that drops repeated identifiers. SEEDS sets the number of worlds of each kind
-// (200), and FIRST the first seed. TRACE prints the faults and the events.
+// Random worlds of stations and the agents that keep them (doc/protocol/presence.md, "Stations"),
+// judged by a subscriber that drops repeated identifiers. SEEDS sets the number of worlds of each
+// kind (200), and FIRST the first seed. TRACE prints the faults and the events.
 #include <check.h>
 
 #include "presence/station_publisher.h"

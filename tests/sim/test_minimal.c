@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Groups under the minimal profile, alone and beside nodes that need member lists (PROTOCOL.md S9).
+// Groups under the minimal profile, alone and beside nodes that need member lists (rule S9).
 // Every node is restored from its checkpoint now and then, which exposes a missing field.
 #include <check.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Membership on brokers whose presence records are wrong (PROTOCOL.md H4): one that restarts, one
+// Membership on brokers whose presence records are wrong (rule H4): one that restarts, one
 // that retains nothing for wildcards, and a bridged site that dies. SEEDS sets the number of random
 // worlds (300), and FIRST the first seed. TRACE prints the faults and all effects.
 #include <check.h>

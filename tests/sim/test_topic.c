@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Random worlds of agents and library members, judged by a subscriber of the event topic that drops
-// repeated identifiers (PROTOCOL.md S8). SEEDS sets the number of worlds of each kind (100), and
+// repeated identifiers (rule S8). SEEDS sets the number of worlds of each kind (100), and
 // FIRST the first seed. TRACE prints what the agents see and publish.
 #include <check.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Whole groups in virtual time: steady ones, and through deaths, freezes, splits, floods and loss.
-// The referee watches the invariants of PROTOCOL.md in each; what is claimed beyond is counted
+// The referee watches the invariants of doc/protocol in each; what is claimed beyond is counted
 // here.
 #include <check.h>
 

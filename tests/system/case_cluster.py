@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Strict groups: bootstrap, store identity, rejoining and addresses (PROTOCOL.md, Q19 to Q21)."""
+"""Strict groups: bootstrap, store identity, rejoining and addresses (rules Q19 to Q21)."""
 
 import contextlib
 import os

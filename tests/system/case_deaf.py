@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Nodes that speak and do not hear (PROTOCOL.md F6): the others find them out, lead and settle without
+"""Nodes that speak and do not hear (rule F6): the others find them out, lead and settle without
 them, and take them back when they hear."""
 import math
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Who takes over, and how soon, when a holder dies, leaves, freezes, or is cut off from its broker
-(PROTOCOL.md H1 to H2). Each kind is tried TRIALS times, in groups of five that live side by side."""
+(rules H1 to H2). Each kind is tried TRIALS times, in groups of five that live side by side."""
 import os
 import statistics
 from typing import Callable, Optional, Sequence

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""What members conclude from silence and disconnections (PROTOCOL.md H5, L3, L9, O1)."""
+"""What members conclude from silence and disconnections (rules H5, L3, L9, O1)."""
 
 from case_input import TOPIC, vers
 from case_links import key_options

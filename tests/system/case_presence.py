@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Who is there (PROTOCOL.md H1, H4): what each tells the others, and what a broker keeps of it."""
+"""Who is there (rules H1, H4): what each tells the others, and what a broker keeps of it."""
 import collections
 import json
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Membership on brokers whose presence records are wrong (PROTOCOL.md H4)."""
+"""Membership on brokers whose presence records are wrong (rule H4)."""
 import contextlib
 import re
 import socket

@@ -14,7 +14,7 @@ from world import World
 STRING = r'"(?:[^"\\]|\\.)*"'
 TOKEN = re.compile(rf"{STRING}|'(?:[^'\\]|\\.)'|\w+|.", re.DOTALL)
 FENCED_BLOCK = re.compile(r"^```.*?^```$", re.DOTALL | re.MULTILINE)
-MANUAL = ("README.md", "*PROTOCOL.md", "PROOFS.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "doc/*.md")
+MANUAL = ("README.md", "doc/protocol/*.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "doc/*.md")
 PAGES = (*MANUAL, "bindings/*/*.md", "tests/*/*.md")
 MAN_PAGES = ("doc/*.[1-8]", "doc/*.[1-8].in")
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Members of a strict group that return with an old store or another election timeout (PROTOCOL.md, Q11 and Q12)."""
+"""Members of a strict group that return with an old store or another election timeout (rules Q11 and Q12)."""
 import pathlib
 import shutil
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steady leader (PROTOCOL.md L1 to L6): how soon there is one, how soon the next one, and never two."""
+"""The steady leader (rules L1 to L6): how soon there is one, how soon the next one, and never two."""
 import statistics
 from typing import Callable, Optional
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The store of a strict group: limits, damage, restores and size (PROTOCOL.md, Q16 to Q18, Q22)."""
+"""The store of a strict group: limits, damage, restores and size (rules Q16 to Q18, Q22)."""
 
 import contextlib
 import pathlib

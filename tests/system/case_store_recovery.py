@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Stores that are incomplete, lost, copied or renamed (PROTOCOL.md, Q23 and Q24)."""
+"""Stores that are incomplete, lost, copied or renamed (rules Q23 and Q24)."""
 
 import os
 import pathlib

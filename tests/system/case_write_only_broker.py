@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A broker that takes what a node says, and brings it nothing: its rules let that user write and not
-read, and it confirms the subscription all the same (PROTOCOL.md J1, J3). Such a node is not up."""
+read, and it confirms the subscription all the same (rules J1, J3). Such a node is not up."""
 import signal
 
 import referee

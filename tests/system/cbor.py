@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""As much CBOR as the beacons need: definite lengths, no tags (PROTOCOL.md, M1 and M2)."""
+"""As much CBOR as the beacons need: definite lengths, no tags (rules M1 and M2)."""
 import struct
 from typing import Any
 

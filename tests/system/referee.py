@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Who held the tag from when to when, by the `mono` stamps of the events, and what must hold of it
-whatever else a case is about (PROTOCOL.md, I1 and I5; actord(8), events)."""
+whatever else a case is about (rules I1 and I5; actord(8), events)."""
 import dataclasses
 import re
 from typing import Callable, Iterable, Iterator, Sequence

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tests how the MQTT transport tells who is there (PROTOCOL.md H1), with real mosquitto processes:
+// Tests how the MQTT transport tells who is there (rule H1), with real mosquitto processes:
 // what others announce, what the broker keeps of it, and what is left of that when they go.
 #include "fake_broker.h"
 #include "host.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tests how the Serf transport tells who is there (PROTOCOL.md H1): the fate of tags, against real
+// Tests how the Serf transport tells who is there (rule H1): the fate of tags, against real
 // agents, and against an agent that lists what a test says. conform_serf.c has what all transports
 // promise.
 #include "asyncactor/actor.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The known hard cases of PROTOCOL.md, one scenario or two each, but for those that need presence
+// The known hard cases of doc/protocol, one scenario or two each, but for those that need presence
 // or the roster. Values are 0 where nothing else is said: the name that sorts first is the better.
 #include <check.h>
 

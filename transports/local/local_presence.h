@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Detects which members of the local bus are alive (PROTOCOL.md H1). Each socket DIR/MEMBER has a
+// Detects which members of the local bus are alive (rule H1). Each socket DIR/MEMBER has a
 // companion file, DIR/MEMBER.about, with the node's name and announcement. The node keeps the file
 // open for writing, so that inotify notifies every watcher of DIR when the process exits.
 #ifndef TRANSPORTS_LOCAL_LOCAL_PRESENCE_H

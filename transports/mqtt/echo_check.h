@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Echo check: verifies that this node receives as well as sends (PROTOCOL.md J1, J3).
+// Echo check: verifies that this node receives as well as sends (rules J1, J3).
 //
 // A broker acknowledges subscriptions and publishes even if its ACL lets the user write but not
 // read. The transport therefore requires the broker to send every group packet back to this node
@@ -39,7 +39,7 @@ void mqtt_echo_check_defer_probe(struct actor_transport *transport, struct topic
 void mqtt_echo_check_report_ack(struct actor_transport *transport, int64_t sent_ns);
 
 // Handles one of this node's own packets coming back from the broker, which shows that both sending
-// and receiving work (PROTOCOL.md J3). A host callback may leave the group or close the transport.
+// and receiving work (rule J3). A host callback may leave the group or close the transport.
 void mqtt_echo_check_on_echo(struct actor_transport *transport, struct topic *topic,
                              int64_t sent_ns);
 

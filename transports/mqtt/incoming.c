@@ -140,7 +140,7 @@ static void on_message(struct actor_transport *transport, const struct mqtt_item
 }
 
 // Handles the broker's response to a request sent at `sent_ns`. The host is told of the
-// acknowledgement only if every earlier packet has been echoed back (PROTOCOL.md J3).
+// acknowledgement only if every earlier packet has been echoed back (rule J3).
 static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
 {
     if (transport->state == CLOSING) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tracks which nodes are online over MQTT (PROTOCOL.md H1). Each node announces itself with a
+// Tracks which nodes are online over MQTT (rule H1). Each node announces itself with a
 // retained message on PREFIX/@/NODE. Its MQTT will (last-will message) clears that message.
 //
 // A broker restored from disk keeps retained messages but loses the wills, so a retained message

@@ -38,7 +38,7 @@ enum {
     ARRIVALS_OF_CROWD = 48, // assumed as soon as packets show a crowd
     ARRIVALS_MAX = 300,
     ARRIVAL_MS = 100,  // the longest delay for each
-    PACKET_MAX = 4096, // maximum packet size (PROTOCOL.md M2)
+    PACKET_MAX = 4096, // maximum packet size (rule M2)
     PUBLISH_MAX = 1024 * 1024,
     TOPIC_MAX = 512,
     CLIENT_ID_MAX = 144,

@@ -12,7 +12,7 @@
 enum mqtt_version { MQTT_3_1_1 = 4, MQTT_5 = 5 }; // protocol level on the wire
 
 // The kinds of MQTT will (last-will message). The broker publishes the will when this node's
-// connection is lost, which clears the node's presence message (PROTOCOL.md H1).
+// connection is lost, which clears the node's presence message (rule H1).
 enum mqtt_will {
     MQTT_WILL_EMPTY,
     MQTT_WILL_BYTE, // a last-will message with the payload MQTT_GONE instead of an empty one

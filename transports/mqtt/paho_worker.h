@@ -20,7 +20,7 @@ struct uv_async_s;
 enum {
     MQTT_REASON_MAX = 256, // size of the `text` buffer of an MQTT_CONNECT item
     // The largest message accepted from the broker: 16 times the protocol's packet limit
-    // (PROTOCOL.md M2).
+    // (rule M2).
     MQTT_MESSAGE_MAX = 64 * 1024,
 };
 

@@ -30,7 +30,7 @@ int mqtt_publish(struct actor_transport *transport, const char *topic, const voi
 bool mqtt_has_many_groups(const struct actor_transport *transport);
 
 // Sends a dummy request of the given type as a ping. The broker's response shows that the
-// connection works (PROTOCOL.md J3).
+// connection works (rule J3).
 void mqtt_publish_noop(struct actor_transport *transport, enum noop_type noop_type);
 
 // Switches to the next type of no-op request.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The connection to a broker that serves as witness (PROTOCOL.md U4). It carries no messages, has
+// The connection to a broker that serves as witness (rule U4). It carries no messages, has
 // no will, and never reconnects by itself. actor_transport_info.witness has the contract.
 #ifndef TRANSPORTS_MQTT_WITNESS_CONNECTION_H
 #define TRANSPORTS_MQTT_WITNESS_CONNECTION_H

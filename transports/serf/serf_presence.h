@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Tracks which nodes are online over Serf (PROTOCOL.md H1). Each node sets the tag PREFIX/@/NODE on
+// Tracks which nodes are online over Serf (rule H1). Each node sets the tag PREFIX/@/NODE on
 // its Serf agent and reads the tags of all live agents. Serf detects the failure of an agent, but
 // not of a node that uses the agent. A tag therefore does not prove that its node is alive, but a
 // tag that disappears shows that the node is gone.

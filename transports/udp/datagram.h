@@ -22,7 +22,7 @@ enum {
     NAME_BYTES = 255, // limit for a prefix or group name, whose length field is one byte
     FIXED_BYTES = MAGIC_BYTES + 1 + INCARNATION_BYTES,
     HEADER_BYTES = FIXED_BYTES + 2 * (1 + NAME_BYTES), // maximum header size
-    PACKET_BYTES = 4096,                               // maximum packet size (PROTOCOL.md M2)
+    PACKET_BYTES = 4096,                               // maximum packet size (rule M2)
 };
 
 enum verdict {

@@ -23,7 +23,7 @@ Layout = Union[int, Sequence[str]]
 POLL_S = 0.005  # a move waits for this on both nodes
 RETRY_MIN_S, RETRY_MAX_S, STABLE_S = 0.5, 32.0, 10.0  # as in `actorctl run --shards`
 FAILING_DELAY_S = 4 * RETRY_MIN_S  # the backoff after the third failure in a row
-REPORT_S, REPORTED_MAX = 1.0, 24  # see `failing-shards:` in AGENT-PROTOCOL.md
+REPORT_S, REPORTED_MAX = 1.0, 24  # see `failing-shards:` in doc/protocol/failover.md
 
 
 def _parse(layout: Layout) -> tuple[bytes, list[str]]:

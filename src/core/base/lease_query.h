@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Read-only queries about the lease (PROTOCOL.md L1 to L6), for every layer of the core.
+// Read-only queries about the lease (rules L1 to L6), for every layer of the core.
 #ifndef CORE_BASE_LEASE_QUERY_H
 #define CORE_BASE_LEASE_QUERY_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Size limits, which bound memory use. The defaults are those of PROTOCOL.md. Firmware for small
+// Size limits, which bound memory use. The defaults are those of doc/protocol. Firmware for small
 // groups may lower them (-DCORE_RING_MAX=8, ...), and then drops messages that exceed them.
 #ifndef CORE_BASE_LIMITS_H
 #define CORE_BASE_LIMITS_H

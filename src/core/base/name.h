@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <string.h>
 
-// A node's name is 1 to 64 bytes of UTF-8 (see "Terms" in PROTOCOL.md).
+// A node's name is 1 to 64 bytes of UTF-8 (see "Terms" in doc/protocol).
 enum { NAME_MAX_BYTES = CORE_NAME_MAX };
 
 // A borrowed name, not necessarily NUL-terminated. Length 0 means "no node".

@@ -7,7 +7,7 @@
 
 // Returns how long another node still leads after the `ping` event that announced its turn: one
 // cycle, minus the gap that the node waited before leading, minus an allowance for late timers and
-// clock drift (PROTOCOL.md D1).
+// clock drift (rule D1).
 static int64_t turn_ns(const struct group_state *state)
 {
     return state->cycle_ns - state->gap_ns - state->gap_ns / 20 - state->cycle_ns / 1000;

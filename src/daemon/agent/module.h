@@ -40,7 +40,7 @@ struct agent_group {
     struct group_register *names; // register/register_query.h; NULL while not joined
     struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
-    // stopped, so that the next leader cannot start the service too early (PROTOCOL.md L7).
+    // stopped, so that the next leader cannot start the service too early (rule L7).
     bool retains_lease; // enables this; set by `actorctl run` or by a hook for lost leadership
     bool is_steady;     // this node is the steady leader, according to the last event
     bool is_stopping;   // the leadership has ended, but the lease is not released yet

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// The register's texts (AGENT-PROTOCOL.md): what stations and watched devices send, and the rows
-// that agents store and exchange. Any client may have written what these functions parse.
+// The register's texts (doc/protocol/presence.md): what stations and watched devices send, and the
+// rows that agents store and exchange. Any client may have written what these functions parse.
 #ifndef DAEMON_REGISTER_REGISTER_TEXT_H
 #define DAEMON_REGISTER_REGISTER_TEXT_H
 

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <uv.h>
 
-enum { PACKET_MAX = 4096 }; // maximum packet size in bytes (PROTOCOL.md M2)
+enum { PACKET_MAX = 4096 }; // maximum packet size in bytes (rule M2)
 
 // The callback context of one of the redundant transports.
 struct port {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A bond: several transports that look like one. Every packet is sent on every transport, and the
-// replay protection of the encrypted link drops the duplicates (PROTOCOL.md B1 to B4).
+// replay protection of the encrypted link drops the duplicates (rules B1 to B4).
 #ifndef LIB_BOND_BOND_H
 #define LIB_BOND_BOND_H
 
@@ -28,7 +28,7 @@ const struct actor_transport_ops *bond_ops(const struct bond *bond);
 struct actor_transport *bond_transport(struct bond *bond);
 
 // Whether every one of the redundant transports reports which nodes are present. Only then are
-// nodes reported as gone (PROTOCOL.md B4).
+// nodes reported as gone (rule B4).
 bool bond_has_presence(const struct bond *bond);
 
 // Frees the bond. Call after its closed() callback, or after bond_open() has failed. Accepts NULL.

@@ -49,7 +49,7 @@ static void log_note(struct actor *actor, enum note note, struct name node)
 }
 
 // Logs a warning if the group's protocol parameters differ from this node's configured ones, which
-// they override (PROTOCOL.md V1).
+// they override (rule V1).
 static void log_params_override(const struct actor *actor, const struct event *setup)
 {
     char wanted[EXPLAIN_PARAMS_MAX], adopted[EXPLAIN_PARAMS_MAX];
@@ -139,7 +139,7 @@ static bool is_member_anywhere(const struct actor_link *link, struct name node)
 }
 
 // Whether this node and `node` have already exchanged their metadata, which the nodes of an
-// encrypted group do right after their handshake (PROTOCOL.md K6).
+// encrypted group do right after their handshake (rule K6).
 static bool is_introduced(const struct actor *actor, struct name node)
 {
     char name[NAME_MAX_BYTES + 1];
@@ -220,7 +220,7 @@ void driver_send(struct actor *actor, const struct message *message, int64_t now
         return;
     }
     // A station's parameters must never replace a member's, so it sends them only as a probe, which
-    // every release ignores (PROTOCOL.md V1).
+    // every release ignores (rule V1).
     struct message probe;
     if (actor->is_stand_in && message->type == MESSAGE_VERS) {
         probe = *message;
@@ -329,7 +329,7 @@ void driver_publish_roles(struct actor *actor)
 enum { INITIAL_CAPACITY = 4 };
 
 // Reallocates the engine so that its table of known nodes has at least `needed` entries
-// (PROTOCOL.md H4). Returns false if memory runs out.
+// (rule H4). Returns false if memory runs out.
 static bool grow_engine(struct actor *actor, uint32_t needed)
 {
     uint32_t capacity = engine_entries_allocated(actor->engine);
@@ -396,7 +396,7 @@ static void step_station(struct actor *actor, const struct input *input)
 }
 
 // Like step_once(), but also reports a claim or heartbeat that a transport without acknowledgements
-// has accepted (PROTOCOL.md L3).
+// has accepted (rule L3).
 static void step_with(struct actor *actor, const struct input *input,
                       const struct received_packet *received)
 {
@@ -421,7 +421,7 @@ static void step_with(struct actor *actor, const struct input *input,
 }
 
 // Passes the link's latest acknowledgement to the engine, with the time of its arrival, unless the
-// engine has already seen it (PROTOCOL.md J3). Called before any other input. Older
+// engine has already seen it (rule J3). Called before any other input. Older
 // acknowledgements are skipped, because the latest one covers them.
 static void deliver_ack(struct actor *actor, int64_t now_ns)
 {
@@ -442,7 +442,7 @@ static void deliver_ack(struct actor *actor, int64_t now_ns)
 }
 
 // Tells the engine the offset between the wall clock and CLOCK_BOOTTIME, from which it derives
-// fencing tokens (PROTOCOL.md L8). The offset rarely changes: only when the wall clock is set.
+// fencing tokens (rule L8). The offset rarely changes: only when the wall clock is set.
 static void update_wall_clock(struct actor *actor, int64_t now_ns)
 {
     enum { TOLERANCE_US = 100000 };
@@ -476,7 +476,7 @@ static void update_work(struct actor *actor, int64_t now_ns)
     }
 }
 
-// On Serf, the engine thins its member heartbeats by the link's groups (PROTOCOL.md H5).
+// On Serf, the engine thins its member heartbeats by the link's groups (rule H5).
 static void update_groups(struct actor *actor, int64_t now_ns)
 {
     uint32_t count = actor->link->group_table.count;
@@ -542,7 +542,7 @@ int64_t driver_deadline_ns(const struct link_group *handle)
 }
 
 // With several transports, a member is reported as gone only if all of them can report that
-// (PROTOCOL.md B4).
+// (rule B4).
 static bool lacks_presence(const struct actor_link *link)
 {
     bool lacks = false;

@@ -26,7 +26,7 @@ size_t driver_encrypt(const struct actor *actor, const char *channel, uint8_t *p
 // Encodes, encrypts and sends a message. `now_ns` is the time of the step. Logs a failure.
 void driver_send(struct actor *actor, const struct message *message, int64_t now_ns);
 
-// Counts dropped packets, and logs each reason at most once a minute (PROTOCOL.md M2).
+// Counts dropped packets, and logs each reason at most once a minute (rule M2).
 void driver_count_drop(struct actor *actor, enum drop reason, uint64_t count);
 
 // Copies the expiry times of this node's roles from the engine into atomic variables, which any

@@ -26,7 +26,7 @@ void events_emit(const struct event_listener *to, const struct event *event, uin
                  bool was_steady);
 
 // Returns the time until which this node may act as leader. That is the planned end `ends_ns`, or
-// earlier if its lease, which each acknowledged packet renews, expires first (PROTOCOL.md J3).
+// earlier if its lease, which each acknowledged packet renews, expires first (rule J3).
 int64_t events_turn_until_ns(const struct event_listener *to, int64_t ends_ns);
 
 // Fills in the event's group, node and times, and delivers the event.

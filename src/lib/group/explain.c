@@ -92,7 +92,7 @@ static const char *leave_cause(enum member_reason reason)
     return "?";
 }
 
-// Returns a phrase that says when another node may replace a lost leader (PROTOCOL.md H2).
+// Returns a phrase that says when another node may replace a lost leader (rule H2).
 static const char *takeover_text(enum takeover takeover)
 {
     switch (takeover) {

@@ -74,7 +74,7 @@ struct election_ops {
     int64_t (*until_ns)(const void *context); // end of this node's lease; 0: not the leader
     int (*hand_over)(void *context, const char *node);
     void (*enable)(void *context, bool enabled); // allows or forbids this node to lead
-    // Releases the lease that actor_retain_lease() has kept after the role ended (PROTOCOL.md L7).
+    // Releases the lease that actor_retain_lease() has kept after the role ended (rule L7).
     void (*release)(void *context);
 };
 
@@ -91,7 +91,7 @@ struct actor {
     // When this node last sent a handshake, and when it last sent its metadata to a new node.
     int64_t handshake_ns, welcome_ns;
     // Four times the delay with which the server acknowledged the last handshake. Used as the
-    // interval between handshake retries if the connection is slow (PROTOCOL.md K3).
+    // interval between handshake retries if the connection is slow (rule K3).
     int64_t pace_ns;
     bool is_handshake_unacked;
     struct ratelimit unanswered_log, clock_log; // limit the warnings of the replay protection
@@ -106,21 +106,21 @@ struct actor {
     bool silent;      // this node has stopped sending, because another node has its name
     bool is_stand_in; // this is the membership with which a station has stepped in
     bool emits_raw;   // the application wants raw events
-    // True once the warning about missing acknowledgements (PROTOCOL.md J3) has been logged. Reset
+    // True once the warning about missing acknowledgements (rule J3) has been logged. Reset
     // when this node becomes the leader.
     bool is_unacked;
     // Set by actor_retain_lease(): after stepping down as leader, this node keeps its lease until
-    // the application has stopped its work (PROTOCOL.md L7).
+    // the application has stopped its work (rule L7).
     bool retains_lease;
     bool retains_shards; // likewise, set by actor_retain_shards()
-    // Set by actor_suspend_preempt(): this node does not ask to take over (PROTOCOL.md L10).
+    // Set by actor_suspend_preempt(): this node does not ask to take over (rule L10).
     bool withholds_offers;
-    // The wall clock minus CLOCK_BOOTTIME, as last passed to the engine (PROTOCOL.md L8).
+    // The wall clock minus CLOCK_BOOTTIME, as last passed to the engine (rule L8).
     int64_t clock_offset_us;
     uint64_t term;   // the highest Raft term reported in an event, if the group uses Raft
     uint32_t others; // number of other members
     // The send time of the latest acknowledged packet, as adjusted by send_window_correct() and
-    // passed to the election engine (PROTOCOL.md J3).
+    // passed to the election engine (rule J3).
     int64_t engine_acked_ns;
     int64_t last_send_ns; // when the last packet that needs an acknowledgement was sent
     // The send time of the latest acknowledged packet, exactly as the transport reported it.
@@ -138,12 +138,12 @@ struct actor {
     _Atomic int64_t until_ns[ROLE_COUNT];
     unsigned given_up;
     // The redundant transports, one bit each, that have missed this node's join messages because
-    // they were not connected yet. When one connects, the messages are sent again (PROTOCOL.md B1).
+    // they were not connected yet. When one connects, the messages are sent again (rule B1).
     // Cleared when this node takes a role or learns of a leader.
     unsigned unjoined;
     uint32_t other_groups; // the number in the last INPUT_GROUPS
     bool has_volunteered;  // the engine has had INPUT_VOLUNTEER
-    // The application has no work for the steady role (PROTOCOL.md L2). Any thread may clear this.
+    // The application has no work for the steady role (rule L2). Any thread may clear this.
     _Atomic bool is_passive;
     bool is_engine_passive; // as last passed in INPUT_WORK
     // The names of the turn holder and of the steady leader, as last reported in events.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// A group's voters, and its connection to the witness, which the engine controls (PROTOCOL.md U4).
+// A group's voters, and its connection to the witness, which the engine controls (rule U4).
 #ifndef LIB_GROUP_GROUP_VOTING_H
 #define LIB_GROUP_GROUP_VOTING_H
 

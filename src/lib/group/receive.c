@@ -11,7 +11,7 @@
 
 // --- Announcements and application messages ------------------------------------------------------
 
-// Marks an application message that carries a node's metadata, or requests it (PROTOCOL.md S6).
+// Marks an application message that carries a node's metadata, or requests it (rule S6).
 #define ANNOUNCE_PREFIX "about"
 
 void receive_announce_request(struct link_group *handle, const char *about)
@@ -61,7 +61,7 @@ static bool receive_announcement(struct actor_link *link, const char *sender,
     return true;
 }
 
-// Delivers an application message from another node (PROTOCOL.md S6). This node's own echo is
+// Delivers an application message from another node (rule S6). This node's own echo is
 // ignored.
 static void receive_app_message(struct actor *actor, const struct message *message)
 {
@@ -90,7 +90,7 @@ static void receive_app_message(struct actor *actor, const struct message *messa
     }
 }
 
-// Marks the sender, and all nodes in a received member list, as present (PROTOCOL.md H1). Messages
+// Marks the sender, and all nodes in a received member list, as present (rule H1). Messages
 // that set parameters are ignored, because Python nodes forward them under another node's name.
 static void confirm_peers(struct peers *peers, const struct message *m)
 {
@@ -107,7 +107,7 @@ static void confirm_peers(struct peers *peers, const struct message *m)
 
 // --- Packets -------------------------------------------------------------------------------------
 
-// Schedules a request for the sender's metadata if that is still unknown (PROTOCOL.md S7). Nodes
+// Schedules a request for the sender's metadata if that is still unknown (rule S7). Nodes
 // that run the Python implementation have no metadata, so the message types that they send are
 // ignored.
 static void note_sender(struct actor *actor, const struct message *m)
@@ -211,7 +211,7 @@ static unsigned transports_down(const struct actor_link *link)
 }
 
 // Sends this node's join messages again when a redundant transport connects late. Members that only
-// this transport reaches have missed the first ones (PROTOCOL.md B1). Each transport causes at most
+// this transport reaches have missed the first ones (rule B1). Each transport causes at most
 // one repeat, so that an unstable transport cannot keep restarting the join.
 static void join_again(struct actor *actor)
 {

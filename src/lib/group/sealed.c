@@ -27,7 +27,7 @@ enum { ACK_GAPS_MAX = 8, PACE_FACTOR = 4 };
 
 // Returns when the next handshake must be sent or the next challenge times out. Retries would only
 // add load to a slow server, so both wait for the server to acknowledge the last handshake, for at
-// most 8 times the maximum message latency (PROTOCOL.md K3).
+// most 8 times the maximum message latency (rule K3).
 static int64_t handshake_deadline_ns(const struct actor *actor)
 {
     int64_t due_ns = guard_deadline_ns(actor->guard);
@@ -73,7 +73,7 @@ static void send_handshake(struct actor *actor, const struct handshake *handshak
 }
 
 // Sends this node's metadata. Called right after a handshake, so that the other nodes have the
-// metadata by the time this node becomes a member (PROTOCOL.md S6).
+// metadata by the time this node becomes a member (rule S6).
 static void send_metadata(struct actor *actor)
 {
     if (actor->link->peers.announced != NULL && actor->link->state == LINK_UP) {
@@ -153,7 +153,7 @@ static void on_timer(struct actor *actor, const struct input *input)
 }
 
 // A transport's report that a node is gone is not authenticated, so the node is challenged first
-// (PROTOCOL.md K6). A node of release 0.2.0 cannot respond to a challenge, so a report about such a
+// (rule K6). A node of release 0.2.0 cannot respond to a challenge, so a report about such a
 // node is accepted unchecked.
 static void on_gone(struct actor *actor, const struct input *input)
 {
@@ -225,7 +225,7 @@ static void log_clock(struct actor *actor, const struct guard_time *time,
 static bool is_accepted(struct actor *actor, enum guard_verdict verdict)
 {
     // Duplicates are not counted as drops if the link has redundant transports, because each
-    // transport delivers a copy (PROTOCOL.md B1).
+    // transport delivers a copy (rule B1).
     if ((verdict == GUARD_REPLAY && actor->link->bond == NULL) || verdict == GUARD_CLOCK) {
         driver_count_drop(actor, verdict == GUARD_REPLAY ? DROP_REPLAY : DROP_TIMESTAMP, 1);
     }

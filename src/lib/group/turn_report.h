@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tells the application whenever the expiry time of this node's turn changes. The election engine
 // reports only the planned end, but the leadership expires earlier if no packet is acknowledged for
-// one keepalive interval (PROTOCOL.md J3).
+// one keepalive interval (rule J3).
 #ifndef LIB_GROUP_TURN_REPORT_H
 #define LIB_GROUP_TURN_REPORT_H
 

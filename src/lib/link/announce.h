@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Announces this node's metadata (addresses, tags, groups) to the other nodes. If the transport
 // cannot carry metadata or the link is encrypted, each group sends the metadata in its own packets
-// instead (PROTOCOL.md S6).
+// instead (rule S6).
 #ifndef LIB_LINK_ANNOUNCE_H
 #define LIB_LINK_ANNOUNCE_H
 

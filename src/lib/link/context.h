@@ -37,13 +37,13 @@ struct link_group_ops {
     // the call.
     void (*packet)(struct link_group *handle, const char *channel, const void *bytes, size_t len);
     // Reports that `count` packets were lost because this node did not read in time
-    // (PROTOCOL.md M3).
+    // (rule M3).
     void (*overrun)(struct link_group *handle, uint64_t count);
-    // Writes a connectivity probe (PROTOCOL.md M4) into `packet`, which holds MESSAGE_MAX_BYTES.
+    // Writes a connectivity probe (rule M4) into `packet`, which holds MESSAGE_MAX_BYTES.
     // Returns its length, or 0 if the channel is not the group's or the actor only listens.
     size_t (*probe)(const struct link_group *handle, const char *channel, uint8_t *packet);
     // Sends `about` to the group in a packet. `about` is this node's metadata, or "?/NAME/.../" to
-    // request the metadata of the named nodes (PROTOCOL.md S6).
+    // request the metadata of the named nodes (rule S6).
     void (*announce)(struct link_group *handle, const char *about);
     // Returns what the group knows of a node that has, or had, a presence record.
     enum standing (*standing)(const struct link_group *handle, const char *node);
@@ -83,7 +83,7 @@ struct actor_link {
     struct actor_transport *transport;
     struct bond *bond; // NULL: the link has one transport
     // This node's metadata is sent in group packets, because the link is encrypted or the transport
-    // cannot distribute it (PROTOCOL.md S6).
+    // cannot distribute it (rule S6).
     bool announces_in_packets;
     enum link_state state;
     char down_reason[ERROR_MESSAGE_MAX];
@@ -130,7 +130,7 @@ void link_log(const struct actor_link *link, enum actor_log_level level, const c
     __attribute__((format(printf, 3, 4)));
 
 // Returns how long a leader may go without an acknowledged packet before it steps down: the
-// configured keepalive, or the server's if that is shorter (PROTOCOL.md J3). 0: no limit.
+// configured keepalive, or the server's if that is shorter (rule J3). 0: no limit.
 int64_t link_lease_ns(const struct actor_link *link);
 
 // Returns a random number for the engines. `link` is a struct actor_link.

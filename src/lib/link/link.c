@@ -212,7 +212,7 @@ static void record_state(struct actor_link *link, const char *reason)
 }
 
 // Called when one of several redundant transports goes up or down. This alone never ends a
-// leadership role (PROTOCOL.md B1).
+// leadership role (rule B1).
 static void on_transport_changed(void *host, const struct transport_slot *slot)
 {
     struct actor_link *link = host;
@@ -299,7 +299,7 @@ static void on_overrun(void *host, uint64_t count)
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         // Report the number of lost packets, if known. `count` is 0 when redundant transports may
-        // have lost an unknown number (PROTOCOL.md B3).
+        // have lost an unknown number (rule B3).
         if (count > 0) {
             handle->ops->overrun(handle, count);
         }
@@ -363,7 +363,7 @@ static size_t on_probe(void *host, const char *group, void *packet)
 }
 
 // Returns how long the transport may delay reads in order to batch them: a tenth of the smallest
-// message latency bound (`gap`) of any group (PROTOCOL.md M5). A bound above the default does not
+// message latency bound (`gap`) of any group (rule M5). A bound above the default does not
 // lengthen the delay, because lease renewals and the shutdown also wait for responses.
 static int64_t on_batch(void *host)
 {
@@ -551,7 +551,7 @@ static int open_transports(struct actor_link *link, char *error_text, size_t err
     }
     link->ops = link->bond != NULL ? bond_ops(link->bond) : link->slots[0].ops;
     // An encrypted link learns which nodes are present only from their packets, because the
-    // transport's presence notifications are not authenticated (PROTOCOL.md K6).
+    // transport's presence notifications are not authenticated (rule K6).
     link->peers.is_sealed = link->seal != NULL;
     link->peers.ignores_presence = link->ops->ghosts || link->peers.is_sealed;
     link->announces_in_packets = link->ops->announce == NULL || link->peers.is_sealed;

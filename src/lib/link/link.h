@@ -23,7 +23,7 @@ void link_replay_presence(struct actor_link *link, const struct link_group *hand
 void link_schedule_requests(struct actor_link *link, struct link_group *handle);
 
 // Asks the link to notify the group when a packet sent at or after `sent_ns` is acknowledged
-// (PROTOCOL.md J3). A group that is already waiting keeps its earlier time.
+// (rule J3). A group that is already waiting keeps its earlier time.
 void link_await_ack(struct actor_link *link, struct link_group *handle, int64_t sent_ns);
 
 // Runs deferred work (shutdown, changes of the link's state, requests) and re-arms the timer. Must

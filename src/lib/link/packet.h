@@ -28,7 +28,7 @@ enum drop packet_decode_cbor(struct actor_link *link, const struct received_pack
 // message does not fit.
 size_t packet_encode(const struct actor_link *link, const struct message *message, uint8_t *packet);
 
-// Encodes a connectivity probe (PROTOCOL.md M4) into `packet`, which holds MESSAGE_MAX_BYTES.
+// Encodes a connectivity probe (rule M4) into `packet`, which holds MESSAGE_MAX_BYTES.
 // `is_view` selects the channel for member lists instead of the group's main channel. `number`,
 // from 1 to NONCE_MAX, makes the probe unique. Returns the length.
 size_t packet_encode_probe(const struct actor_link *link, bool is_view, uint64_t number,
@@ -39,7 +39,7 @@ size_t packet_tell_max(const struct actor_link *link, const char *group);
 
 // Checks that the two messages that every node must send fit into a packet: the protocol
 // parameters, and a leadership claim with `value` and the shortest allowed list of recent leaders
-// (PROTOCOL.md F3). Assumes that all names are as long as this node's. Returns 0, or -1 with a
+// (rule F3). Assumes that all names are as long as this node's. Returns 0, or -1 with a
 // message that itemizes the size.
 int packet_check(const struct actor_link *link, const char *group, struct value value,
                  char *error_text, size_t error_size);

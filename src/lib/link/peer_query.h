@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requests a node's metadata if its messages arrive but its metadata is unknown (PROTOCOL.md S7),
+// Requests a node's metadata if its messages arrive but its metadata is unknown (rule S7),
 // or if a group doubts that it is alive (H4).
 #ifndef LIB_LINK_PEER_QUERY_H
 #define LIB_LINK_PEER_QUERY_H

@@ -254,7 +254,7 @@ static void on_report_timeout(uv_timer_t *timer)
     peers->ops->presence_complete(peers->context);
 }
 
-// Removes a node that the transport has reported as gone (PROTOCOL.md H1). If two processes have
+// Removes a node that the transport has reported as gone (rule H1). If two processes have
 // used the name, the report may concern either. The removal then waits for a timeout, so that the
 // surviving process can announce itself again.
 static void remove_or_doubt(struct peers *peers, const char *name)
@@ -284,7 +284,7 @@ static bool is_duplicate(const struct peers *peers, const json_t *old, const jso
            json_is_true(json_object_get(old, DUPLICATE_KEY));
 }
 
-// Whether the announcement `new` shows that its node is alive (PROTOCOL.md H1). An MQTT broker may
+// Whether the announcement `new` shows that its node is alive (rule H1). An MQTT broker may
 // redeliver the announcement of a dead process. On such a transport, the result is true only if the
 // same process was already confirmed as alive.
 static bool is_confirmed(const struct peers *peers, const json_t *old, const json_t *new)

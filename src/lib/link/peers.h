@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The other nodes on a link, as reported by the transport (PROTOCOL.md H1), and this node's own
+// The other nodes on a link, as reported by the transport (rule H1), and this node's own
 // metadata.
 #ifndef LIB_LINK_PEERS_H
 #define LIB_LINK_PEERS_H
@@ -47,12 +47,12 @@ struct peers {
     void *context;
     const struct actor_link_config *config;
     // True if the link is encrypted. Metadata is then accepted only from authenticated packets,
-    // except for nodes of release 0.2.0 (PROTOCOL.md K6). This flag and the next two are set before
+    // except for nodes of release 0.2.0 (rule K6). This flag and the next two are set before
     // the transport opens.
     bool is_sealed;
     bool ignores_presence;   // the transport's reports that a node is present are ignored
     bool needs_confirmation; // a node counts as present only after its first packet has arrived
-    bool is_checked;         // the groups ask a node whose record is in doubt (PROTOCOL.md H4)
+    bool is_checked;         // the groups ask a node whose record is in doubt (rule H4)
     bool has_unconfirmed;    // some node was reported present, but may have sent no packet yet
     struct json_t *known;    // one entry for each node, by name
     struct json_t *sealed;   // the metadata from encrypted packets, by name
@@ -80,7 +80,7 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *gro
 char *peers_fit_announcement(const struct peers *peers, size_t max);
 
 // Records whether a node of an encrypted group runs release 0.2.0. The metadata and the departure
-// of such a node are known only from the transport (PROTOCOL.md K7).
+// of such a node are known only from the transport (rule K7).
 void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy);
 bool peers_is_legacy(const struct peers *peers, struct name name);
 
@@ -89,12 +89,12 @@ bool peers_is_legacy(const struct peers *peers, struct name name);
 void peers_on_report(struct peers *peers, const char *group,
                      const struct actor_transport_peer *peer);
 
-// Stores metadata that a node has sent in a packet (PROTOCOL.md S6). Emits no presence
+// Stores metadata that a node has sent in a packet (rule S6). Emits no presence
 // notification.
 void peers_store_metadata(struct peers *peers, const char *name, const char *about);
 
 // Records which process (`incarnation`) of a node has passed the encrypted handshake. Metadata from
-// another process of that node stays readable, but is requested again (PROTOCOL.md S7).
+// another process of that node stays readable, but is requested again (rule S7).
 void peers_note_verified(struct peers *peers, const char *name, uint64_t incarnation);
 
 // Forgets the metadata of a node that has left, if it came in a packet or on an earlier connection.
@@ -117,7 +117,7 @@ void peers_replay_presence(struct peers *peers, const char *group);
 void peers_list(const struct peers *peers, const char *group, actor_member_fn *tell, void *context);
 
 // Estimates how many members of a group the transport has reported since the link was last down,
-// including those that have sent no packet yet (PROTOCOL.md M5).
+// including those that have sent no packet yet (rule M5).
 uint32_t peers_count(const struct peers *peers, const char *group);
 
 // Call when the link comes up. Gives the transport time to report all present nodes, and then calls

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Keeps the acknowledgement of one packet from being mistaken for that of a later packet
-// (PROTOCOL.md J3).
+// (rule J3).
 //
 // The election engine gives one timestamp to all packets that it produces from one input (a
 // "step"). The transport sends them one by one, and acknowledges each with its real, later send

@@ -16,12 +16,12 @@ enum {
     MARKS = 64,
     // How often a challenge is sent: at once, then after 1/4, 1/2 and 1 times the maximum latency.
     CHALLENGES = 4,
-    // Challenge timeouts are multiplied by 1 + (number of processes) / CROWD (PROTOCOL.md M5).
+    // Challenge timeouts are multiplied by 1 + (number of processes) / CROWD (rule M5).
     CROWD = 16,
     // The pause between two handshakes grows by 1 / PAUSE_STEPS of the retry interval for each
     // process in the group.
     PAUSE_STEPS = 64,
-    // The clocks of two hosts may drift apart by 1 part in DRIFT_DIVISOR (PROTOCOL.md K4).
+    // The clocks of two hosts may drift apart by 1 part in DRIFT_DIVISOR (rule K4).
     DRIFT_DIVISOR = 1000,
     LEGACY_AGE_MAX_S = 300, // tolerated clock difference to a node of release 0.2.0
 };
@@ -37,23 +37,23 @@ struct sender {
     bool is_retired;   // the node has restarted, or did not answer a challenge in time
     bool has_departed; // the node has left the group, and has sent nothing since
     // The transport has reported the node as gone, and the process has not yet answered the
-    // resulting challenge (PROTOCOL.md K6).
+    // resulting challenge (rule K6).
     bool is_suspect;
     bool is_new; // the process has just connected, and this node has not responded to it yet
     char name[NAME_MAX_BYTES + 1];
     struct replay_window window;
     uint64_t floor;
     int64_t heard_ns;
-    // Packets with a counter up to `overtaken` are rejected as too late (PROTOCOL.md K2). `pending`
+    // Packets with a counter up to `overtaken` are rejected as too late (rule K2). `pending`
     // is the newest counter seen at `pending_ns`; it becomes `overtaken` once reordered packets
     // have had time to arrive.
     uint64_t overtaken, pending;
     int64_t pending_ns;
     // The estimated offset of the local clock from the sender's clock, and when it was estimated.
-    // Used to detect delayed packets (PROTOCOL.md K4).
+    // Used to detect delayed packets (rule K4).
     int64_t offset_ns, offset_at_ns;
     // Packets in the format of release 0.2.0 that carry this node name are rejected as replays
-    // unless their time stamp is later than this (PROTOCOL.md K7).
+    // unless their time stamp is later than this (rule K7).
     int64_t barrier_s;
     int challenges; // how often the current challenge to this sender has been sent
     // When this node repeats its challenge to the sender, or when the last attempt times out.
@@ -115,7 +115,7 @@ static int64_t min_ns(int64_t a, int64_t b)
 // The longest time span that one entry of `marks` covers.
 #define MARK_NS (NS_PER_S / 32)
 
-// Returns the longest accepted delay of a packet (PROTOCOL.md K4). An older packet is useless,
+// Returns the longest accepted delay of a packet (rule K4). An older packet is useless,
 // because any protocol timeout that it would start has already expired. Two seconds are added
 // because time stamps have a resolution of one second.
 static int64_t age_max_ns(const struct guard_time *time)
@@ -296,7 +296,7 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     return unused;
 }
 
-// Records a packet counter, and returns false for a duplicate or a late packet (PROTOCOL.md K2). A
+// Records a packet counter, and returns false for a duplicate or a late packet (rule K2). A
 // reordered packet is accepted only briefly after a newer one (one to three times `limit_ns`), so
 // that an attacker cannot deliver a lost packet much later.
 static bool is_unseen(struct sender *sender, const struct guard_time *time, uint64_t counter)
@@ -351,7 +351,7 @@ bool guard_is_crowded(const struct replay_guard *guard)
 }
 
 // Returns a random delay for a handshake, which grows with the group's size, so that the members of
-// a large group do not all answer a new node at once (PROTOCOL.md M5).
+// a large group do not all answer a new node at once (rule M5).
 static int64_t spread_ns(const struct replay_guard *guard, const struct guard_time *time)
 {
     uint64_t span_ns = (uint64_t)(guard->crowd / CROWD * time->pace_ns / 2);
@@ -528,7 +528,7 @@ static int64_t offset_of(const struct guard_time *time, const struct seal_header
 }
 
 // Marks all earlier processes with this node name as unverified, because the node has apparently
-// restarted (PROTOCOL.md K5).
+// restarted (rule K5).
 static void supersede(struct replay_guard *guard, const char *name)
 {
     for (size_t i = 0; i < guard->count; i++) {
@@ -558,7 +558,7 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
 }
 
 // Whether a response may be a delayed packet from a dead process whose node has since restarted
-// (PROTOCOL.md K5). That is the case if another process with the same name was first verified after
+// (rule K5). That is the case if another process with the same name was first verified after
 // this node sent the challenge that the response answers.
 static bool may_be_predecessor(const struct replay_guard *guard, const struct sender *sender,
                                uint64_t quoted)
@@ -573,7 +573,7 @@ static bool may_be_predecessor(const struct replay_guard *guard, const struct se
 }
 
 // Whether a response proves that its sender is alive: it must echo the counter of a packet that
-// this node has sent recently (PROTOCOL.md K3).
+// this node has sent recently (rule K3).
 static bool is_proof(const struct replay_guard *guard, const struct guard_time *time,
                      const struct sender *sender, const struct handshake_entry *entry)
 {
@@ -634,7 +634,7 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
 
 // --- Other packets -------------------------------------------------------------------------------
 
-// Whether a packet has arrived without excessive delay (PROTOCOL.md K4). Its time stamp is compared
+// Whether a packet has arrived without excessive delay (rule K4). Its time stamp is compared
 // with the sender's earlier stamps, so the two hosts' dates need not agree. The clock offset is
 // estimated from the least delayed packet.
 static bool is_timely(struct sender *sender, const struct guard_time *time,
@@ -652,7 +652,7 @@ static bool is_timely(struct sender *sender, const struct guard_time *time,
 
 // Whether the named node had already been upgraded from release 0.2.0, judged for a packet with the
 // time stamp `time_s`: a newer release is known to have run at or after that time. A packet in the
-// old format is then a replay (PROTOCOL.md K7).
+// old format is then a replay (rule K7).
 static bool is_upgraded(const struct replay_guard *guard, struct name name, int64_t time_s)
 {
     bool is_upgraded = name_equal(name, name_of(guard->config.name)) && time_s <= guard->opened_s;

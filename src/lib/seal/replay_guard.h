@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Replay protection for one encrypted group (PROTOCOL.md K2 to K7): decides which authenticated
+// Replay protection for one encrypted group (rules K2 to K7): decides which authenticated
 // packets are new rather than replayed, and which handshakes to send. Time is an argument, and the
 // guard does no I/O.
 #ifndef LIB_SEAL_REPLAY_GUARD_H
@@ -47,7 +47,7 @@ enum guard_verdict {
 // Describes a process that has not answered a challenge in time. Filled in by guard_expire().
 struct guard_failure {
     uint64_t incarnation;
-    // The node's name if it was reported gone and then failed the challenge (PROTOCOL.md K6);
+    // The node's name if it was reported gone and then failed the challenge (rule K6);
     // otherwise "".
     char gone[NAME_MAX_BYTES + 1];
     uint32_t dropped; // the number of buffered packets that were dropped
@@ -76,7 +76,7 @@ enum guard_verdict guard_receive_handshake(struct replay_guard *guard,
 bool guard_release(struct replay_guard *guard, struct guard_packet *packet);
 
 // Challenges a node that the transport has reported as gone, because such reports are not
-// authenticated (PROTOCOL.md K6).
+// authenticated (rule K6).
 void guard_check(struct replay_guard *guard, const struct guard_time *time, struct name name);
 
 // Stops counting a node that has left toward the group's size, until it sends again. Its packets
@@ -87,7 +87,7 @@ void guard_note_departure(struct replay_guard *guard, struct name name);
 // therefore keep this true only for the duration of one challenge.
 bool guard_is_verifying(const struct replay_guard *guard, uint64_t incarnation);
 
-// Whether the group has so many processes that its handshakes are slowed down (PROTOCOL.md M5).
+// Whether the group has so many processes that its handshakes are slowed down (rule M5).
 bool guard_is_crowded(const struct replay_guard *guard);
 
 // Returns when guard_expire() and guard_write() are next due, or INT64_MAX.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Authenticated encryption of packets ("sealed" packets, PROTOCOL.md K1), with libsodium's
+// Authenticated encryption of packets ("sealed" packets, rule K1), with libsodium's
 // XChaCha20-Poly1305. replay_guard.h decides whether an authenticated packet is a replay.
 #ifndef LIB_SEAL_SEAL_H
 #define LIB_SEAL_SEAL_H

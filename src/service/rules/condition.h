@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What a host announces about its service besides its runners (PROTOCOL.md L10). Each change is
+// What a host announces about its service besides its runners (rule L10). Each change is
 // announced at once, so nothing here is a time.
 #ifndef SERVICE_RULES_CONDITION_H
 #define SERVICE_RULES_CONDITION_H

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What an agent knows about one host of a group, why that host cannot run the service, and which of
-// two hosts is the better successor (PROTOCOL.md L10). Times are CLOCK_BOOTTIME.
+// two hosts is the better successor (rule L10). Times are CLOCK_BOOTTIME.
 #ifndef SERVICE_RULES_HOST_RECORD_H
 #define SERVICE_RULES_HOST_RECORD_H
 

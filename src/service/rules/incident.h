@@ -116,7 +116,7 @@ uint32_t incident_hash(const struct incident *incident);
 // Covers the members that release 0.5.0 ignores.
 uint32_t incident_extra_hash(const struct incident *incident);
 
-// The form for packets and the disk (AGENT-PROTOCOL.md, "The history").
+// The form for packets and the disk (doc/protocol/failover.md, "The history").
 json_t *incident_encode(const struct incident *incident);
 bool incident_decode(json_t *json, struct incident *incident);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Carries out one order of the operator, on the host where it was given: asks all hosts for their
 // reports, changes the mode or sends a request, and follows the service to the outcome
-// (AGENT-PROTOCOL.md G1 to G4). Reads no clock and allocates nothing.
+// (rules G1 to G4). Reads no clock and allocates nothing.
 #ifndef SERVICE_RULES_OPERATION_H
 #define SERVICE_RULES_OPERATION_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The mode of a group's service, and the reports that its hosts exchange about it
-// (AGENT-PROTOCOL.md G1 to G5). Decides whether this host must keep away from the steady role. It
+// (rules G1 to G5). Decides whether this host must keep away from the steady role. It
 // never grants that role. Reads no clock and allocates nothing.
 #ifndef SERVICE_RULES_ORDERS_H
 #define SERVICE_RULES_ORDERS_H

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The choice of the member to which the steady leader should
-// hand its role (PROTOCOL.md L10). A "runner" is a process such as `actorctl run`, which runs a
+// hand its role (rule L10). A "runner" is a process such as `actorctl run`, which runs a
 // command while its node leads. Reads no clock.
 #ifndef SERVICE_RULES_PLACEMENT_H
 #define SERVICE_RULES_PLACEMENT_H

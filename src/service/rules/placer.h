@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The placer: the state machine of PROTOCOL.md L10 for one group of one agent. It decides when to
+// The placer: the state machine of rule L10 for one group of one agent. It decides when to
 // announce the local runners, when to hand the steady role to the member that placement.h chooses,
 // and how long a stopping agent waits for a successor. It reads no clock and allocates nothing.
 #ifndef SERVICE_RULES_PLACER_H

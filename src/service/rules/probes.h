@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Holds a start back until no other reachable host has an active resource (AGENT-PROTOCOL.md G5).
+// Holds a start back until no other reachable host has an active resource (rule G5).
 // The requests and results travel in the reports of orders.h. Reads no clock and allocates nothing.
 #ifndef SERVICE_RULES_PROBES_H
 #define SERVICE_RULES_PROBES_H

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The runners (`actorctl run`, `unit` or `vip`) that have registered with one agent, and the
-// deadlines by which they must start and stop their commands (PROTOCOL.md L7, L10). Reads no clock.
+// deadlines by which they must start and stop their commands (rules L7, L10). Reads no clock.
 #ifndef SERVICE_RULES_RUNNER_TABLE_H
 #define SERVICE_RULES_RUNNER_TABLE_H
 

@@ -42,8 +42,8 @@ void service_state_end_runner(struct service_state *state, bool has_failed, int6
 // Stops expecting the runners that are gone.
 void service_state_forget(struct service_state *state);
 
-// Stores a report (AGENT-PROTOCOL.md, "The runner interface"). Returns false if it is invalid.
-// Without `has_key`, ignores digests that would allow guessing a secret.
+// Stores a report (doc/protocol/failover.md, "The runner interface"). Returns false if it is
+// invalid. Without `has_key`, ignores digests that would allow guessing a secret.
 bool service_state_report(struct service_state *state, const json_t *report, bool has_key,
                           int64_t now_ns);
 

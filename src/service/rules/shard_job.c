@@ -19,7 +19,7 @@ void shard_job_grant(struct shard_job *job, int64_t epoch, int64_t until_ns, int
 }
 
 // A deadline that has passed is never extended, because the agent then no longer lists the shard
-// (PROTOCOL.md N3).
+// (rule N3).
 void shard_job_renew(struct shard_job *job, int64_t sent_ns, int64_t until_ns, int64_t gap_ns)
 {
     if (until_ns != 0 && sent_ns < job->role.until_ns) {

@@ -106,7 +106,7 @@ static uint64_t lease_bytes(const struct message *m)
            (lease->confirm ? 6 : 0) + (lease->offer ? 7 : 0);
 }
 
-// Returns the size of a message when encoded in CBOR as PROTOCOL.md specifies. The message type
+// Returns the size of a message when encoded in CBOR as doc/protocol specifies. The message type
 // takes 7 bytes: the key "t" and a four-letter name.
 static uint64_t message_bytes(const struct message *m)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Checks the invariants of PROTOCOL.md, using only the events and messages of the nodes and never
+// Checks the invariants of doc/protocol, using only the events and messages of the nodes and never
 // their internal state. The comment on each enumerator below describes a violation of that
 // invariant. Trace files call a network partition an "island".
 #ifndef SIM_REFEREE_REFEREE_H

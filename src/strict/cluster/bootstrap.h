@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Chooses the initial voters of a new cluster; this module does no I/O (PROTOCOL.md, Q19). Each
+// Chooses the initial voters of a new cluster; this module does no I/O (rule Q19). Each
 // node is configured with the number of voters, N. The nodes without a cluster agree on N of them
 // by single-decree Paxos (Lamport, "Paxos Made Simple", 2001). There are no requests and responses:
 // each node just sends its stored Paxos state to the others.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Recovers a cluster of two voters after one of them has restarted without its store (PROTOCOL.md,
+// Recovers a cluster of two voters after one of them has restarted without its store (rule
 // Q24). The other cannot commit a membership change alone, but it has every committed entry.
 #ifndef STRICT_CLUSTER_PAIR_H
 #define STRICT_CLUSTER_PAIR_H

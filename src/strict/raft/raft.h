@@ -2,7 +2,8 @@
 // The Raft state machine of one cluster member (Ongaro, "Consensus: Bridging Theory and Practice",
 // 2014), with pre-vote, leader leases and single-server membership changes. The module is pure:
 // time and randomness are passed in, effects are returned as data, and nothing is allocated.
-// PROTOCOL.md defines the rules Q1 to Q25 that the comments cite. T is the election timeout.
+// doc/protocol/strict.md defines the rules Q1 to Q25 that the comments cite. T is the election
+// timeout.
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
 

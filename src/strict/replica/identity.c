@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Records the node name and the listening port in the store. Also stops this process if it runs on
-// a copy of another member's store (PROTOCOL.md, Q20).
+// a copy of another member's store (rule Q20).
 #include "replica_internal.h"
 
 #include <inttypes.h>

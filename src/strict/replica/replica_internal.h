@@ -17,7 +17,7 @@ enum {
 };
 
 // An outgoing Raft message that is delayed until the term, vote or log entries that it reports are
-// on disk (PROTOCOL.md, rule Q1).
+// on disk (rule Q1).
 struct held {
     STAILQ_ENTRY(held) next;
     uint64_t after, to;
@@ -26,7 +26,7 @@ struct held {
 };
 
 // Keeps the leader from discarding log entries that one member still needs. The member is receiving
-// a snapshot, and will then need the entries that follow it (PROTOCOL.md, Q22).
+// a snapshot, and will then need the entries that follow it (rule Q22).
 struct compaction_hold {
     uint64_t id;
     uint64_t index; // the member needs the log entries after this log index

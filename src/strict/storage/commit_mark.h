@@ -3,7 +3,7 @@
 //
 // SQLite takes a damaged frame for the end of its write-ahead log, and a missing log for an empty
 // one. The store then opens without its last transactions, and only a record outside the log can
-// reveal that (PROTOCOL.md, Q23). The mark is written after a transaction is durable, so a crash
+// reveal that (rule Q23). The mark is written after a transaction is durable, so a crash
 // can leave the mark behind the store, but never ahead of it. Every call blocks.
 #ifndef STRICT_STORAGE_COMMIT_MARK_H
 #define STRICT_STORAGE_COMMIT_MARK_H

@@ -31,7 +31,7 @@ void mqtt_socket_configure(struct mqtt_socket *socket, const struct mqtt_address
 
 // Makes the kernel discard undelivered data when `fd`, the connection to the broker, is closed or
 // the process dies. It would otherwise deliver that data after an outage, and a restarted node
-// would conclude that its name is taken (PROTOCOL.md J5). Ignores -1.
+// would conclude that its name is taken (rule J5). Ignores -1.
 void mqtt_socket_abort_on_close(struct mqtt_socket *socket, int fd);
 
 // Undoes that unless the connection is stalled, so that the broker gets the last packets. Call

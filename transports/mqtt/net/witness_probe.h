@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Watches the witness's address and reachability (PROTOCOL.md U7). Most probes only reach its
+// Watches the witness's address and reachability (rule U7). Most probes only reach its
 // port, because a broker logs each session.
 #ifndef TRANSPORTS_MQTT_NET_WITNESS_PROBE_H
 #define TRANSPORTS_MQTT_NET_WITNESS_PROBE_H

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The runners (`actorctl run`) that have registered with this agent. A leader that steps down waits
 // for their commands to stop, and a leader that cannot run the commands hands over to a member that
-// can (PROTOCOL.md L7, L10).
+// can (rules L7, L10).
 #ifndef SERVICE_AGENT_FAILOVER_RUNNERS_H
 #define SERVICE_AGENT_FAILOVER_RUNNERS_H
 

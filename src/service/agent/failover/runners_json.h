@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The `runners:` message of PROTOCOL.md L10.
+// The `runners:` message of rule L10.
 #ifndef SERVICE_AGENT_FAILOVER_RUNNERS_JSON_H
 #define SERVICE_AGENT_FAILOVER_RUNNERS_JSON_H
 

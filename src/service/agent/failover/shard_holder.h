@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Holds each of this node's shards until its hooks and its command have stopped (PROTOCOL.md N5).
+// Holds each of this node's shards until its hooks and its command have stopped (rule N5).
 // A group's shards come from the setting `shards`, or from one runner (`actorctl run --shards`).
 #ifndef SERVICE_AGENT_FAILOVER_SHARD_HOLDER_H
 #define SERVICE_AGENT_FAILOVER_SHARD_HOLDER_H

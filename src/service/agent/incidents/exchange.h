@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Keeps the histories of a group's agents equal (AGENT-PROTOCOL.md, "The history"). A quiet group
-// sends nothing.
+// Keeps the histories of a group's agents equal (doc/protocol/failover.md, "The history"). A quiet
+// group sends nothing.
 #ifndef SERVICE_AGENT_INCIDENTS_EXCHANGE_H
 #define SERVICE_AGENT_INCIDENTS_EXCHANGE_H
 

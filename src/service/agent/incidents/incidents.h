@@ -15,7 +15,7 @@ void incidents_note(struct agent_group *group, enum incident_cause cause, const 
 // Call before this node is barred from leading. Of several causes, the first stands.
 void incidents_resign(struct agent_group *group, enum incident_cause cause, const char *detail);
 
-// Records that a runner exits. `report` is its last report (AGENT-PROTOCOL.md, "The runner
+// Records that a runner exits. `report` is its last report (doc/protocol/failover.md, "The runner
 // interface"), or NULL if its connection has closed without one.
 void incidents_runner_ended(struct agent_group *group, bool has_failed, const json_t *report);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The `orders:` message and the stored record of AGENT-PROTOCOL.md G1 to G4.
+// The `orders:` message and the stored record of rules G1 to G4.
 #ifndef SERVICE_AGENT_OPERATE_ORDERS_JSON_H
 #define SERVICE_AGENT_OPERATE_ORDERS_JSON_H
 

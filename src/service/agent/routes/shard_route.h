@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The route of `actorctl run --shards`: GET registers the runner and streams its events, and PUT
-// takes its reports (PROTOCOL.md).
+// takes its reports (doc/protocol/failover.md).
 #ifndef SERVICE_AGENT_ROUTES_SHARD_ROUTE_H
 #define SERVICE_AGENT_ROUTES_SHARD_ROUTE_H
 

@@ -69,7 +69,7 @@ static uint32_t number_of(const struct slot *slot)
     for (struct slot * (each) = (runner)->slots; \
          (each) < (runner)->slots + (runner)->layout->count; (each)++)
 
-// The commands keep running until other nodes are ready for their shards (PROTOCOL.md N5).
+// The commands keep running until other nodes are ready for their shards (rule N5).
 static void leave(struct shard_runner *runner, int status, const char *cause)
 {
     if (cause != NULL) {
