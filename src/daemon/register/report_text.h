@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: MIT
+// What stations and watched devices send (doc/fleet.md). Any client may have written it.
+#ifndef DAEMON_REGISTER_REPORT_TEXT_H
+#define DAEMON_REGISTER_REPORT_TEXT_H
+
+#include "presence/station_register.h"
+
+enum { REPORT_MAX_BYTES = 1024 };
+
+struct json_t;
+
+struct parsed_report {
+    struct station_message message;
+    int64_t probe_ns; // not 0: this is an agent's test of its subscription, and no report
+    char details[REPORT_MAX_BYTES + 1]; // a JSON object with `ip`, `version` and `tags`; "": none
+};
+
+// Returns NULL, or a static description of what is wrong. A payload that is too large is not read.
+const char *register_parse_report(const void *payload, size_t len, struct parsed_report *report);
+
+// Whether a watched device's payload says that the device is gone.
+bool register_is_device_will(const void *payload, size_t len);
+
+// Reads the details in a row. Returns NULL, or a static description of what is wrong.
+const char *register_parse_details(struct json_t *object, char details[REPORT_MAX_BYTES + 1]);
+
+#endif
