@@ -20,8 +20,8 @@
 //   call N     read N     change N ID voter|observer|none     transfer N ID     retain N
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
 //   expect term N TERM|voters N ID...|refused|taken|behind N|level N (lacks data or not)
+#include "raft/cluster_referee.h"
 #include "sim/script/lexer.h"
-#include "strict/raft/cluster_referee.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -11,7 +11,7 @@
 // A world lasts 20 s. Then all faults end, and a leader must be elected and remain. Half of
 // the worlds also have operators' and disks' faults: differing election timeouts, and slow, hung,
 // damaged and rolled-back disks.
-#include "strict/raft/cluster_referee.h"
+#include "raft/cluster_referee.h"
 #include "util/time_units.h"
 
 #include <inttypes.h>

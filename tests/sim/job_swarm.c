@@ -9,8 +9,8 @@
 //   job_swarm -i VIOLATION KIND WORLDS
 //       prints the first world with that violation; fails if there is none
 #include "campaign.h"
+#include "raft/cluster_election.h"
 #include "sim/job/episode.h"
-#include "strict/raft/cluster_election.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
