@@ -19,6 +19,10 @@ void actor_presences(const struct actor *actor, actor_member_fn *tell, void *con
 // connected, in a group of `members`. A node of the Python package may take longer.
 int64_t actor_discovery_time(const struct actor *actor, uint32_t members);
 
+// Adds `"agent": true` to this node's announcement. Agents then count the node as missing even
+// after an orderly stop, unlike a program that may have a new name in each run. Default: false.
+void actor_link_config_set_agent(struct actor_link_config *config, bool is_agent);
+
 #ifdef __cplusplus
 }
 #endif

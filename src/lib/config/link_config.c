@@ -2,6 +2,7 @@
 // The public setters of a link's configuration, and their validation.
 #include "link_config.h"
 #include "asyncactor/client.h"
+#include "asyncactor/presence.h"
 #include "format/url.h"
 #include "os/endpoint.h"
 #include "transports/retry_pace.h"
@@ -422,6 +423,13 @@ int actor_link_config_set_uuid(struct actor_link_config *config, const char *tex
     }
     memcpy(config->uuid, text, len + 1);
     return config_error_clear(&config->errors, __func__);
+}
+
+void actor_link_config_set_agent(struct actor_link_config *config, bool is_agent)
+{
+    if (config != NULL) {
+        config->is_agent = is_agent;
+    }
 }
 
 void actor_link_config_set_announced(struct actor_link_config *config,

@@ -52,6 +52,7 @@ struct actor_link_config {
     bool is_keepalive_set, is_minimal, is_metered;
     bool wants_minimal;                // as set; a station is minimal too
     const struct station_ops *station; // NULL: the node is a member
+    bool is_agent;
     int tag_count;
     struct tag tags[TAGS_MAX];
     const struct actor_transport_ops *ops; // NULL: the built-in transport for the scheme
