@@ -286,6 +286,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "leave-after": plain("20", "-1"),
     "states": topic_row("true", "perhaps", "actor/g/state/a"),
     "stations": topic_row("true", "perhaps", "actor/g/register"),
+    "expected": plain('{ "pump1", "pump2" }', '{ "pump/1" }'),
     "stations-max": plain("500", "many"),
     "watch": topic_row('{ topic = "tele/+/LWT" }', '{ topic = "tele/LWT" }', "actor/g/register"),
 }

@@ -151,7 +151,7 @@ static const struct {
 } headings[] = {
     {"Common options", "transport group name profile config check"},
     {"Membership and stations",
-     "stations watch leave-after states stations-max forget away tag address uuid"},
+     "stations watch expected leave-after states stations-max forget away tag address uuid"},
     {"Events, hooks and log", "on health events topics events-to homeassistant raw log"},
     {"Connection and security",
      "link user password-file ca cert key key-file prefix client-id keepalive"},

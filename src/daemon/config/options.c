@@ -655,6 +655,16 @@ const struct option_def options_table[] = {
      .help = "keep at most N stations; beyond that, drop the oldest offline one, or refuse the new",
      .default_value = "100000",
      .set_value = option_set_stations_max},
+    {.name = "expected",
+     .is_live = true,
+     .type = TEXT,
+     .is_per_group = true,
+     .may_repeat = true,
+     .argument = "NAME",
+     .help =
+         "a member or station that should be there; it is missing even if it was never seen, and "
+         "is never dropped; may be repeated",
+     .set_value = option_add_expected},
     {.name = "watch",
      .section = watch_keys,
      .type = TEXT,

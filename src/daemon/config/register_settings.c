@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EVERY_MAX_S = 604800, STATIONS_LIMIT = 1000000 };
+enum { EVERY_MAX_S = 604800, STATIONS_LIMIT = 1000000, EXPECTED_MAX_BYTES = 64 };
 
 const char *const watch_keys[] = {"topic", "every", NULL};
 
@@ -106,6 +106,51 @@ const char *option_set_stations_max(const struct option_value *value)
         return "must be 1 to 1000000";
     }
     value->group->stations_max = (uint32_t)value->number;
+    return NULL;
+}
+
+// --- Expected names ------------------------------------------------------------------------------
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+bool settings_expects(const struct group_settings *group, const char *name)
+{
+    if (group->expected_count == 0) {
+        return false;
+    }
+    return bsearch(&name, group->expected, group->expected_count, sizeof name, compare_names) !=
+           NULL;
+}
+
+const char *option_add_expected(const struct option_value *value)
+{
+    struct group_settings *group = value->group;
+    const size_t len = strlen(value->text);
+    json_t *text = json_string(value->text); // NULL unless it is UTF-8
+    bool is_name = text != NULL && len > 0 && len <= EXPECTED_MAX_BYTES;
+    json_decref(text);
+    for (const char *at = value->text; *at != '\0'; at++) {
+        is_name &= (unsigned char)*at >= ' ' && strchr("/+#\x7f", *at) == NULL;
+    }
+    if (!is_name) {
+        return "a name has 1 to 64 bytes of UTF-8, without /, +, # or control characters";
+    }
+    if (settings_expects(group, value->text)) {
+        return NULL;
+    }
+    const char **names = reallocarray(group->expected, group->expected_count + 1, sizeof *names);
+    if (names == NULL) {
+        return "out of memory";
+    }
+    uint32_t at = group->expected_count++;
+    for (; at > 0 && strcmp(names[at - 1], value->text) > 0; at--) {
+        names[at] = names[at - 1];
+    }
+    names[at] = value->text;
+    group->expected = names;
     return NULL;
 }
 

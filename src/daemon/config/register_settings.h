@@ -3,6 +3,7 @@
 #ifndef DAEMON_CONFIG_REGISTER_SETTINGS_H
 #define DAEMON_CONFIG_REGISTER_SETTINGS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct group_settings;
@@ -25,6 +26,9 @@ const char *watch_match(const struct watch *watch, const char *topic);
 // Setters for the table of options. A watch is a filter, or a JSON object with `watch_keys`.
 const char *option_add_watch(const struct option_value *value);
 const char *option_set_stations_max(const struct option_value *value);
+const char *option_add_expected(const struct option_value *value);
+
+bool settings_expects(const struct group_settings *group, const char *name);
 
 // Sets what `watch` and `stations` imply. Returns NULL, or why the group cannot have them. `url`
 // and `prefix` are those of the transport, or NULL for the defaults.

@@ -270,6 +270,7 @@ static void free_group(struct group_settings *group)
     free(group->hooks);
     free(group->checks);
     free(group->watches);
+    free(group->expected);
     actor_config_free(group->config);
     actor_strict_config_free(group->strict);
 }

@@ -76,6 +76,8 @@ struct group_settings {
     struct watch *watches;
     int watch_count;
     uint32_t stations_max;
+    const char **expected; // sorted by strcmp(), without repeats
+    uint32_t expected_count;
 };
 
 #define SETTINGS_FILE "/etc/actord/actord.conf"
