@@ -46,6 +46,24 @@ static struct change change_of(const struct member_register *m, const struct reg
     return change;
 }
 
+// Without a topic, the row follows this agent's own events. It stays in doubt, since a topic that
+// is configured later has none of them.
+static void adopt_change(struct member_register *m, struct register_entry *entry,
+                         const struct change *change)
+{
+    struct register_row row = entry->row;
+    if (change->is_join && name_is_joined(row.state)) {
+        return;
+    }
+    row.state = entry->observed.state;
+    row.reason = change->reason;
+    row.since_ms = change->time.ms;
+    row.seen_ms = entry->observed.seen_ms;
+    row.for_s = 0;
+    row.is_doubted = true;
+    publisher_set_row(&m->publisher, entry, row);
+}
+
 static void submit(struct member_register *m, struct register_entry *entry, bool is_witnessed)
 {
     struct change change = change_of(m, entry);
@@ -54,8 +72,8 @@ static void submit(struct member_register *m, struct register_entry *entry, bool
     entry->member.differs_ns = 0;
     if (m->facts.has_topic) {
         publisher_submit(&m->publisher, entry, change);
-    } else if (!change.is_join) {
-        register_remove(&m->publisher.names, entry);
+    } else {
+        adopt_change(m, entry, &change);
     }
 }
 
@@ -70,7 +88,6 @@ static void announce(struct member_register *m, struct register_entry *entry)
     }
 }
 
-// May remove the entry.
 static void decide_leave(struct member_register *m, struct register_entry *entry)
 {
     entry->observed.state = NAME_OFFLINE;
@@ -116,6 +133,7 @@ static void on_join(struct member_register *m, const struct member_input *in)
                                            .reason = in->reason,
                                            .is_present = true};
     entry->member.has_joined = true;
+    m->publisher.owes_list = true; // the list may lack a name whose leave was pending
     publisher_refute(&m->publisher, entry);
     if (!entry->member.is_announced) {
         announce(m, entry);
@@ -396,13 +414,12 @@ static void leave_group(struct member_register *m, struct register_entry *own,
 static void on_stop(struct member_register *m, const struct member_input *in)
 {
     struct register_entry *own = register_find(&m->publisher.names, m->publisher.facts.self);
-    if (!m->facts.has_topic) {
-        return;
-    }
     if (own != NULL && own->observed.is_present) {
         leave_group(m, own, in);
     }
-    publisher_stop(&m->publisher);
+    if (m->facts.has_topic) {
+        publisher_stop(&m->publisher);
+    }
 }
 
 int64_t member_register_step(struct member_register *m, const struct member_input *in)

@@ -111,10 +111,13 @@ void register_remove(struct name_register *names, struct register_entry *entry)
 
 // --- Dropping names ------------------------------------------------------------------------------
 
-static bool may_drop(const struct register_entry *entry)
+static bool may_drop(const struct name_register *names, const struct register_entry *entry)
 {
     if (entry->row.owes_event || name_is_joined(entry->observed.state)) {
         return false;
+    }
+    if (entry->row.state == NAME_OFFLINE && names->is_kept != NULL) {
+        return !names->is_kept(names->context, entry->name);
     }
     return entry->row.state == NAME_OFFLINE || entry->row.state == NAME_FORGOTTEN;
 }
@@ -125,14 +128,14 @@ static struct register_entry *oldest_in_block(const struct name_register *names,
     if (*cached == OLDEST_NONE) {
         return NULL;
     }
-    if (*cached != OLDEST_UNKNOWN && may_drop(&names->entries[*cached - 1])) {
+    if (*cached != OLDEST_UNKNOWN && may_drop(names, &names->entries[*cached - 1])) {
         return &names->entries[*cached - 1];
     }
     struct register_entry *oldest = NULL;
     uint32_t end = MIN((block + 1) * BLOCK_ENTRIES, names->used);
     for (uint32_t at = block * BLOCK_ENTRIES; at < end; at++) {
         struct register_entry *entry = &names->entries[at];
-        if (may_drop(entry) && (oldest == NULL || entry->ended_ns < oldest->ended_ns)) {
+        if (may_drop(names, entry) && (oldest == NULL || entry->ended_ns < oldest->ended_ns)) {
             oldest = entry;
         }
     }

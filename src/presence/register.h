@@ -47,6 +47,8 @@ struct register_row {
     bool owes_event; // a station's join or leave, which the broker has yet to acknowledge
     bool is_repeat;  // a subscriber may have dropped the member's event
     bool is_agent;   // a member that may publish
+    bool is_actord;  // a member that announces itself as an agent, whether or not it publishes
+    bool is_silent;  // this agent has seen the member fail, and nobody has dismissed that
 };
 
 // What this agent observes of a name.
@@ -101,7 +103,8 @@ struct register_ops {
 struct name_register {
     const struct register_ops *ops;
     void *context;
-    struct register_entry *entries; // `used` of them, some with the key 0
+    bool (*is_kept)(void *context, const char *name); // however long it is offline; may be NULL
+    struct register_entry *entries;                   // `used` of them, some with the key 0
     uint32_t *buckets;
     uint32_t *oldest; // for each block of entries, the one to drop first; see register.c
     uint32_t capacity, used, first_unused;

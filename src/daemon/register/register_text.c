@@ -9,6 +9,7 @@
 #include <string.h>
 
 enum { ROW_DOUBTED = 1, ROW_OWES_EVENT = 2, ROW_AGENT = 4, ROW_REPEAT = 8 };
+enum { ROW_SILENT = 1024, ROW_ACTORD = 2048 };
 
 // Brokers close the connection of a client that has these characters in a topic.
 static bool is_forbidden_in_name(uint32_t code)
@@ -48,7 +49,8 @@ size_t register_write_row(const struct register_entry *entry, char line[ROW_MAX_
     size_t name_len = json_dumpb(name, quoted, sizeof quoted - 1, JSON_ENCODE_ANY);
     json_decref(name);
     int flags = row->is_doubted * ROW_DOUBTED + row->owes_event * ROW_OWES_EVENT +
-                row->is_agent * ROW_AGENT + row->is_repeat * ROW_REPEAT;
+                row->is_agent * ROW_AGENT + row->is_repeat * ROW_REPEAT +
+                row->is_silent * ROW_SILENT + row->is_actord * ROW_ACTORD;
     int len =
         snprintf(line, ROW_MAX_BYTES,
                  "[%s,%" PRId64 ",\"%s\",\"%s\",%" PRIu32 ",%" PRIu32 ",%" PRId64 ",%" PRId64
@@ -99,6 +101,8 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
                                         .is_doubted = (flags & ROW_DOUBTED) != 0,
                                         .owes_event = (flags & ROW_OWES_EVENT) != 0,
                                         .is_repeat = (flags & ROW_REPEAT) != 0,
+                                        .is_silent = (flags & ROW_SILENT) != 0,
+                                        .is_actord = (flags & ROW_ACTORD) != 0,
                                         .is_agent = (flags & ROW_AGENT) != 0};
     return register_parse_details(details, parsed->details) == NULL;
 }
