@@ -99,6 +99,7 @@ struct agent {
     int closing_members; // Raft members that are still closing, and still lock their stores
     bool joins_later;    // a reload is waiting until `closing_members` is 0
     struct actor_link *link;
+    char *about;                           // this node's last announcement; NULL: none
     struct events_link *events_link;       // the connection for --events-to; NULL: none
     struct agent_group groups[GROUPS_MAX]; // see agent.h
     // In the order of modules.c; an entry without a module ends the list.

@@ -43,7 +43,6 @@ struct api {
     struct agent *agent;
     struct event_stream *events;
     char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
-    json_t *about;    // this node's published address and tags; NULL: none yet
     struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
     struct listener listeners[LISTENERS_MAX];
@@ -90,7 +89,8 @@ static struct agent_group *find_group(struct api *api, const char *name, struct 
 static json_t *group_json(const struct api *api, const struct agent_group *group)
 {
     json_t *json = api_state_json(&api->states[group->number], group);
-    json_object_set(json, "about", api->about != NULL ? api->about : json_null());
+    json_t *about = api->agent->about != NULL ? json_loads(api->agent->about, 0, NULL) : NULL;
+    json_object_set_new(json, "about", about != NULL ? about : json_null());
     return json;
 }
 
@@ -582,13 +582,6 @@ static void on_verdict(void *self, struct agent_group *group, const char *json)
     event_stream_publish(((const struct api *)self)->events, group->settings->name, json);
 }
 
-static void on_announced(void *self, const char *about)
-{
-    struct api *api = self;
-    json_decref(api->about);
-    api->about = json_loads(about, 0, NULL);
-}
-
 static void on_part(void *self, struct agent_group *group)
 {
     struct api *api = self;
@@ -771,7 +764,6 @@ static void free_api(void *self)
 {
     struct api *api = self;
     free(api->link_error);
-    json_decref(api->about);
     free(api);
 }
 
@@ -781,7 +773,6 @@ const struct module api_module = {.open = open_api,
                                   .register_changed = on_register_changed,
                                   .message = on_message,
                                   .verdict = on_verdict,
-                                  .announced = on_announced,
                                   .prepare = prepare,
                                   .reloaded = on_reloaded,
                                   .part = on_part,

@@ -6,6 +6,7 @@
 #define DAEMON_REGISTER_GROUP_REGISTER_H
 
 #include "asyncactor/client.h"
+#include "daemon/agent/stored_record.h"
 #include "daemon/base/log.h"
 #include "daemon/output/retained.h"
 #include "os/clock.h"
@@ -34,6 +35,17 @@ struct group_register {
     int64_t published_ns; // when the last change was passed to the link
     uint64_t outages;     // of the brokers, at the last step
     bool is_member;       // this agent has joined, and does not only listen
+    bool is_described;    // its own entry has its last announcement
+    int64_t linked_ns;    // when the link first came up; 0: it has not
+    uint64_t revision;    // counts what changes a reader's view without changing a row
+
+    struct {
+        struct stored_record record;
+        int64_t checked_ns;
+        int64_t began_ns;  // of the present period of hearing; 0: this agent does not hear
+        int64_t total_ns;  // of all periods
+        int64_t unseen_ms; // an expected name without a row is unseen since then; 0: not yet
+    } hearing;
 
     bool has_stations;
     struct register_store station_store;
@@ -59,6 +71,11 @@ void member_driver_message(struct group_register *self, const char *sender, cons
 void member_driver_forget(struct group_register *self, const char *name); // on all agents
 void member_driver_stop(struct group_register *self);
 int64_t member_driver_run(struct group_register *self); // returns when to call it again
+
+// --- hearing.c ---
+
+void hearing_open(struct group_register *self, bool *has_memory); // after both drivers
+void hearing_update(struct group_register *self);
 
 // --- station_driver.c ---
 

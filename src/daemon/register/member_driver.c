@@ -73,8 +73,10 @@ static void list_members(void *context)
 
 static void announce(void *context, const struct change *change)
 {
-    const struct actor_event event = register_event(context, change);
-    register_announce(context, &event, false);
+    struct group_register *self = context;
+    const struct actor_event event = register_event(self, change);
+    self->revision++;
+    register_announce(self, &event, false);
 }
 
 static void prove(void *context)
@@ -144,6 +146,61 @@ static void update_facts(struct group_register *self)
     }
 }
 
+// --- Announcements -------------------------------------------------------------------------------
+
+// Returns a node's announcement, or NULL.
+static json_t *about_of(const struct group_register *self, const char *name)
+{
+    const struct agent *agent = self->group->agent;
+    char text[ABOUT_MAX_BYTES];
+    if (agent->about != NULL && strcmp(name, actor_link_name(agent->link)) == 0) {
+        return json_loads(agent->about, 0, NULL);
+    }
+    bool is_known = actor_peer_about(agent->link, name, text, sizeof text) > 0;
+    return is_known ? json_loads(text, 0, NULL) : NULL;
+}
+
+// Copies a string into `to`, a part of `details`, if those then still fit into a row.
+static void add_detail(const json_t *details, json_t *to, const char *key, json_t *value)
+{
+    if (!json_is_string(value)) {
+        return;
+    }
+    json_object_set(to, key, value);
+    if (json_dumpb(details, NULL, 0, JSON_COMPACT) > REPORT_MAX_BYTES) {
+        json_object_del(to, key);
+    }
+}
+
+// The link forgets the announcement of a member that has left, so the register keeps a part of it.
+static void describe(struct group_register *self, const char *name)
+{
+    struct register_entry *entry = register_find(&self->members.publisher.names, name);
+    json_t *about = entry != NULL ? about_of(self, name) : NULL;
+    if (about == NULL) {
+        return;
+    }
+    json_t *details = json_pack("{s:{}}", "tags"), *value;
+    const char *key;
+    char text[REPORT_MAX_BYTES + 1] = "";
+    add_detail(details, details, "ip", json_object_get(about, "ip"));
+    add_detail(details, details, "version", json_object_get(about, "version"));
+    json_object_foreach(json_object_get(about, "tags"), key, value)
+    {
+        add_detail(details, json_object_get(details, "tags"), key, value);
+    }
+    if (json_dumpb(details, text, REPORT_MAX_BYTES, JSON_COMPACT) > 0) {
+        register_store_set_details(&self->member_store, entry, text);
+    }
+    struct register_row row = entry->row;
+    row.is_actord = json_is_true(json_object_get(about, "agent"));
+    if (row.is_actord != entry->row.is_actord) {
+        publisher_set_row(&self->members.publisher, entry, row);
+    }
+    json_decref(details);
+    json_decref(about);
+}
+
 // --- Stations that are members -------------------------------------------------------------------
 
 static bool reports_as_station(const struct group_register *self, const char *name)
@@ -158,12 +215,10 @@ static bool reports_as_station(const struct group_register *self, const char *na
 // A station that holds the turn as the last resort is a member, but has only a station's events.
 static bool is_station(const struct group_register *self, const char *name)
 {
-    char text[ABOUT_MAX_BYTES];
     if (reports_as_station(self, name)) {
         return true;
     }
-    bool is_known = actor_peer_about(self->group->agent->link, name, text, sizeof text) > 0;
-    json_t *about = is_known ? json_loads(text, 0, NULL) : NULL;
+    json_t *about = about_of(self, name);
     bool is_marked = json_object_get(json_object_get(about, "tags"), "actord-station") != NULL;
     json_decref(about);
     return is_marked;
@@ -175,6 +230,7 @@ static void join(struct group_register *self, const char *name, enum name_reason
         return;
     }
     step(self, (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
+    describe(self, name);
     // A station that has become a member is not missing.
     struct register_entry *former =
         self->has_stations ? register_find(&self->stations.stations.names, name) : NULL;
@@ -256,6 +312,8 @@ static void on_member_event(struct group_register *self, const struct actor_even
     } else if (event->here && is_station(self, event->member)) {
         input.type = MEMBER_INPUT_STATION;
         step(self, input);
+    } else if (event->here) {
+        describe(self, event->member);
     }
 }
 
@@ -265,6 +323,9 @@ void member_driver_event(struct group_register *self, const struct actor_event *
     bool *is_linked = &self->members.facts.is_linked;
     if (type == ACTOR_EVENT_LINK_UP || type == ACTOR_EVENT_LINK_DOWN) {
         *is_linked = type == ACTOR_EVENT_LINK_UP;
+        if (*is_linked && self->linked_ns == 0) {
+            self->linked_ns = event->mono_ns;
+        }
         update_facts(self);
         step(self, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
     }
@@ -324,6 +385,10 @@ int64_t member_driver_run(struct group_register *self)
         if (now_ns >= self->polled_ns + publisher->facts.gap_ns) {
             poll_engine(self);
         }
+        if (self->is_member && !self->is_described) {
+            self->is_described = true;
+            describe(self, publisher->facts.self);
+        }
         withdraw_stations(self);
         step(self, (struct member_input){.type = MEMBER_INPUT_TIMER});
     }
@@ -376,7 +441,6 @@ bool member_driver_open(struct group_register *self)
         return false;
     }
     bool has_memory =
-        !self->members.facts.has_topic ||
         register_store_load(&self->member_store, self->group, "register", register_now());
     publisher->is_stored = self->member_store.is_intact;
     return has_memory;

@@ -36,6 +36,7 @@ static void on_timer(uv_timer_t *timer)
         wake_by(self, station_driver_run(self));
     }
     wake_by(self, member_driver_run(self));
+    hearing_update(self);
 }
 
 // --- The connection ------------------------------------------------------------------------------
@@ -114,6 +115,7 @@ static void on_join(void *module, struct agent_group *group, bool *has_memory)
     if (*has_memory && self->has_stations) {
         *has_memory = station_driver_open(self);
     }
+    hearing_open(self, has_memory);
     if (*has_memory && group->settings->has_states) {
         *has_memory = open_client(self);
     }
@@ -146,6 +148,27 @@ static void on_message(void *module, struct agent_group *group, const char *send
         member_driver_message(self, sender, payload, len);
         wake_by(self, self->members_ns);
     }
+}
+
+static void on_announced(void *module, const char *about)
+{
+    const struct agent *agent = module;
+    (void)about;
+    for (int i = 0; i < GROUPS_MAX; i++) {
+        struct group_register *self = active(&agent->groups[i]);
+        if (self != NULL) {
+            self->is_described = false;
+        }
+    }
+}
+
+static void on_reload(void *module, struct agent_group *group, const struct group_settings *old,
+                      bool *has_memory)
+{
+    (void)module;
+    (void)old;
+    (void)has_memory;
+    group->names->revision++; // other names may be expected
 }
 
 static void on_leave(void *module, struct agent_group *group)
@@ -182,6 +205,7 @@ static void on_part(void *module, struct agent_group *group)
         close_client(self);
         register_store_free(&self->member_store);
         register_store_free(&self->station_store);
+        stored_record_close(&self->hearing.record);
         uv_close((uv_handle_t *)&self->timer, free_handle_data);
     }
     group->names = NULL;
@@ -197,6 +221,8 @@ const struct module register_module = {.open = open_module,
                                        .join = on_join,
                                        .event = on_event,
                                        .message = on_message,
+                                       .announced = on_announced,
+                                       .reload = on_reload,
                                        .leave = on_leave,
                                        .is_busy = is_busy,
                                        .part = on_part};

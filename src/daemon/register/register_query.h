@@ -1,10 +1,60 @@
 // SPDX-License-Identifier: MIT
-// What the API asks of a group's register. All functions accept any group.
+// The one answer to "who is there?", over members, stations and expected names. Everything that a
+// person reads uses it; roles use the engine's prompt answer. All functions accept any group.
 #ifndef DAEMON_REGISTER_REGISTER_QUERY_H
 #define DAEMON_REGISTER_REGISTER_QUERY_H
 
 #include "daemon/agent/module.h"
 #include "presence/register.h"
+
+// A name as readers see it. The pointers are valid until the loop runs again.
+struct name_view {
+    const char *name;
+    enum name_state state; // online, asleep or offline
+    const char *reason;    // why it is offline, as in a `leave` or "unseen"; otherwise NULL
+    int64_t since_ms;
+    const char *details; // a JSON object with some of `ip`, `version` and `tags`, or NULL
+    bool is_station;
+    // Offline, and not merely a program that has ended: one that is expected or has failed is
+    // missing, as is any agent or station.
+    bool is_missing;
+    const struct register_entry *entry; // NULL: the name is unseen, and has no state topic
+};
+
+// Returns false if the name is unknown or forgotten.
+bool register_look_up(const struct agent_group *group, const char *name, struct name_view *view);
+
+// Zero-initialize. A cursor stays usable while the register changes.
+struct name_cursor {
+    uint32_t members, stations, expected;
+};
+
+// Yields each name once, in no particular order. Returns false at the end.
+bool register_walk(const struct agent_group *group, struct name_cursor *cursor,
+                   struct name_view *view);
+// Likewise for the members alone.
+bool register_walk_members(const struct agent_group *group, struct name_cursor *cursor,
+                           struct name_view *view);
+
+struct name_counts {
+    uint32_t online, asleep, offline; // without the unseen
+    uint32_t unseen;
+    uint32_t missing; // with the unseen
+    uint32_t total;   // online, asleep or missing
+};
+
+// Takes no longer for many stations than for a few.
+struct name_counts register_count(const struct agent_group *group);
+
+// Returns a number that changes whenever a name may have changed, until the group is left.
+uint64_t register_revision(const struct agent_group *group);
+
+// Returns NULL while this agent hears all its sources, and otherwise a static text that says why
+// the register may be outdated.
+const char *register_blindness(const struct agent_group *group);
+
+// Whether this agent hears, and has had the time to learn what it missed before.
+bool register_is_caught_up(const struct agent_group *group);
 
 bool register_has_stations(const struct agent_group *group);
 

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: MIT
+// Presents members, stations and expected names as one list; see register_query.h.
+#include "register_query.h"
+
+#include "group_register.h"
+
+static const struct name_register *members_of(const struct agent_group *group)
+{
+    return &group->names->members.publisher.names;
+}
+
+// Without stations, the table is zeroed.
+static const struct name_register *stations_of(const struct agent_group *group)
+{
+    return &group->names->stations.stations.names;
+}
+
+static const struct register_entry *find_station(const struct agent_group *group, const char *name)
+{
+    return group->names->has_stations ? register_find(stations_of(group), name) : NULL;
+}
+
+// --- One name ------------------------------------------------------------------------------------
+
+static bool is_missed_member(const struct agent_group *group, const struct register_entry *entry,
+                             enum name_reason reason)
+{
+    if (reason != NAME_LEFT) {
+        return true;
+    }
+    if (entry->row.is_actord || entry->row.is_agent) {
+        return true;
+    }
+    return settings_expects(group->settings, entry->name);
+}
+
+// A member's row waits for the topic, whose broker may be down while the group works. The
+// observation therefore gives the state.
+static bool view_member(const struct agent_group *group, const struct register_entry *entry,
+                        struct name_view *view)
+{
+    if (entry == NULL || entry->observed.state == NAME_UNKNOWN) {
+        return false;
+    }
+    const struct observation *observed = &entry->observed;
+    const struct register_row *row = &entry->row;
+    // A presence record alone makes no member.
+    if (row->state == NAME_UNKNOWN && !entry->member.has_joined) {
+        return false;
+    }
+    if (row->state == NAME_FORGOTTEN && observed->state == NAME_OFFLINE) {
+        return false;
+    }
+    *view = (struct name_view){.name = entry->name,
+                               .state = observed->state,
+                               .since_ms = row->since_ms,
+                               .details = entry->details,
+                               .entry = entry};
+    if (row->state != observed->state && observed->seen_ms != 0) {
+        view->since_ms = observed->seen_ms;
+    }
+    if (observed->state == NAME_OFFLINE) {
+        enum name_reason reason = row->state == NAME_OFFLINE ? row->reason : observed->reason;
+        view->reason = name_reason_text(reason);
+        view->is_missing = is_missed_member(group, entry, reason);
+    }
+    return true;
+}
+
+static bool view_station(const struct register_entry *entry, struct name_view *view)
+{
+    if (entry == NULL || entry->row.state == NAME_UNKNOWN || entry->row.state == NAME_FORGOTTEN) {
+        return false;
+    }
+    *view = (struct name_view){.name = entry->name,
+                               .state = entry->row.state,
+                               .since_ms = entry->row.since_ms,
+                               .details = entry->details,
+                               .is_station = true,
+                               .entry = entry};
+    if (view->state == NAME_OFFLINE) {
+        view->reason = name_reason_text(entry->row.reason);
+        view->is_missing = true;
+    }
+    return true;
+}
+
+// A name in both tables is the station's only while that is there, as on the state topic.
+bool register_look_up(const struct agent_group *group, const char *name, struct name_view *view)
+{
+    if (group->names == NULL) {
+        return false;
+    }
+    bool is_station = view_station(find_station(group, name), view);
+    if (is_station && view->state != NAME_OFFLINE) {
+        return true;
+    }
+    if (view_member(group, register_find(members_of(group), name), view) || is_station) {
+        return true;
+    }
+    if (group->names->hearing.unseen_ms == 0 || !settings_expects(group->settings, name)) {
+        return false;
+    }
+    *view = (struct name_view){.name = name,
+                               .state = NAME_OFFLINE,
+                               .reason = "unseen",
+                               .since_ms = group->names->hearing.unseen_ms,
+                               .is_missing = true};
+    return true;
+}
+
+// --- All names -----------------------------------------------------------------------------------
+
+bool register_walk_members(const struct agent_group *group, struct name_cursor *cursor,
+                           struct name_view *view)
+{
+    while (group->names != NULL && cursor->members < members_of(group)->used) {
+        const struct register_entry *entry = &members_of(group)->entries[cursor->members++];
+        if (register_look_up(group, entry->name, view) && view->entry == entry) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool walk_stations(const struct agent_group *group, struct name_cursor *cursor,
+                          struct name_view *view)
+{
+    while (cursor->stations < stations_of(group)->used) {
+        const struct register_entry *entry = &stations_of(group)->entries[cursor->stations++];
+        struct name_view member;
+        if (!view_station(entry, view)) {
+            continue;
+        }
+        if (view->state != NAME_OFFLINE) {
+            return true;
+        }
+        if (!view_member(group, register_find(members_of(group), entry->name), &member)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool walk_unseen(const struct agent_group *group, struct name_cursor *cursor,
+                        struct name_view *view)
+{
+    while (cursor->expected < group->settings->expected_count) {
+        const char *name = group->settings->expected[cursor->expected++];
+        if (register_look_up(group, name, view) && view->entry == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool register_walk(const struct agent_group *group, struct name_cursor *cursor,
+                   struct name_view *view)
+{
+    if (group->names == NULL) {
+        return false;
+    }
+    return register_walk_members(group, cursor, view) || walk_stations(group, cursor, view) ||
+           walk_unseen(group, cursor, view);
+}
+
+struct name_counts register_count(const struct agent_group *group)
+{
+    struct name_counts counts = {0};
+    struct name_cursor cursor = {0};
+    struct name_view view;
+    if (group->names == NULL) {
+        return counts;
+    }
+    counts.online = stations_of(group)->counts[NAME_ONLINE];
+    counts.asleep = stations_of(group)->counts[NAME_ASLEEP];
+    counts.offline = counts.missing = stations_of(group)->counts[NAME_OFFLINE];
+    while (register_walk_members(group, &cursor, &view)) {
+        counts.online += view.state == NAME_ONLINE;
+        counts.asleep += view.state == NAME_ASLEEP;
+        counts.offline += view.state == NAME_OFFLINE;
+        counts.missing += view.is_missing;
+        // The member replaces an offline station of its name.
+        if (view_station(find_station(group, view.name), &view)) {
+            counts.offline--;
+            counts.missing--;
+        }
+    }
+    while (walk_unseen(group, &cursor, &view)) {
+        counts.unseen++;
+    }
+    counts.missing += counts.unseen;
+    counts.total = counts.online + counts.asleep + counts.missing;
+    return counts;
+}
+
+uint64_t register_revision(const struct agent_group *group)
+{
+    if (group->names == NULL) {
+        return 0;
+    }
+    return group->names->revision + members_of(group)->version + stations_of(group)->version;
+}
