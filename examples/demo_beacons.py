@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Beacons and membership. Three agents and the C program examples/member share a private mosquitto. One agent is
-killed, one is frozen, and the broker is restarted. The demo fails if the event topic reports anything unexpected."""
+killed, one is frozen, and the broker is restarted. The demo fails if the event topic reports anything unexpected, or the
+program a false leave."""
 
 import contextlib
 import json
@@ -41,6 +42,7 @@ class Site:
         self.expected: set[tuple[str, str]] = set()
         self.event_ids: set[str] = set()
         self.holders: set[str] = set()
+        self.absent: set[str] = set()
         self.is_subscribed = False
 
     def start(self, name: str, handler: Handler, *command: object) -> None:
@@ -118,10 +120,11 @@ class Site:
             say(f"turn     {event['leader']}")
             self.holders.add(event["leader"])
 
-    @staticmethod
-    def on_program(line: str) -> None:
+    def on_program(self, line: str) -> None:
         if line.startswith(("join:", "leave:")):
             say(f"program  {line}")
+        if line.startswith("leave:") and line.split()[1] not in self.absent:
+            raise Failed(f"the program has reported a running member: {line}")
 
     def wait(self, what: str, is_done: Callable[[], object]) -> None:
         deadline = clock() + TIMEOUT_S
@@ -169,18 +172,21 @@ def run(site: Site) -> None:
     site.wait("turns of three members", lambda: len(site.holders) >= 3)
 
     announce(f"{killed} is killed. Expect its leave at once, because its connection closes.")
+    site.absent.add(killed)
     site.stop(killed, signal.SIGKILL)
     site.expect("leave", killed)
 
     announce(f"{frozen} is frozen. Expect its leave after some seconds of silence, while the turns go on.")
+    site.absent.add(frozen)
     site.processes[frozen].send_signal(signal.SIGSTOP)
     site.expect("leave", frozen)
 
     announce(f"{frozen} resumes. Expect its join.")
     site.processes[frozen].send_signal(signal.SIGCONT)
     site.expect("join", frozen)
+    site.absent.remove(frozen)
 
-    announce("The broker restarts. Expect no event on the topic, even if the program briefly loses the others.")
+    announce("The broker restarts. Expect no event, neither on the topic nor in the program.")
     site.stop("broker", signal.SIGTERM)
     site.stop("subscriber", signal.SIGKILL)
     site.start_broker()

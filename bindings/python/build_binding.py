@@ -5,6 +5,7 @@ from cffi import FFI
 binding = FFI()
 # setup.py adds the flags that find the C library.
 binding.set_source("libasyncactor._binding", """
+#include <asyncactor/presence.h>
 #include <asyncactor/sharding.h>
 #include <asyncactor/station.h>
 #include <asyncactor/strict.h>
@@ -121,6 +122,8 @@ const char *actor_redundancy_name(enum actor_redundancy);
 int actor_override_quorum(struct actor *);
 int actor_config_set_locked(struct actor_config *, bool);
 int actor_config_set_enabled(struct actor_config *, bool);
+int actor_config_set_confirmed(struct actor_config *, bool);
+int actor_config_set_leave_after(struct actor_config *, int64_t);
 int actor_config_set_value(struct actor_config *, const char *);
 int actor_config_set_lease(struct actor_config *, int64_t);
 void actor_config_set_told(struct actor_config *,

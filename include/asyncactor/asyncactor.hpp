@@ -10,6 +10,7 @@
 #define ASYNCACTOR_ASYNCACTOR_HPP
 
 #include <asyncactor/actor.h>
+#include <asyncactor/presence.h>
 #include <asyncactor/sharding.h>
 #include <asyncactor/station.h>
 #include <asyncactor/strict.h>
@@ -186,6 +187,17 @@ class group_config
     group_config &witness(const std::string &url)
     {
         actor_config_set_witness(get(), url.c_str());
+        return *this;
+    }
+    // Selects the joins and leaves that no outage has caused; see presence.h.
+    group_config &confirmed(bool is_confirmed = true)
+    {
+        actor_config_set_confirmed(get(), is_confirmed);
+        return *this;
+    }
+    group_config &leave_after(nanoseconds time)
+    {
+        actor_config_set_leave_after(get(), time.count());
         return *this;
     }
     group_config &enabled(bool is_enabled)

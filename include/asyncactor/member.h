@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The short path: one call joins a group and reports its changes, and one call leaves it.
-// Logins go into the URL. For keys, client certificates and other settings, use actor.h.
+// Logins and TLS files go into the URL. For encryption keys and other settings, use actor.h.
 #ifndef ASYNCACTOR_MEMBER_H
 #define ASYNCACTOR_MEMBER_H
 
@@ -21,7 +21,8 @@ struct actor_callbacks {
     void (*leader)(void *context, const char *name, bool is_self);
     // Another node has joined, or was a member already when this node joined.
     void (*join)(void *context, const char *name);
-    // Another node has left, or has failed.
+    // Another node has left, or has failed. An outage of the broker or of this node is no leave;
+    // see actor_config_set_confirmed().
     void (*leave)(void *context, const char *name);
     void *context;
     // Receives warnings and errors. Default: they go to standard error.
@@ -37,6 +38,8 @@ struct actor_callbacks {
     bool station;
     // The group's cycle in seconds, which every station must be given. 0: the default of 10 s.
     double cycle;
+    // Delays `leave` by this many seconds. A return within that time causes no call.
+    double leave_after;
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:

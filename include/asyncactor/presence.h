@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// For programs that keep their own list of who is online: which nodes may be members, and how long
-// it takes to be sure.
+// For programs that keep their own list of who is online: confirmed joins and leaves, which nodes
+// may be members, and how long it takes to be sure.
 #ifndef ASYNCACTOR_PRESENCE_H
 #define ASYNCACTOR_PRESENCE_H
 
@@ -9,6 +9,16 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
+
+// Gives ACTOR_EVENT_JOIN and ACTOR_EVENT_LEAVE the rules of the agents' event topic: an outage of
+// the broker or of this node causes no leave of a member that is still running. Roles, indexes,
+// actor_members() and all other events stay prompt, so a leave may follow the change of leader that
+// it has caused. Needs no agent. Default: off.
+int actor_config_set_confirmed(struct actor_config *config, bool confirmed);
+
+// Delays each leave by 0 to 604800 s; a return within that time is no event. A delay implies
+// actor_config_set_confirmed(). Default: 0.
+int actor_config_set_leave_after(struct actor_config *config, int64_t leave_after_ns);
 
 // Calls `tell`, with index 0, for each other node whose presence record names this group. Such a
 // node may be dead, since a broker can keep a record without its will. Records are not

@@ -2,6 +2,7 @@
 // actor_join() and actor_leave(): a link with one group and its own thread.
 #include "asyncactor/member.h"
 
+#include "asyncactor/presence.h"
 #include "asyncactor/station.h"
 #include "lib/group/group.h"
 
@@ -52,16 +53,21 @@ static void on_event(void *context, struct actor *actor, const struct actor_even
     }
 }
 
+// Rounds to the nearest nanosecond. A time that is out of range, or not a number, becomes one that
+// the setters refuse.
+static int64_t nanoseconds(double seconds)
+{
+    bool is_in_range = seconds >= 0 && seconds < INT32_MAX;
+    return is_in_range ? ((int64_t)(2 * seconds * NS_PER_S) + 1) / 2 : -1;
+}
+
 static void set_cycle(struct actor_config *config, double cycle_s)
 {
     enum { GAPS_IN_A_CYCLE_MIN = 3, GAP_PERCENT = 15 };
-    // A time that is out of range, or not a number, becomes one that actor_new() refuses.
-    // Others are rounded to the nearest nanosecond.
-    bool is_in_range = cycle_s > 0 && cycle_s < INT32_MAX;
-    int64_t cycle_ns = is_in_range ? ((int64_t)(2 * cycle_s * NS_PER_S) + 1) / 2 : -1;
+    int64_t cycle_ns = nanoseconds(cycle_s);
     actor_config_set_cycle(config, cycle_ns);
     // A cycle that is too short for the default gap gets one in the default proportion.
-    if (is_in_range && cycle_ns < GAPS_IN_A_CYCLE_MIN * params_default.gap_ns) {
+    if (cycle_ns > 0 && cycle_ns < GAPS_IN_A_CYCLE_MIN * params_default.gap_ns) {
         actor_config_set_gap(config, cycle_ns / 100 * GAP_PERCENT);
     }
 }
@@ -112,6 +118,8 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_minimal(node, known.minimal);
         actor_config_set_never(config, known.minimal && known.leader == NULL);
         actor_link_config_set_station(node, known.station);
+        actor_config_set_confirmed(config, known.join != NULL || known.leave != NULL);
+        actor_config_set_leave_after(config, nanoseconds(known.leave_after));
         if (known.cycle != 0) {
             set_cycle(config, known.cycle);
         }

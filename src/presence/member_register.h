@@ -60,6 +60,14 @@ struct member_input {
     size_t len;
 };
 
+// Returns `timeout_ns` of the facts. A member either is connected already and must be found, or
+// reconnects and then shows itself. The two times therefore overlap, and half of the shorter one is
+// the margin.
+static inline int64_t member_register_timeout_ns(int64_t retry_ns, int64_t discovery_ns)
+{
+    return retry_ns > discovery_ns ? retry_ns + discovery_ns / 2 : discovery_ns + retry_ns / 2;
+}
+
 // Handles one input. Only MEMBER_INPUT_TIMER and MEMBER_INPUT_STOP publish. Returns the time of the
 // next MEMBER_INPUT_TIMER, which should follow a MEMBER_INPUT_STATUS for each member about once in
 // a gap.

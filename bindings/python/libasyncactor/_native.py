@@ -14,7 +14,7 @@ FilePath = Union[str, bytes, "os.PathLike[str]"]
 
 FORKED = "this object was inherited through fork(); call start() on the actor to join as a new node"
 
-_SECONDS = {"cycle", "gap", "settle", "drain", "lease", "keepalive", "election", "replace"}
+_SECONDS = {"cycle", "gap", "settle", "drain", "lease", "keepalive", "election", "replace", "leave_after"}
 
 
 def text(chars: Any) -> str:

@@ -106,13 +106,11 @@ static int64_t proven_ns(const struct actor_link *link, int64_t now_ns)
     return needs_proof ? actor_link_proven(link) : now_ns;
 }
 
-// A member either is connected already and must be found, or reconnects and then shows itself. The
-// two times therefore overlap, and half of the shorter one is the margin.
 static int64_t timeout_ns(const struct agent_group *group, uint32_t members)
 {
     int64_t retry_ns = actor_link_retry_max(group->agent->link);
     int64_t discovery_ns = actor_discovery_time(group->actor, members);
-    return MAX(retry_ns, discovery_ns) + MIN(retry_ns, discovery_ns) / 2;
+    return member_register_timeout_ns(retry_ns, discovery_ns);
 }
 
 // Call this before step().

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Sets and validates a group's configuration, and computes the resulting time bounds.
 #include "actor_config.h"
+#include "asyncactor/presence.h"
 #include "value_json.h"
 
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #define LEASE_BOUNDS "lease must be 2 gap to 2 cycle + 2 gap"
 
 #define DRAIN_MAX_NS (86400 * NS_PER_S)
+#define LEAVE_AFTER_MAX_NS (604800 * NS_PER_S)
 
 struct actor_config *actor_config_new(void)
 {
@@ -165,6 +167,27 @@ int actor_config_set_drain(struct actor_config *config, int64_t drain_ns)
         return config_error(&config->errors, __func__, "drain must be 0 to 86400 s");
     }
     config->drain_ns = drain_ns;
+    return config_error_clear(&config->errors, __func__);
+}
+
+int actor_config_set_confirmed(struct actor_config *config, bool confirmed)
+{
+    if (config == NULL) {
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
+    }
+    config->is_confirmed = confirmed;
+    return ACTOR_OK;
+}
+
+int actor_config_set_leave_after(struct actor_config *config, int64_t leave_after_ns)
+{
+    if (config == NULL) {
+        return config_error_null(CONFIG_ERRORS_OF(config), __func__);
+    }
+    if (leave_after_ns < 0 || leave_after_ns > LEAVE_AFTER_MAX_NS) {
+        return config_error(&config->errors, __func__, "leave_after must be 0 to 604800 s");
+    }
+    config->leave_after_ns = leave_after_ns;
     return config_error_clear(&config->errors, __func__);
 }
 

@@ -18,7 +18,8 @@ struct actor_config {
     int64_t lease_ns;  // a duration, or ACTOR_LEASE_LONGEST or ACTOR_LEASE_SHORTEST
     struct preference preference;
     bool is_never_set; // otherwise a minimal link implies `never`
-    int64_t drain_ns;
+    bool is_confirmed;
+    int64_t drain_ns, leave_after_ns;
     enum takeover takeover;
     struct voters voters;
     struct transport_settings *witness; // owned; NULL: not set

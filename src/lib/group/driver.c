@@ -2,6 +2,7 @@
 // Feeds inputs to a group's election engine, and carries out the actions ("effects") that the
 // engine returns.
 #include "driver.h"
+#include "confirmed_events.h"
 #include "group_shards.h"
 #include "lib/link/packet.h"
 
@@ -167,7 +168,11 @@ static void emit_event(struct actor *actor, const struct event *event)
         actor->unjoined = 0;
     }
     turn_report_event(&actor->turn, &actor->listener, event);
-    events_emit(&actor->listener, event, 1 + actor->others, was_steady);
+    if (actor->confirmed != NULL && (event->type == EVENT_JOIN || event->type == EVENT_LEAVE)) {
+        confirmed_events_take(actor->confirmed, event);
+    } else {
+        events_emit(&actor->listener, event, 1 + actor->others, was_steady);
+    }
     peer_events_on_event(&actor->peer_events, &actor->listener, &actor->link->peers, event);
     if (event->type == EVENT_LEAVE && actor->guard != NULL) {
         guard_note_departure(actor->guard, event->who);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The lifecycle of a group: the application's requests, opening and closing.
 #include "group.h"
+#include "confirmed_events.h"
 #include "driver.h"
 #include "group_shards.h"
 #include "receive.h"
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 // --- Application requests ------------------------------------------------------------------------
 
@@ -211,12 +213,35 @@ static bool may_hand_over(const struct link_group *handle)
     return shards_members(actor->engine, clock_boottime_ns()) > self;
 }
 
+static int64_t deadline_ns(const struct link_group *handle)
+{
+    const struct confirmed_events *confirmed = ((const struct actor *)handle)->confirmed;
+    int64_t engine_ns = sealed_deadline_ns(handle);
+    int64_t confirmed_ns = confirmed != NULL ? confirmed_events_deadline_ns(confirmed) : NEVER;
+    return MIN(engine_ns, confirmed_ns);
+}
+
+static void step(struct link_group *handle, const struct input *input)
+{
+    struct confirmed_events *confirmed = actor_of(handle)->confirmed;
+    if (confirmed == NULL || input->type != INPUT_TIMER) {
+        sealed_on_input(handle, input);
+        return;
+    }
+    if (sealed_deadline_ns(handle) <= input->now_ns) {
+        sealed_on_input(handle, input);
+    }
+    if (confirmed_events_deadline_ns(confirmed) <= input->now_ns) {
+        confirmed_events_run(confirmed);
+    }
+}
+
 static const struct link_group_ops group_ops = {
-    .deadline_ns = sealed_deadline_ns,
+    .deadline_ns = deadline_ns,
     .gap_ns = gap_ns,
     .standing = standing,
     .may_hand_over = may_hand_over,
-    .step = sealed_on_input,
+    .step = step,
     .packet = receive_packet,
     .overrun = receive_overrun,
     .probe = receive_probe_request,
@@ -258,6 +283,7 @@ static void free_memory(struct actor *actor)
     free(actor->engine);
     free(actor->station);
     free(actor->shards);
+    free(actor->confirmed);
     voting_close(actor->voting);
     guard_free(actor->guard);
     recorder_free(actor->recorder);
@@ -265,6 +291,17 @@ static void free_memory(struct actor *actor)
     free(actor->args);
     free(actor->drops);
     peer_events_free(&actor->peer_events);
+}
+
+// Returns false if memory runs out. A station knows no members.
+static bool open_confirmed(struct actor *actor, const struct actor_config *config)
+{
+    bool is_wanted = config->is_confirmed || config->leave_after_ns > 0;
+    if (!is_wanted || actor->station != NULL) {
+        return true;
+    }
+    actor->confirmed = confirmed_events_new(actor, config->leave_after_ns);
+    return actor->confirmed != NULL;
 }
 
 int group_open(struct actor *actor, struct actor_link *link, struct actor_config *config)
@@ -296,7 +333,7 @@ int group_open(struct actor *actor, struct actor_link *link, struct actor_config
     actor->recorder = config->recorded ? recorder_new() : NULL;
     if (actor->engine == NULL || (config->recorded && actor->recorder == NULL) ||
         (station != NULL && !station->open(actor, config)) || !sealed_open(actor) ||
-        !link_add_group(link, &actor->handle)) {
+        !open_confirmed(actor, config) || !link_add_group(link, &actor->handle)) {
         leave_channels(actor);
         free_memory(actor);
         return ACTOR_ENOMEM;

@@ -151,6 +151,7 @@ struct actor {
     // This node's rank among the members and the number of members, as last reported in events.
     uint32_t index, total;
     struct peer_events peer_events;
+    struct confirmed_events *confirmed;    // NULL: the application gets prompt joins and leaves
     _Atomic(struct group_shards *) shards; // NULL until actor_set_shards()
     uint64_t beacons_sent, beacons_received;
     struct drop_stats *drops; // counters of dropped packets; NULL until the first drop

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Handles the packets and link changes of a group, and builds the packets that the link requests.
 #include "receive.h"
+#include "confirmed_events.h"
 #include "driver.h"
 #include "lib/link/packet.h"
 #include "sealed.h"
@@ -251,6 +252,9 @@ void receive_link_change(struct link_group *handle, bool up)
     }
     actor->unjoined = up ? transports_down(link) : 0;
     sealed_link_changed(actor, up);
+    if (actor->confirmed != NULL) {
+        confirmed_events_link_changed(actor->confirmed, up);
+    }
     if (!up) {
         actor->leader[0] = '\0';
         if (strcmp(actor->steady_leader, link->config.name) != 0) {

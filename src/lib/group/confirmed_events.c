@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: MIT
+#include "confirmed_events.h"
+
+#include "asyncactor/client.h"
+#include "presence/member_register.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NAMES_MAX = 4096 };
+
+struct confirmed_events {
+    struct actor *actor;
+    int64_t due_ns;
+    uint32_t joined; // the names whose last event is a join
+    struct ratelimit overflow_log;
+    struct member_register members;
+    struct register_entry table[]; // its pages are touched only as names are added
+};
+
+// --- Effects -------------------------------------------------------------------------------------
+
+static void announce(void *context, const struct change *change)
+{
+    struct confirmed_events *self = context;
+    struct actor *actor = self->actor;
+    struct actor_event event = {.type = change->is_join ? ACTOR_EVENT_JOIN : ACTOR_EVENT_LEAVE,
+                                .until_ns =
+                                    atomic_load_explicit(&actor->until_ns[0], memory_order_relaxed),
+                                .member = change->member,
+                                .reason = name_reason_text(change->reason)};
+    self->joined = change->is_join ? self->joined + 1 : self->joined - 1;
+    bool was_busy = link_begin_callback(actor->link);
+    events_emit_other(&actor->listener, &event);
+    link_end_callback(actor->link, was_busy);
+}
+
+static void prove(void *context)
+{
+    const struct confirmed_events *self = context;
+    const struct actor_link *link = self->actor->link;
+    link->ops->prove(link->transport);
+}
+
+static void drop(void *context, struct register_entry *entry)
+{
+    (void)context;
+    (void)entry;
+}
+
+// --- Facts ---------------------------------------------------------------------------------------
+
+// Only a broker sends wills, and only the group's single transport can take all members with it.
+static bool needs_proof(const struct actor_link *link)
+{
+    if (link->bond != NULL || link->ops->publish == NULL) {
+        return false;
+    }
+    return link->ops->proves && link->ops->prove != NULL;
+}
+
+// Call this before step().
+static void update_facts(struct confirmed_events *self)
+{
+    const struct actor *actor = self->actor;
+    const struct actor_link *link = actor->link;
+    const struct register_time now = {clock_boottime_ns(), clock_realtime_ms()};
+    struct member_facts *facts = &self->members.facts;
+    int64_t retry_ns = 0, refused_ns = 0;
+    actor_link_config_retry_delays(&link->config, false, &retry_ns, &refused_ns);
+    self->members.publisher.facts = (struct publisher_facts){
+        .now = now, .gap_ns = engine_params(actor->engine)->gap_ns, .self = link->config.name};
+    // A link that is shut down reports no change.
+    if (!link_is_open(link)) {
+        facts->is_linked = false;
+    }
+    facts->proven_ns = needs_proof(link) ? link->acked_ns : now.ns;
+    facts->timeout_ns =
+        member_register_timeout_ns(retry_ns, engine_discovery_ns(actor->engine, self->joined + 1));
+}
+
+static void step(struct confirmed_events *self, struct member_input input)
+{
+    self->due_ns = member_register_step(&self->members, &input);
+}
+
+// A station is a member while it holds the turn as the last resort, but has not gone afterwards.
+static bool is_station(const struct actor_link *link, const char *name)
+{
+    json_t *about = peers_get_metadata(&link->peers, name);
+    bool is_marked = json_object_get(json_object_get(about, "tags"), "actord-station") != NULL;
+    json_decref(about);
+    return is_marked;
+}
+
+// --- Inputs --------------------------------------------------------------------------------------
+
+void confirmed_events_take(struct confirmed_events *self, const struct event *event)
+{
+    const struct actor *actor = self->actor;
+    struct publisher *publisher = &self->members.publisher;
+    const bool is_join = event->type == EVENT_JOIN;
+    const int reason = name_reason_parse(member_text(event->member_reason));
+    char name[REGISTER_NAME_BYTES] = "";
+    memcpy(name, event->who.text, event->who.len);
+    if (is_join && is_station(actor->link, name)) {
+        return;
+    }
+    update_facts(self);
+    step(self, (struct member_input){.type = is_join ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE,
+                                     .name = name,
+                                     .reason = (enum name_reason)reason});
+    if (publisher->has_overflowed &&
+        ratelimit_allow(&self->overflow_log, publisher->facts.now.ns)) {
+        link_log(actor->link, ACTOR_LOG_WARNING,
+                 "%s: the group has over %d members, so %s gets no join or leave; use stations",
+                 actor->group, NAMES_MAX, name);
+    }
+    publisher->has_overflowed = false;
+}
+
+void confirmed_events_link_changed(struct confirmed_events *self, bool is_up)
+{
+    self->members.facts.is_linked = is_up;
+    update_facts(self);
+    step(self, (struct member_input){.type = MEMBER_INPUT_OUTAGE});
+}
+
+int64_t confirmed_events_deadline_ns(const struct confirmed_events *self)
+{
+    return self->members.facts.is_linked ? self->due_ns : NEVER;
+}
+
+void confirmed_events_run(struct confirmed_events *self)
+{
+    struct member_status other;
+    update_facts(self);
+    for (uint32_t at = 0; engine_next_member(self->actor->engine, &at, &other);) {
+        step(self, (struct member_input){.type = MEMBER_INPUT_STATUS,
+                                         .name = other.name.text,
+                                         .heard_ns = other.heard_ns,
+                                         .back_by_ns = other.back_by_ns});
+    }
+    step(self, (struct member_input){.type = MEMBER_INPUT_TIMER});
+}
+
+struct confirmed_events *confirmed_events_new(struct actor *actor, int64_t leave_after_ns)
+{
+    static const struct register_ops register_ops = {.drop = drop};
+    static const struct member_register_ops ops = {.announce = announce, .prove = prove};
+    struct confirmed_events *self = calloc(1, sizeof *self + register_size(NAMES_MAX));
+    if (self != NULL) {
+        self->actor = actor;
+        self->members.ops = &ops;
+        self->members.facts.leave_after_ns = leave_after_ns;
+        register_init(&self->members.publisher.names, self->table, NAMES_MAX,
+                      link_random(actor->link), &register_ops, self);
+    }
+    return self;
+}
