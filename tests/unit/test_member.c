@@ -104,6 +104,20 @@ START_TEST(cycle_is_applied_or_refused)
 }
 END_TEST
 
+// The struct of release 0.6.0 ends with `cycle`.
+START_TEST(bad_leave_after_is_refused_unless_beyond_the_size)
+{
+    const struct actor_callbacks callbacks = {
+        .context = logged, .log = note_log, .leave_after = -1};
+    ck_assert_ptr_null(actor_join(url, "g", "a", &callbacks));
+    ck_assert_msg(strstr(logged, "leave_after") != NULL, "%s", logged);
+    size_t size = offsetof(struct actor_callbacks, cycle) + sizeof callbacks.cycle;
+    struct actor *actor = actor_join_sized(url, "g", "a", &callbacks, size);
+    ck_assert_ptr_nonnull(actor);
+    ck_assert_int_eq(actor_leave(actor), ACTOR_OK);
+}
+END_TEST
+
 START_TEST(leaving_in_a_callback_needs_a_second_call)
 {
     self = actor_join(url, "g", "a", &(struct actor_callbacks){.join = leave_in_callback});
@@ -137,6 +151,7 @@ int main(void)
     tcase_add_loop_test(tests, members_beyond_the_size_are_ignored, 0, 2);
     tcase_add_test(tests, padding_of_an_older_program_is_ignored);
     tcase_add_loop_test(tests, cycle_is_applied_or_refused, 0, 4);
+    tcase_add_test(tests, bad_leave_after_is_refused_unless_beyond_the_size);
     tcase_add_test(tests, leaving_in_a_callback_needs_a_second_call);
     tcase_add_test(tests, other_actor_is_refused);
     suite_add_tcase(suite, tests);

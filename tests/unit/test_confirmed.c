@@ -1,0 +1,238 @@
+// SPDX-License-Identifier: MIT
+// The library's confirmed joins and leaves, on a fake broker and in virtual time.
+#include "asyncactor/presence.h"
+#include "fake.h"
+#include "lib/group/group.h"
+#include "time_syscalls.h"
+
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+static int64_t now_ns;
+static struct actor_link *node;
+static struct actor_config *config;
+static struct actor *actor;
+static char seen[256];
+static bool is_answering, frees_at_leave;
+
+// Replaces libc's function, also for the library.
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    if (clock != CLOCK_BOOTTIME) {
+        return (int)syscall(TIME_SYSCALL(clock_gettime), clock, now);
+    }
+    now_ns += 1000;
+    *now = (struct timespec){(time_t)(now_ns / NS_PER_S), (long)(now_ns % NS_PER_S)};
+    return 0;
+}
+
+static int64_t requested_ns;
+
+static void prove(struct actor_transport *transport)
+{
+    (void)transport;
+    requested_ns = now_ns;
+}
+
+static int publish(struct actor_transport *transport, const char *topic, const void *bytes,
+                   size_t len, bool retain)
+{
+    (void)retain;
+    return fake_send(transport, topic, bytes, len);
+}
+
+static void on_event(void *context, struct actor *of, const struct actor_event *event)
+{
+    (void)context;
+    if (event->type == ACTOR_EVENT_JOIN || event->type == ACTOR_EVENT_LEAVE) {
+        size_t used = strlen(seen);
+        snprintf(seen + used, sizeof seen - used, "%s %s %s;", actor_event_name(event->type),
+                 event->member, event->reason);
+    }
+    if (event->type == ACTOR_EVENT_LEAVE && frees_at_leave) {
+        actor_free(of);
+        actor = NULL;
+    }
+}
+
+static void pass_ms(int ms)
+{
+    for (int passed = 0; passed < ms; passed += 10) {
+        now_ns += 10 * NS_PER_MS;
+        if (is_answering && requested_ns > node->acked_ns) {
+            opened.host_ops->proof(opened.host, requested_ns);
+        }
+        node->timer.fire(node, now_ns);
+    }
+}
+
+// A NULL record is the will.
+static void report(const char *name, const char *record)
+{
+    const struct actor_transport_peer peer = {
+        .name = name, .here = record != NULL, .about = record};
+    opened.host_ops->peer(opened.host, NULL, &peer);
+}
+
+#define RECORD "{\"groups\":[\"default\"]}"
+#define EXPECT(text)                  \
+    do {                              \
+        ck_assert_str_eq(seen, text); \
+        seen[0] = '\0';               \
+    } while (0)
+
+static void set_up(void)
+{
+    static const char *const schemes[] = {"fake", NULL};
+    static const struct actor_transport_ops broker = {.schemes = schemes,
+                                                      .proves = true,
+                                                      .open = fake_open,
+                                                      .join = fake_join,
+                                                      .leave = fake_leave,
+                                                      .send = fake_send,
+                                                      .publish = publish,
+                                                      .prove = prove,
+                                                      .close = fake_close};
+    struct actor_link_config *to = actor_link_config_new();
+    now_ns = 1000 * NS_PER_S;
+    requested_ns = 0;
+    is_answering = true;
+    frees_at_leave = false;
+    actor = NULL;
+    actor_link_config_set_transport(to, &broker);
+    actor_link_config_set_name(to, "a");
+    actor_link_config_set_url(to, "fake://h");
+    ck_assert_int_eq(actor_link_new(&node, to), ACTOR_OK);
+    actor_link_config_free(to);
+    config = actor_config_new();
+    actor_config_set_confirmed(config, true);
+}
+
+static void tear_down(void)
+{
+    actor_free(actor);
+    actor_config_free(config);
+    actor_link_free(node);
+}
+
+static void start_beside_b(void)
+{
+    ck_assert_int_eq(actor_new(&actor, node, config, on_event, NULL), ACTOR_OK);
+    opened.host_ops->up(opened.host);
+    report("b", RECORD);
+    pass_ms(100);
+    EXPECT("join b new;");
+}
+
+static void restart_broker(void)
+{
+    is_answering = false;
+    report("b", NULL);
+    pass_ms(50);
+    opened.host_ops->down(opened.host, "closed");
+    pass_ms(100000);
+    requested_ns = 0;
+    is_answering = true;
+    opened.host_ops->up(opened.host);
+}
+
+START_TEST(events_are_prompt_by_default)
+{
+    actor_config_free(config);
+    config = actor_config_new();
+    start_beside_b();
+    report("b", NULL);
+    EXPECT("leave b lost;");
+}
+END_TEST
+
+START_TEST(crash_waits_only_for_the_brokers_answer)
+{
+    frees_at_leave = _i == 1;
+    start_beside_b();
+    report("b", NULL);
+    EXPECT("");
+    ck_assert_uint_eq(actor_members(actor, NULL, NULL), 1);
+    pass_ms(30);
+    EXPECT("leave b lost;");
+}
+END_TEST
+
+START_TEST(restart_of_the_broker_is_no_event)
+{
+    start_beside_b();
+    for (int i = 0; i < 4; i++) {
+        restart_broker();
+        pass_ms(5000);
+        report("b", RECORD);
+    }
+    pass_ms(1000);
+    EXPECT("");
+}
+END_TEST
+
+START_TEST(death_during_an_outage_is_one_leave)
+{
+    start_beside_b();
+    restart_broker();
+    int discovery_ms = (int)(actor_discovery_time(actor, 2) / NS_PER_MS);
+    pass_ms(discovery_ms);
+    EXPECT("");
+    pass_ms(discovery_ms);
+    EXPECT("leave b expired;");
+    report("b", RECORD);
+    ck_assert_ptr_nonnull(strstr(seen, "join b"));
+    seen[0] = '\0';
+}
+END_TEST
+
+START_TEST(leave_after_hides_a_short_absence)
+{
+    actor_config_set_confirmed(config, false);
+    ck_assert_int_eq(actor_config_set_leave_after(config, -1), ACTOR_EINVAL);
+    ck_assert_int_eq(actor_config_set_leave_after(config, 20 * NS_PER_S), ACTOR_OK);
+    start_beside_b();
+    report("b", NULL);
+    pass_ms(19000);
+    report("b", RECORD);
+    report("b", NULL);
+    pass_ms(19900);
+    EXPECT("");
+    pass_ms(200);
+    EXPECT("leave b lost;");
+}
+END_TEST
+
+START_TEST(station_that_steps_in_is_no_member)
+{
+    start_beside_b();
+    report("s", "{\"groups\":[\"default\"],\"tags\":{\"actord-station\":\"true\"}}");
+    ck_assert_uint_eq(actor_members(actor, NULL, NULL), 3);
+    report("s", NULL);
+    pass_ms(1000);
+    EXPECT("");
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("confirmed");
+    TCase *tests = tcase_create("confirmed");
+    tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_test(tests, events_are_prompt_by_default);
+    tcase_add_loop_test(tests, crash_waits_only_for_the_brokers_answer, 0, 2);
+    tcase_add_test(tests, restart_of_the_broker_is_no_event);
+    tcase_add_test(tests, death_during_an_outage_is_one_leave);
+    tcase_add_test(tests, leave_after_hides_a_short_absence);
+    tcase_add_test(tests, station_that_steps_in_is_no_member);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
