@@ -197,7 +197,7 @@ static void review_url(const struct review *review, const struct raw_value *raw)
     }
 }
 
-static const char *witness_hint(const struct review *review)
+static const char *other_broker_hint(const struct review *review)
 {
     for (int i = 0; i < review->settings->group_count; i++) {
         if (review->settings->groups[i].witness != NULL) {
@@ -205,19 +205,26 @@ static const char *witness_hint(const struct review *review)
                    "\"mqtts://USER@HOST?password-file=FILE&ca=FILE\"";
         }
     }
+    if (review->settings->events_to != NULL) {
+        return "; events-to has its login and TLS files in its URL, as in "
+               "\"mqtts://USER@HOST?password-file=FILE&ca=FILE\"";
+    }
     return "";
 }
 
 static void review_tls(const struct review *review, const struct raw_value *raw)
 {
+    char path[PATH_MAX];
     bool is_key = is_setting(raw, "key");
+    bool has_cert =
+        text_of(review, "cert") != NULL || find_option(review->transport, "cert=", path);
     const char *hint = is_key ? "; the key that encrypts the group belongs in key-file" : "";
     if (!has_tls(review->transport)) {
         diagnostics_add(
             review->warnings, raw->where,
             "this TLS setting has no effect unless the transport is mqtts:// or wss://%s%s", hint,
-            witness_hint(review));
-    } else if (is_key && text_of(review, "cert") == NULL) {
+            other_broker_hint(review));
+    } else if (is_key && !has_cert) {
         diagnostics_add(review->warnings, raw->where,
                         "a TLS key has no effect without its certificate, cert%s", hint);
     }
@@ -292,7 +299,7 @@ static void review_value(const struct review *review, const struct raw_value *ra
     if (is_any_setting(raw, names)) {
         review_variable(review, raw);
     }
-    if (is_setting(raw, "transport") || is_setting(raw, "link")) {
+    if (is_setting(raw, "transport") || is_setting(raw, "link") || is_setting(raw, "events-to")) {
         review_url(review, raw);
     } else if (raw->setting->within != NULL && raw->rank != FROM_CREDENTIALS) {
         review_tls(review, raw);
@@ -301,7 +308,7 @@ static void review_value(const struct review *review, const struct raw_value *ra
         diagnostics_add(review->warnings, raw->where,
                         "this transport has no login, so the setting has no effect; key-file "
                         "protects a group%s",
-                        witness_hint(review));
+                        other_broker_hint(review));
     } else if (is_setting(raw, "password-file") || is_setting(raw, "redis-password-file")) {
         review_secret(review, raw->where, raw->text, true);
     } else if (is_setting(raw, "token-file")) {

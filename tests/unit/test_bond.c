@@ -377,6 +377,28 @@ START_TEST(each_transport_has_its_own_settings)
 }
 END_TEST
 
+START_TEST(setters_override_the_options_of_the_last_url)
+{
+    const struct transport_settings *first = config->transports;
+    actor_link_config_set_url(config, "custom://one?key=its-own");
+    ck_assert(first->url.option_count == 1 && first->key_file[0] == '\0');
+#ifdef HAVE_MQTT
+    actor_link_config_set_ca(config, "/before");
+    actor_link_config_set_url(config, "mqtt://old?password-file=/old");
+    actor_link_config_set_url(config, "mqtt://one?ca=/a&cert=/c&key=/k&client-id=id");
+    actor_link_config_set_cert(config, "/after");
+    actor_link_config_set_key(config, NULL);
+    ck_assert_str_eq(first->url.text, "mqtt://one");
+    ck_assert_str_eq(first->password_file, "");
+    ck_assert_str_eq(first->ca_file, "/before");
+    ck_assert_str_eq(first->cert_file, "/after");
+    ck_assert_str_eq(first->key_file, "/k");
+    ck_assert_str_eq(first->client_id, "id");
+    ck_assert_int_eq(actor_link_config_set_url(config, "mqtt://one?ca="), ACTOR_EINVAL);
+#endif
+}
+END_TEST
+
 static const char *const bad_urls[] = {"two", "mqtt://two?ca=", "mqtt://two?ca=/a&ca=/b",
                                        "mqtt://two?key=%zz", "mqtt://two?client-id=%0a"};
 
@@ -403,6 +425,7 @@ int main(void)
     tcase_add_test(tests, a_node_is_gone_when_no_broker_has_it);
     tcase_add_test(tests, beside_a_lan_a_broker_proves_nothing);
     tcase_add_loop_test(tests, each_transport_has_its_own_settings, 0, 2);
+    tcase_add_test(tests, setters_override_the_options_of_the_last_url);
     tcase_add_loop_test(tests, a_refused_url_is_remembered, 0, sizeof bad_urls / sizeof *bad_urls);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);

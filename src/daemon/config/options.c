@@ -678,7 +678,8 @@ const struct option_def options_table[] = {
      .type = TEXT,
      .is_secret = true,
      .argument = "URL",
-     .help = "publish events to this MQTT broker instead of the transport",
+     .help = "publish events to this MQTT broker instead of the transport; has its own login, and "
+             "the URL options of --link",
      .default_value = "the transport, if it is MQTT",
      .is_mqtt_url = true,
      .field = AGENT_FIELD(events_to),

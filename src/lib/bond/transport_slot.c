@@ -41,8 +41,10 @@ static int reject_option(const struct actor_transport_ops *ops, const char *key,
             used += (size_t)snprintf(allowed + used, sizeof allowed - used, " %s", *known);
         }
     }
-    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s", ops->schemes[0], key,
-             used > 0 ? allowed : " none");
+    bool is_broker = strcmp(ops->schemes[0], "mqtt") == 0;
+    snprintf(error_text, error_size, "URL %s: unknown option %s; allowed:%s%s", ops->schemes[0],
+             key, used > 0 ? allowed : " none",
+             is_broker ? " ca cert key password-file client-id" : "");
     return ACTOR_EINVAL;
 }
 

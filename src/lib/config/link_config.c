@@ -84,41 +84,68 @@ int actor_link_config_set_name(struct actor_link_config *config, const char *nam
     return config_error_clear(&config->errors, __func__);
 }
 
+struct access_field {
+    const char *prefix; // of the URL option
+    char *member;
+    size_t size;
+};
+
+static struct access_field access_field(struct transport_settings *of, enum access_key key)
+{
+    const struct access_field fields[ACCESS_KEYS] = {
+        [ACCESS_PASSWORD_FILE] = {"password-file=", of->password_file, sizeof of->password_file},
+        [ACCESS_CA] = {"ca=", of->ca_file, sizeof of->ca_file},
+        [ACCESS_CERT] = {"cert=", of->cert_file, sizeof of->cert_file},
+        [ACCESS_KEY] = {"key=", of->key_file, sizeof of->key_file},
+        [ACCESS_CLIENT_ID] = {"client-id=", of->client_id, sizeof of->client_id}};
+    return fields[key];
+}
+
+// Replaces `source`, one of `config->access[key]`. The setter overrides the URL, whichever comes
+// first. The caller has checked the length.
+static void set_access(struct actor_link_config *config, enum access_key key, char *source,
+                       const char *text)
+{
+    const struct access_sources *sources = &config->access[key];
+    memcpy(source, text, strlen(text) + 1);
+    const char *chosen = sources->setter[0] != '\0' ? sources->setter : sources->url;
+    memmove(access_field(config->transports, key).member, chosen, strlen(chosen) + 1);
+}
+
 // Accepts any URL scheme, because the application may still install a custom transport for it.
 // actor_link_config_check() checks the scheme later.
 int actor_link_config_set_url(struct actor_link_config *config, const char *text)
 {
     char error_text[ERROR_MESSAGE_MAX];
-    struct url url;
+    struct transport_settings parsed = {0};
     if (config == NULL || text == NULL) {
         return config_error_null(CONFIG_ERRORS_OF(config), __func__);
     }
-    if (url_parse(text, &url, error_text, sizeof error_text) != 0) {
-        explicit_bzero(url.password, sizeof url.password);
-        return config_error(&config->errors, __func__, "%s", error_text);
+    // A custom transport may have options of its own with the same keys.
+    const struct actor_transport_info *info = actor_transport_describe(text);
+    bool is_broker = info != NULL && info->ops->publish != NULL;
+    int error = is_broker ? link_config_parse_url(&parsed, text, error_text, sizeof error_text)
+                          : url_parse(text, &parsed.url, error_text, sizeof error_text);
+    if (error == 0) {
+        config->transports[0].url = parsed.url;
+        for (enum access_key key = 0; (int)key < ACCESS_KEYS; key++) {
+            set_access(config, key, config->access[key].url, access_field(&parsed, key).member);
+        }
     }
-    config->transports[0].url = url;
-    explicit_bzero(url.password, sizeof url.password);
-    return config_error_clear(&config->errors, __func__);
+    explicit_bzero(parsed.url.password, sizeof parsed.url.password);
+    return error == 0 ? config_error_clear(&config->errors, __func__)
+                      : config_error(&config->errors, __func__, "%s", error_text);
 }
 
 // Returns the member of `to` that stores the URL option "KEY=VALUE", and writes its size. Returns
 // NULL if no member belongs to KEY.
 static char *setting_for(struct transport_settings *to, const char *option, size_t *size)
 {
-    const struct {
-        const char *prefix;
-        char *member;
-        size_t size;
-    } known[] = {{"password-file=", to->password_file, sizeof to->password_file},
-                 {"ca=", to->ca_file, sizeof to->ca_file},
-                 {"cert=", to->cert_file, sizeof to->cert_file},
-                 {"key=", to->key_file, sizeof to->key_file},
-                 {"client-id=", to->client_id, sizeof to->client_id}};
-    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        if (strncmp(option, known[i].prefix, strlen(known[i].prefix)) == 0) {
-            *size = known[i].size;
-            return known[i].member;
+    for (enum access_key key = 0; (int)key < ACCESS_KEYS; key++) {
+        const struct access_field field = access_field(to, key);
+        if (strncmp(option, field.prefix, strlen(field.prefix)) == 0) {
+            *size = field.size;
+            return field.member;
         }
     }
     return NULL;
@@ -241,6 +268,15 @@ int actor_link_config_set_login(struct actor_link_config *config, const char *us
     return config_error_clear(&config->errors, __func__);
 }
 
+static int check_path(struct actor_link_config *config, const char *setter, const char *path)
+{
+    if (path != NULL && strlen(path) > FILE_MAX) {
+        return config_error(&config->errors, setter, "a file path must be at most %d bytes",
+                            FILE_MAX);
+    }
+    return config_error_clear(&config->errors, setter);
+}
+
 // Sets the path member at `offset` in the configuration.
 static int set_file(struct actor_link_config *config, const char *setter, size_t offset,
                     const char *path)
@@ -248,20 +284,29 @@ static int set_file(struct actor_link_config *config, const char *setter, size_t
     if (config == NULL) {
         return config_error_null(NULL, setter);
     }
-    char *file = (char *)config + offset;
-    size_t len = path != NULL ? strlen(path) : 0;
-    if (len > FILE_MAX) {
-        return config_error(&config->errors, setter, "a file path must be at most %d bytes",
-                            FILE_MAX);
+    int error = check_path(config, setter, path);
+    if (error == ACTOR_OK) {
+        snprintf((char *)config + offset, FILE_MAX + 1, "%s", path != NULL ? path : "");
     }
-    memcpy(file, path != NULL ? path : "", len + 1);
-    return config_error_clear(&config->errors, setter);
+    return error;
+}
+
+static int set_access_file(struct actor_link_config *config, const char *setter,
+                           enum access_key key, const char *path)
+{
+    if (config == NULL) {
+        return config_error_null(NULL, setter);
+    }
+    int error = check_path(config, setter, path);
+    if (error == ACTOR_OK) {
+        set_access(config, key, config->access[key].setter, path != NULL ? path : "");
+    }
+    return error;
 }
 
 int actor_link_config_set_password_file(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__,
-                    offsetof(struct actor_link_config, transports[0].password_file), path);
+    return set_access_file(config, __func__, ACCESS_PASSWORD_FILE, path);
 }
 
 int actor_link_config_set_keys(struct actor_link_config *config, const char *path)
@@ -276,20 +321,17 @@ int actor_link_config_set_state_directory(struct actor_link_config *config, cons
 
 int actor_link_config_set_ca(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].ca_file),
-                    path);
+    return set_access_file(config, __func__, ACCESS_CA, path);
 }
 
 int actor_link_config_set_cert(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].cert_file),
-                    path);
+    return set_access_file(config, __func__, ACCESS_CERT, path);
 }
 
 int actor_link_config_set_key(struct actor_link_config *config, const char *path)
 {
-    return set_file(config, __func__, offsetof(struct actor_link_config, transports[0].key_file),
-                    path);
+    return set_access_file(config, __func__, ACCESS_KEY, path);
 }
 
 int actor_link_config_set_client_id(struct actor_link_config *config, const char *text)
@@ -304,7 +346,7 @@ int actor_link_config_set_client_id(struct actor_link_config *config, const char
                             "characters",
                             CLIENT_ID_MAX);
     }
-    memcpy(config->transports[0].client_id, text, len + 1);
+    set_access(config, ACCESS_CLIENT_ID, config->access[ACCESS_CLIENT_ID].setter, text);
     return config_error_clear(&config->errors, __func__);
 }
 

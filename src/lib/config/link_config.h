@@ -38,6 +38,15 @@ struct transport_settings {
     char client_id[CLIENT_ID_MAX + 1]; // "": the default
 };
 
+// The settings that a broker's URL may have as options.
+enum access_key { ACCESS_PASSWORD_FILE, ACCESS_CA, ACCESS_CERT, ACCESS_KEY, ACCESS_CLIENT_ID };
+enum { ACCESS_KEYS = ACCESS_CLIENT_ID + 1 };
+
+// The two sources of such a setting for the first transport. "": not given.
+struct access_sources {
+    char setter[FILE_MAX + 1], url[FILE_MAX + 1];
+};
+
 // The settings of a link. Only the public setters change them. An open link has its own copy, in
 // which actor_link_set_tags() may replace the tags.
 struct actor_link_config {
@@ -62,6 +71,7 @@ struct actor_link_config {
     actor_announced_fn *announced; // NULL: no callback
     void *announced_context;
     struct config_errors errors;
+    struct access_sources access[ACCESS_KEYS];
     unsigned transport_count;
     // Must be the last member: make_link() copies only the entries that are in use.
     struct transport_settings transports[BOND_MAX];
