@@ -84,6 +84,18 @@ void station_driver_event(struct group_register *self, const struct actor_client
 void station_driver_forget(struct group_register *self, struct register_entry *entry);
 int64_t station_driver_run(struct group_register *self); // returns when to call it again
 
+#define BAD_STATION_NAME "the name must have 1 to 64 bytes, without control characters"
+
+// Handles a report or a will. Returns NULL, or what is wrong with it. `details` may be "".
+const char *station_driver_receive(struct group_register *self, const char *name,
+                                   const struct station_message *message, const char *details);
+
+// --- watch_driver.c ---
+
+// Handles a message on a topic that is not the group's. Returns NULL, or what is wrong with it.
+const char *watch_driver_message(struct group_register *self,
+                                 const struct actor_client_event *event);
+
 // --- register_output.c ---
 
 // PREFIX/GROUP/LEVEL, followed by /NAME unless that is NULL.

@@ -108,8 +108,8 @@ static bool is_member(const struct group_register *self, const char *name)
 }
 
 // These functions return NULL, or what is wrong with the message.
-static const char *receive(struct group_register *self, const char *name,
-                           const struct station_message *message, const char *details)
+const char *station_driver_receive(struct group_register *self, const char *name,
+                                   const struct station_message *message, const char *details)
 {
     if (is_member(self, name)) {
         return "a member has that name; give the station another";
@@ -122,15 +122,13 @@ static const char *receive(struct group_register *self, const char *name,
     return NULL;
 }
 
-static const char bad_name[] = "the name must have 1 to 64 bytes, without control characters";
-
 static const char *on_report(struct group_register *self, const char *level,
                              const struct actor_client_event *event)
 {
     char name[REGISTER_NAME_BYTES];
     struct parsed_report report;
     if (!register_parse_name(level, strlen(level), name)) {
-        return bad_name;
+        return BAD_STATION_NAME;
     }
     if (event->is_retained) {
         return "a report must not be retained, since it would outlast the station";
@@ -140,33 +138,12 @@ static const char *on_report(struct group_register *self, const char *level,
         return error;
     }
     if (report.probe_ns == 0) {
-        return receive(self, name, &report.message, report.details);
+        return station_driver_receive(self, name, &report.message, report.details);
     }
     if (strcmp(name, self->stations.self) == 0) {
         station_publisher_echo(&self->stations, report.probe_ns);
     }
     return NULL;
-}
-
-static const char *on_watched(struct group_register *self, const struct watch *watch,
-                              const char *level, const struct actor_client_event *event)
-{
-    char name[REGISTER_NAME_BYTES];
-    struct station_message message = {.state = NAME_ONLINE, .for_s = watch->every_s};
-    if (!register_parse_name(level, strcspn(level, "/"), name)) {
-        return bad_name;
-    }
-    if (event->len == 0) {
-        return NULL; // this only clears a retained message
-    }
-    if (register_is_device_will(event->payload, event->len)) {
-        message.state = NAME_OFFLINE;
-        message.reason = NAME_LOST;
-        message.is_last_word = true;
-    } else if (event->is_retained && watch->every_s != 0) {
-        return NULL; // it may be of any age
-    }
-    return receive(self, name, &message, "");
 }
 
 static const char *on_agent(struct group_register *self, const char *text, size_t len)
@@ -201,7 +178,6 @@ static const char *on_agent(struct group_register *self, const char *text, size_
 static const char *on_message(struct group_register *self, const struct actor_client_event *event)
 {
     static const char reports[] = "/station/";
-    const struct group_settings *settings = self->group->settings;
     const size_t len = strlen(self->topic);
     const char *rest = strncmp(event->topic, self->topic, len) == 0 ? event->topic + len : "";
     if (strncmp(rest, reports, sizeof reports - 1) == 0) {
@@ -210,13 +186,7 @@ static const char *on_message(struct group_register *self, const struct actor_cl
     if (strcmp(rest, "/register") == 0) {
         return on_agent(self, event->payload, event->len);
     }
-    for (int i = 0; i < settings->watch_count; i++) {
-        const char *level = watch_match(&settings->watches[i], event->topic);
-        if (level != NULL) {
-            return on_watched(self, &settings->watches[i], level, event);
-        }
-    }
-    return NULL;
+    return watch_driver_message(self, event);
 }
 
 // --- Life cycle ----------------------------------------------------------------------------------
