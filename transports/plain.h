@@ -20,7 +20,7 @@ struct plain_config {
     // to make no attempt until retry() of actor_transport_info. Must not call the connection.
     // May be NULL, like proof() and overrun().
     bool (*prepare)(void *host, char will[PLAIN_WILL_MAX]);
-    actor_client_fn *event; // gets ACTOR_CLIENT_MESSAGE, _ACKED and _REFUSED
+    actor_client_fn *event; // gets ACTOR_CLIENT_MESSAGE, _ACKED, _REFUSED and _SUBSCRIBED
     // A denied publish or subscription ends the connection, and counts like a refused login.
     bool is_refusal_fatal;
 };
@@ -31,11 +31,14 @@ struct actor_plain_ops {
     // Like open() of a transport. `config` has the size of this release.
     int (*open)(struct actor_transport **connection, const struct actor_transport_config *config,
                 const struct plain_config *plain, char *why, size_t why_size);
-    // These three work like their namesakes in client.h.
+    // These four work like their namesakes in client.h.
     int (*publish)(struct actor_transport *connection, const char *topic, const void *payload,
                    size_t len, unsigned flags);
     unsigned (*unacked)(const struct actor_transport *connection);
     void (*prove)(struct actor_transport *connection);
+    void (*set_timeout)(struct actor_transport *connection, int64_t timeout_ns);
+    // Like actor_client_subscribe() or actor_client_unsubscribe().
+    int (*set_filter)(struct actor_transport *connection, const char *filter, bool is_wanted);
     // Replaces a connection that is up. Calls down() with `reason` before it returns.
     void (*reconnect)(struct actor_transport *connection, const char *reason);
     // Lets any MQTT connection connect without delay beside an idle one. Call right after open().

@@ -19,12 +19,13 @@ struct actor_client;
 enum { ACTOR_CLIENT_PAYLOAD_MAX = 16384 };
 
 enum actor_client_event_type {
-    ACTOR_CLIENT_UP,      // connected, and every subscription is granted or refused
-    ACTOR_CLIENT_DOWN,    // `reason`; messages without an acknowledgement may be lost
-    ACTOR_CLIENT_MESSAGE, // also the client's own; may precede ACTOR_CLIENT_UP
-    ACTOR_CLIENT_ACKED,   // actor_client_unacked() has fallen, or actor_client_proven() has risen
-    ACTOR_CLIENT_OVERRUN, // messages came faster than they were read, and the oldest were dropped
-    ACTOR_CLIENT_REFUSED  // `topic` and `reason`: the broker has denied a publish or subscription
+    ACTOR_CLIENT_UP,        // connected, and every subscription is granted or refused
+    ACTOR_CLIENT_DOWN,      // `reason`; messages without an acknowledgement may be lost
+    ACTOR_CLIENT_MESSAGE,   // also the client's own; may precede ACTOR_CLIENT_UP
+    ACTOR_CLIENT_ACKED,     // actor_client_unacked() has fallen, or actor_client_proven() has risen
+    ACTOR_CLIENT_OVERRUN,   // messages came faster than they were read, and the oldest were dropped
+    ACTOR_CLIENT_REFUSED,   // `topic` and `reason`: the broker has denied a publish or subscription
+    ACTOR_CLIENT_SUBSCRIBED // `topic`: it has granted a filter of actor_client_subscribe()
 };
 
 // Valid during the callback. Only the library allocates this struct.
@@ -35,6 +36,7 @@ struct actor_client_event {
     size_t len;
     bool is_retained;
     const char *reason;
+    bool is_subscription; // `topic` is a filter; a refused publish has its `payload` instead
 };
 
 // May call any function below, including actor_client_free().
@@ -45,6 +47,16 @@ typedef void actor_client_fn(void *context, const struct actor_client_event *eve
 // ACTOR_EUNSUPPORTED if the link has no broker.
 int actor_client_new(struct actor_client **client, struct actor_link *link, const char *suffix,
                      const char *const *filters, actor_client_fn *on_event, void *context);
+
+// Add or remove a filter until the connection ends, so subscribe again at each ACTOR_CLIENT_UP.
+// ACTOR_CLIENT_SUBSCRIBED or ACTOR_CLIENT_REFUSED follows a subscription, unless the broker ignores
+// it. Both return ACTOR_ESTATE while the client is down.
+int actor_client_subscribe(struct actor_client *client, const char *filter);
+int actor_client_unsubscribe(struct actor_client *client, const char *filter);
+
+// The client reconnects when its oldest QoS 1 messages have had no answer for this long, even if
+// the broker answers later ones. Default: 30 s, which 0 restores.
+void actor_client_set_timeout(struct actor_client *client, int64_t timeout_ns);
 
 enum {
     ACTOR_PUBLISH_RETAINED = 1,

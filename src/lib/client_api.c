@@ -205,6 +205,34 @@ int actor_client_publish(struct actor_client *client, const char *topic, const v
     return client->slot.info->plain->publish(client->slot.transport, topic, payload, len, flags);
 }
 
+static int set_filter(struct actor_client *client, const char *filter, bool is_wanted)
+{
+    if (client == NULL || filter == NULL || filter[0] == '\0') {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(client->link);
+    link_wake(held);
+    return client->slot.info->plain->set_filter(client->slot.transport, filter, is_wanted);
+}
+
+int actor_client_subscribe(struct actor_client *client, const char *filter)
+{
+    return set_filter(client, filter, true);
+}
+
+int actor_client_unsubscribe(struct actor_client *client, const char *filter)
+{
+    return set_filter(client, filter, false);
+}
+
+void actor_client_set_timeout(struct actor_client *client, int64_t timeout_ns)
+{
+    if (client != NULL && timeout_ns >= 0) {
+        LINK_LOCK_SCOPE(client->link);
+        client->slot.info->plain->set_timeout(client->slot.transport, timeout_ns);
+    }
+}
+
 unsigned actor_client_unacked(const struct actor_client *client)
 {
     if (client == NULL) {

@@ -17,7 +17,7 @@ enum { DEADLINE_S = 30, BURST = 5000, FLOOD = 400 };
 struct user {
     struct actor_link *link;
     struct actor_client *client;
-    int counts[ACTOR_CLIENT_REFUSED + 1];
+    int counts[ACTOR_CLIENT_SUBSCRIBED + 1];
     int numbered; // messages on t/numbered, which must come in order
     size_t len;
     bool has_payload, is_retained;
@@ -164,6 +164,21 @@ START_TEST(subscribes_again_after_a_restart)
 }
 END_TEST
 
+START_TEST(filter_is_added_and_removed)
+{
+    start(&b, "b", "t/last");
+    ck_assert_int_eq(b.counts[ACTOR_CLIENT_SUBSCRIBED], 0);
+    ck_assert_int_eq(actor_client_subscribe(b.client, "t/numbered"), ACTOR_OK);
+    publish_number(&b, 0);
+    RUN(b, b.numbered == 1 && b.counts[ACTOR_CLIENT_SUBSCRIBED] == 1);
+    ck_assert_int_eq(actor_client_unsubscribe(b.client, "t/numbered"), ACTOR_OK);
+    publish_number(&b, 1);
+    actor_client_publish(b.client, "t/last", "x", 1, 0);
+    RUN(b, b.len == 1);
+    ck_assert_int_eq(b.numbered, 1);
+}
+END_TEST
+
 START_TEST(closing_delivers_the_queue)
 {
     actor_client_publish(a.client, "t/last", "x", 1, ACTOR_PUBLISH_RETAINED | ACTOR_PUBLISH_ACKED);
@@ -200,6 +215,7 @@ int main(void)
     tcase_add_test(tests, request_is_proven_only_by_its_answer);
     tcase_add_test(tests, denied_and_invalid_topics_are_reported);
     tcase_add_test(tests, subscribes_again_after_a_restart);
+    tcase_add_test(tests, filter_is_added_and_removed);
     tcase_add_test(tests, closing_delivers_the_queue);
     tcase_add_test(tests, unread_flood_is_bounded_and_large_payload_is_omitted);
     suite_add_tcase(suite, tests);

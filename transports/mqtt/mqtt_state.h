@@ -128,6 +128,9 @@ struct actor_transport {
     struct plain_config plain;
     bool is_plain;    // see transports/plain.h
     unsigned unacked; // QoS 1 publishes of a plain connection that await their answer
+    unsigned awaited; // the oldest of them, which were queued by `awaited_ns`
+    int64_t awaited_ns;
+    uint64_t answer_ms; // the time for the next answer to one of those; 0: PLAIN_ANSWER_MS
     struct ratelimit unsent, retained, refused, unanswered, too_large;
     char client_id[CLIENT_ID_MAX];
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "plain_connection.h"
 #include "connection.h"
+#include "os/clock.h"
 #include "publish.h"
 #include "util/utf8.h"
 
@@ -31,6 +32,35 @@ static bool is_topic(const char *topic)
     return len > 0 && len <= UINT16_MAX;
 }
 
+// Only an answer to one of the oldest messages restarts the timeout. A message that the broker has
+// dropped thus becomes overdue, however many later ones it acknowledges.
+static void await_oldest(struct actor_transport *transport, unsigned remaining)
+{
+    uint64_t timeout_ms = transport->answer_ms != 0 ? transport->answer_ms : PLAIN_ANSWER_MS;
+    transport->awaited = remaining;
+    if (remaining == 0) {
+        transport->awaited = transport->unacked;
+        transport->awaited_ns = clock_boottime_ns();
+    }
+    mqtt_connection_set_state(transport, UP, transport->awaited > 0 ? timeout_ms : 0);
+}
+
+void mqtt_plain_set_timeout(struct actor_transport *transport, int64_t timeout_ns)
+{
+    transport->answer_ms = (uint64_t)(timeout_ns / NS_PER_MS);
+}
+
+int mqtt_plain_set_filter(struct actor_transport *transport, const char *filter, bool is_wanted)
+{
+    if (transport->state != UP) {
+        return ACTOR_ESTATE;
+    }
+    mqtt_publish_schedule_flush(transport);
+    int error = is_wanted ? mqtt_worker_subscribe(transport->worker, filter, false)
+                          : mqtt_worker_unsubscribe(transport->worker, filter);
+    return error == 0 ? ACTOR_OK : ACTOR_ENOMEM;
+}
+
 int mqtt_plain_publish(struct actor_transport *transport, const char *topic, const void *payload,
                        size_t len, unsigned flags)
 {
@@ -47,7 +77,7 @@ int mqtt_plain_publish(struct actor_transport *transport, const char *topic, con
         return error == -EMSGSIZE ? ACTOR_EINVAL : ACTOR_ENOMEM;
     }
     if (!options.is_qos0 && transport->unacked++ == 0) {
-        mqtt_connection_set_state(transport, UP, PLAIN_ANSWER_MS);
+        await_oldest(transport, 0);
     }
     return ACTOR_OK;
 }
@@ -104,8 +134,12 @@ static void report_refusal(struct actor_transport *transport, const struct mqtt_
         mqtt_connection_retry_later(transport, RETRY_REFUSED_MS, reason);
         return;
     }
-    emit(transport, (struct actor_client_event){
-                        .type = ACTOR_CLIENT_REFUSED, .topic = item->text, .reason = reason});
+    emit(transport, (struct actor_client_event){.type = ACTOR_CLIENT_REFUSED,
+                                                .topic = item->text,
+                                                .payload = item->bytes,
+                                                .len = item->len,
+                                                .reason = reason,
+                                                .is_subscription = item->type == MQTT_SUBSCRIBE});
 }
 
 static void on_answer(struct actor_transport *transport, const struct mqtt_item *item)
@@ -118,11 +152,17 @@ static void on_answer(struct actor_transport *transport, const struct mqtt_item 
         if (item->code == 0) {
             transport->pace.refused_ms = 0;
         }
-        mqtt_connection_set_state(transport, UP, transport->unacked > 0 ? PLAIN_ANSWER_MS : 0);
+        if (transport->awaited > 0 && item->queued_ns <= transport->awaited_ns) {
+            await_oldest(transport, transport->awaited - 1);
+        }
     } else if (transport->state == SUBSCRIBING) {
         transport->unverified_count--;
+    } else if (item->code == 0 && !mqtt_is_noop_topic(item->text)) {
+        emit(transport, (struct actor_client_event){.type = ACTOR_CLIENT_SUBSCRIBED,
+                                                    .topic = item->text,
+                                                    .is_subscription = true});
     }
-    if (item->code > 0 && !mqtt_is_noop_topic(item->text)) {
+    if (item->code > 0 && item->type != MQTT_UNSUBSCRIBE && !mqtt_is_noop_topic(item->text)) {
         report_refusal(transport, item);
     }
     mqtt_connection_report_up_if_verified(transport);
