@@ -8,8 +8,8 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/hooks/hooks.h"
 #include "daemon/verdict/monitor.h"
-#include "notifier.h"
 #include "os/clock.h"
+#include "outbox.h"
 #include "service/agent/failover/group_mode.h"
 #include "service/agent/failover/shard_holder.h"
 #include "service/rules/orders.h"
@@ -33,7 +33,7 @@ struct group_history {
     struct agent_group *group;
     struct exchange exchange;
     struct tenures tenures;
-    struct notifier notifier;
+    struct outbox outbox;
     struct transition transition;
     struct stored_record record;
     uv_timer_t timer;
@@ -260,10 +260,10 @@ static void on_timer(uv_timer_t *timer)
         bool is_own = strcmp(entry->from, actor_link_name(history->group->agent->link)) == 0;
         // A test is about the receivers of its host.
         if (entry->cause == INCIDENT_TEST ? is_own : sends) {
-            notifier_enqueue(&history->notifier, entry);
+            outbox_enqueue(&history->outbox, entry);
         }
     }
-    int64_t notify_ns = notifier_run(&history->notifier);
+    int64_t notify_ns = outbox_run(&history->outbox);
     int64_t exchange_ns = exchange_run(&history->exchange, history->group);
     int64_t save_ns = save(history, now_ns);
     due_ns = MIN(MIN(due_ns, notify_ns), MIN(exchange_ns, save_ns));
@@ -362,7 +362,7 @@ json_t *incidents_describe(const struct agent_group *group)
         json_array_append_new(list, entry);
     }
     return json_pack("{so so}", "incidents", list, "receivers",
-                     history != NULL ? notifier_describe(&history->notifier) : json_array());
+                     history != NULL ? outbox_describe(&history->outbox) : json_array());
 }
 
 json_t *incidents_describe_last(const struct agent_group *group)
@@ -482,7 +482,7 @@ static void add_causes(void *self, const struct agent_group *group, struct cause
 {
     (void)self;
     if (history_of(group) != NULL) {
-        notifier_add_causes(&history_of(group)->notifier, causes);
+        outbox_add_causes(&history_of(group)->outbox, causes);
     }
 }
 
@@ -503,7 +503,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     }
     *history = (struct group_history){.group = group,
                                       .tenures = {.group = group, .exchange = &history->exchange},
-                                      .notifier = {.group = group, .exchange = &history->exchange},
+                                      .outbox = {.group = group, .exchange = &history->exchange},
                                       .changed_ns = clock_boottime_ns(),
                                       .unsettled_ns = clock_boottime_ns()};
     uv_timer_init(actor_link_loop(group->agent->link), &history->timer);
@@ -518,7 +518,7 @@ static void on_join(void *self, struct agent_group *group, bool *has_memory)
     }
     tenures_restore(&history->tenures, json_object_get(stored, "leader"));
     json_decref(stored);
-    *has_memory &= notifier_configure(&history->notifier);
+    *has_memory &= outbox_configure(&history->outbox);
 }
 
 static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
@@ -526,7 +526,7 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
 {
     (void)self;
     (void)old;
-    *has_memory &= notifier_configure(&history_of(group)->notifier);
+    *has_memory &= outbox_configure(&history_of(group)->outbox);
     wake(history_of(group));
 }
 
@@ -537,7 +537,7 @@ static void on_part(void *self, struct agent_group *group)
     if (history != NULL) {
         save(history, clock_boottime_ns());
         stored_record_close(&history->record);
-        notifier_close(&history->notifier);
+        outbox_close(&history->outbox);
         free(history->exchange.table.list);
         uv_close((uv_handle_t *)&history->timer, free_handle_data);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "notifier.h"
+#include "outbox.h"
 
 #include "daemon/base/log.h"
 #include "daemon/hooks/child.h"
@@ -201,15 +201,15 @@ static void deliver(struct recipient *to, const struct incident *entry)
 
 // --- The queue -----------------------------------------------------------------------------------
 
-void notifier_enqueue(struct notifier *notifier, struct incident *entry)
+void outbox_enqueue(struct outbox *outbox, struct incident *entry)
 {
-    struct agent_group *group = notifier->group;
+    struct agent_group *group = outbox->group;
     if (entry->is_sent || entry->ticket != 0) {
         return;
     }
-    entry->ticket = ++notifier->tickets;
+    entry->ticket = ++outbox->tickets;
     // A test follows a repair, so it does not wait for the backoff.
-    for (struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+    for (struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
         to->retry_ns = entry->cause == INCIDENT_TEST ? 0 : to->retry_ns;
     }
     json_t *event = event_of(group, entry);
@@ -224,10 +224,10 @@ void notifier_enqueue(struct notifier *notifier, struct incident *entry)
 }
 
 // Returns the unsent entry with the lowest ticket above `ticket`, or NULL.
-static const struct incident *next_after(const struct notifier *notifier, uint64_t ticket)
+static const struct incident *next_after(const struct outbox *outbox, uint64_t ticket)
 {
     const struct incident *next = NULL;
-    FOR_INCIDENTS (item, &notifier->exchange->table) {
+    FOR_INCIDENTS (item, &outbox->exchange->table) {
         if (!item->is_sent && item->ticket > ticket &&
             (next == NULL || item->ticket < next->ticket)) {
             next = item;
@@ -236,16 +236,16 @@ static const struct incident *next_after(const struct notifier *notifier, uint64
     return next;
 }
 
-int64_t notifier_run(struct notifier *notifier)
+int64_t outbox_run(struct outbox *outbox)
 {
     int64_t now_ns = clock_boottime_ns(), due_ns = INT64_MAX;
-    uint64_t done_by_all = notifier->tickets;
+    uint64_t done_by_all = outbox->tickets;
     bool has_hook = false;
-    for (struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+    for (struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
         if (to->number == 0 && to->current != 0) {
             confirm_publication(to);
         }
-        const struct incident *entry = next_after(notifier, to->done);
+        const struct incident *entry = next_after(outbox, to->done);
         if (entry != NULL && to->current == 0 && now_ns >= to->retry_ns) {
             deliver(to, entry);
         }
@@ -255,47 +255,47 @@ int64_t notifier_run(struct notifier *notifier)
         done_by_all = MIN(done_by_all, to->done);
         has_hook |= to->number > 0;
     }
-    const struct incident *oldest = next_after(notifier, 0);
+    const struct incident *oldest = next_after(outbox, 0);
     if (oldest == NULL || oldest->ticket > done_by_all) {
         return due_ns;
     }
     // A mere voter must not end the attempts of the hosts that have the hooks.
-    if (!has_hook && !notifier->group->is_steady && oldest->cause != INCIDENT_TEST) {
+    if (!has_hook && !outbox->group->is_steady && oldest->cause != INCIDENT_TEST) {
         return due_ns;
     }
     struct incident sent = *oldest;
     sent.is_sent = true;
     sent.is_undelivered = oldest->is_abandoned;
-    exchange_add(notifier->exchange, notifier->group, &sent);
+    exchange_add(outbox->exchange, outbox->group, &sent);
     return now_ns + POLL_NS;
 }
 
 // --- Receivers -----------------------------------------------------------------------------------
 
 // A hook is named by its number, because its command or URL may contain a secret.
-json_t *notifier_describe(const struct notifier *notifier)
+json_t *outbox_describe(const struct outbox *outbox)
 {
     json_t *list = json_array();
-    for (const struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+    for (const struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
         json_t *name = to->number > 0 ? json_sprintf("hook %d", to->number) : json_string("topic");
         json_array_insert_new(list, 0,
                               json_pack("{so ss? sb sb}", "name", name, "error",
                                         to->error[0] != '\0' ? to->error : NULL, "waiting",
-                                        next_after(notifier, to->done) != NULL, "unconfirmed",
+                                        next_after(outbox, to->done) != NULL, "unconfirmed",
                                         to->is_unconfirmed));
     }
     return list;
 }
 
 // The topic is no cause, because it is published without being asked for.
-void notifier_add_causes(const struct notifier *notifier, struct causes *causes)
+void outbox_add_causes(const struct outbox *outbox, struct causes *causes)
 {
-    for (const struct recipient *to = notifier->recipients; to != NULL; to = to->next) {
+    for (const struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
         if (to->number == 0 || to->error[0] == '\0') {
             continue;
         }
         // An error is outdated once another host has delivered the incident.
-        if (to->is_last_attempt || next_after(notifier, to->done) != NULL) {
+        if (to->is_last_attempt || next_after(outbox, to->done) != NULL) {
             causes_add(causes, CAUSE_NOTIFICATION_FAILING,
                        "an incident was not delivered to hook %d", to->number);
         }
@@ -315,16 +315,16 @@ static void free_recipients(struct recipient *first)
 }
 
 // `task` is NULL for the topic. Returns NULL if out of memory.
-static struct recipient *new_recipient(struct notifier *notifier, const struct hook_action *task)
+static struct recipient *new_recipient(struct outbox *outbox, const struct hook_action *task)
 {
     struct recipient *to = calloc(1, sizeof *to);
     bool has_memory = to != NULL && (task == NULL || hook_action_copy(task, &to->task));
     if (has_memory && to->task.url != NULL) {
-        if (notifier->client == NULL) {
-            notifier->client = http_client_open(actor_link_loop(notifier->group->agent->link));
+        if (outbox->client == NULL) {
+            outbox->client = http_client_open(actor_link_loop(outbox->group->agent->link));
         }
-        if (notifier->client != NULL) {
-            to->target = http_target_new(notifier->client, to->task.url,
+        if (outbox->client != NULL) {
+            to->target = http_target_new(outbox->client, to->task.url,
                                          to->task.timeout_ns / NS_PER_MS, on_response, to);
         }
         has_memory = to->target != NULL;
@@ -333,8 +333,8 @@ static struct recipient *new_recipient(struct notifier *notifier, const struct h
         free_recipients(to);
         return NULL;
     }
-    to->group = notifier->group;
-    to->table = &notifier->exchange->table;
+    to->group = outbox->group;
+    to->table = &outbox->exchange->table;
     to->created_ns = clock_boottime_ns();
     to->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
     return to;
@@ -346,44 +346,44 @@ static bool has_task(const struct recipient *to, const struct hook_action *task)
 }
 
 // Moves the receiver from the list `old`, or creates it.
-static bool add_recipient(struct notifier *notifier, struct recipient **old,
+static bool add_recipient(struct outbox *outbox, struct recipient **old,
                           const struct hook_action *task, int number)
 {
     while (*old != NULL && !has_task(*old, task)) {
         old = &(*old)->next;
     }
-    struct recipient *to = *old != NULL ? *old : new_recipient(notifier, task);
+    struct recipient *to = *old != NULL ? *old : new_recipient(outbox, task);
     if (to != NULL) {
         *old = to->next;
         to->number = number;
-        to->next = notifier->recipients;
-        notifier->recipients = to;
+        to->next = outbox->recipients;
+        outbox->recipients = to;
     }
     return to != NULL;
 }
 
-bool notifier_configure(struct notifier *notifier)
+bool outbox_configure(struct outbox *outbox)
 {
-    const struct group_settings *settings = notifier->group->settings;
-    struct recipient *old = notifier->recipients;
+    const struct group_settings *settings = outbox->group->settings;
+    struct recipient *old = outbox->recipients;
     bool has_memory = true;
-    notifier->recipients = NULL;
+    outbox->recipients = NULL;
     for (int i = 0; i < settings->hook_count; i++) {
         if (hook_event_matches(settings->hooks[i].events, HOOK_EVENT_INCIDENT)) {
-            has_memory &= add_recipient(notifier, &old, &settings->hooks[i].task, i + 1);
+            has_memory &= add_recipient(outbox, &old, &settings->hooks[i].task, i + 1);
         }
     }
-    const struct agent *agent = notifier->group->agent;
+    const struct agent *agent = outbox->group->agent;
     if (agent->settings->topics == TOPICS_ALL &&
         events_link_brokers(events_link_of(agent->events_link, agent)).exists) {
-        has_memory &= add_recipient(notifier, &old, NULL, 0);
+        has_memory &= add_recipient(outbox, &old, NULL, 0);
     }
     free_recipients(old);
     return has_memory;
 }
 
-void notifier_close(struct notifier *notifier)
+void outbox_close(struct outbox *outbox)
 {
-    free_recipients(notifier->recipients);
-    http_client_close(notifier->client);
+    free_recipients(outbox->recipients);
+    http_client_close(outbox->client);
 }
