@@ -3,6 +3,7 @@
 
 #include "util/hex.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -119,6 +120,44 @@ bool secret_file_begins_with_comment(const char *path)
     bool has_later_secret = line != NULL && reader.number > 1;
     close_reader(&reader);
     return has_later_secret;
+}
+
+// --- HTTP headers --------------------------------------------------------------------------------
+
+static bool is_header(const char *line)
+{
+    const char *end = line;
+    while (isalnum((unsigned char)*end) || *end == '-' || *end == '_') {
+        end++;
+    }
+    return end > line && *end == ':';
+}
+
+const char *secret_file_read_headers(const char *path, char headers[SECRET_MAX])
+{
+    struct reader reader;
+    size_t used = 0;
+    open_reader(&reader, path, SECRET_NO_WAIT);
+    for (const char *line = next_line(&reader); line != NULL; line = next_line(&reader)) {
+        size_t len = strcspn(line, "\r\n");
+        if (is_blank_or_comment(line)) {
+            continue;
+        }
+        if (!is_header(line)) {
+            reader.error = "each line must be a header, such as `Authorization: Bearer TOKEN`";
+        } else if (used + len + 1 >= SECRET_MAX) {
+            reader.error = "the headers are longer than 8191 bytes";
+        } else {
+            memcpy(headers + used, line, len);
+            used += len;
+            headers[used++] = '\n';
+        }
+    }
+    headers[used] = '\0';
+    if (used == 0 && reader.error == NULL) {
+        reader.error = "the file has no header";
+    }
+    return close_reader(&reader);
 }
 
 // --- Keys ----------------------------------------------------------------------------------------

@@ -22,6 +22,10 @@ const char *secret_file_read_password(const char *path, char password[SECRET_MAX
 // Reads a token like a password, but without trailing blanks, which an HTTP header cannot carry.
 const char *secret_file_read_token(const char *path, enum secret_wait wait, char token[SECRET_MAX]);
 
+// Reads HTTP headers, each a line `Name: value`, and ends each with a line feed. Skips blank lines
+// and those that begin with #. Returns the cause of a failure, or NULL. Never waits.
+const char *secret_file_read_headers(const char *path, char headers[SECRET_MAX]);
+
 // Whether the first line looks like a comment on a secret in a later line.
 bool secret_file_begins_with_comment(const char *path);
 

@@ -4,6 +4,7 @@
 #include "format/duration.h"
 #include "parts.h"
 #include "spelling.h"
+#include "util/hash.h"
 #include "util/time_units.h"
 
 #include "asyncactor/actor.h"
@@ -20,7 +21,7 @@
 _Static_assert(ACTOR_EVENT_BEACONS_BACK < HOOK_EVENT_INCIDENT,
                "every event type must fit into a 64-bit mask");
 
-const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", NULL};
+const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", "header-file", NULL};
 const char *const hook_spec_check_keys[] = {"exec", "http",     "interval",  "timeout", "rise",
                                             "fall", "optional", "exclusive", NULL};
 
@@ -119,6 +120,8 @@ void hook_action_free(struct hook_action *task)
     }
     free(task->words);
     free(task->url);
+    free(task->header_file);
+    task->header_file = NULL;
     task->words = NULL;
     task->url = NULL;
 }
@@ -164,6 +167,9 @@ bool hook_action_copy(const struct hook_action *from, struct hook_action *to)
 {
     size_t count = 0;
     *to = (struct hook_action){.timeout_ns = from->timeout_ns};
+    if (from->header_file != NULL && (to->header_file = strdup(from->header_file)) == NULL) {
+        return false;
+    }
     if (from->url != NULL) {
         to->url = strdup(from->url);
         return to->url != NULL;
@@ -174,6 +180,11 @@ bool hook_action_copy(const struct hook_action *from, struct hook_action *to)
     return set_words(to, (const char *const *)from->words, count) == NULL;
 }
 
+static bool is_same_path(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
 bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
 {
     size_t i = 0;
@@ -181,7 +192,7 @@ bool hook_action_equal(const struct hook_action *a, const struct hook_action *b)
         return false;
     }
     if (a->url != NULL) {
-        return strcmp(a->url, b->url) == 0;
+        return strcmp(a->url, b->url) == 0 && is_same_path(a->header_file, b->header_file);
     }
     while (a->words[i] != NULL && b->words[i] != NULL && strcmp(a->words[i], b->words[i]) == 0) {
         i++;
@@ -214,6 +225,34 @@ struct printable hook_action_name(const struct hook_action *task)
     snprintf(url, sizeof url, "%.*s%.*s", (int)(strstr(task->url, "//") + 2 - task->url), task->url,
              (int)strcspn(host, "?#"), host);
     return printable_text(url);
+}
+
+struct printable hook_receiver_name(const struct hook_action *task)
+{
+    struct printable name = hook_action_name(task);
+    for (char *host = strstr(name.text, "://"); host != NULL; host = strstr(host, "://")) {
+        host += strlen("://");
+        const char *login_end = memrchr(host, '@', strcspn(host, "/?# "));
+        if (login_end != NULL) {
+            memmove(host, login_end + 1, strlen(login_end));
+        }
+        char *path = host + strcspn(host, "/?# ");
+        const char *rest = path + strcspn(path, " ");
+        memmove(path, rest, strlen(rest) + 1);
+    }
+    return name;
+}
+
+uint64_t hook_action_key(const struct hook_action *task)
+{
+    if (task->url != NULL) {
+        return fnv1a_text(task->url);
+    }
+    uint64_t key = FNV1A_BASIS;
+    for (char **word = task->words; *word != NULL; word++) {
+        key = fnv1a(key, *word, strlen(*word) + 1);
+    }
+    return key;
 }
 
 // --- JSON form -----------------------------------------------------------------------------------
@@ -341,11 +380,28 @@ static const char *parse_events(const json_t *object, uint64_t *events)
     return error;
 }
 
+static const char *parse_header_file(const json_t *object, struct hook_action *task)
+{
+    const json_t *path = json_object_get(object, "header-file");
+    if (path == NULL) {
+        return NULL;
+    }
+    if (json_string_length(path) == 0) {
+        return "header-file must be the path of a file";
+    }
+    if (json_object_get(object, "exec") != NULL) {
+        return "header-file needs http; a program sends its own headers";
+    }
+    task->header_file = strdup(json_string_value(path));
+    return task->header_file != NULL ? NULL : "out of memory";
+}
+
 static const char *parse_hook(json_t *object, void *to)
 {
     struct hook *hook = to;
     const char *error = unknown_key_error(object, hook_spec_keys);
     error = error != NULL ? error : parse_events(object, &hook->events);
+    error = error != NULL ? error : parse_header_file(object, &hook->task);
     return error != NULL ? error : parse_action(object, &hook->task);
 }
 
@@ -391,6 +447,8 @@ const char *hook_action_key_error(const json_t *object, const char *key)
         error = set_exec(&task, value);
     } else if (strcmp(key, "http") == 0) {
         error = hook_url_error(json_is_string(value) ? json_string_value(value) : "");
+    } else if (strcmp(key, "header-file") == 0) {
+        error = parse_header_file(object, &task);
     } else if (strcmp(key, "optional") == 0 || strcmp(key, "exclusive") == 0) {
         error = parse_switch(object, key, &(bool){false});
     } else if (strcmp(key, "rise") == 0 || strcmp(key, "fall") == 0) {

@@ -12,8 +12,9 @@
 
 // A program to run, or an HTTP request.
 struct hook_action {
-    char **words; // NULL-terminated argv; NULL for a request
-    char *url;    // NULL for a program
+    char **words;      // NULL-terminated argv; NULL for a request
+    char *url;         // NULL for a program
+    char *header_file; // further headers of the request; NULL: none
     int64_t timeout_ns;
 };
 
@@ -64,11 +65,18 @@ const char *hook_action_key_error(const struct json_t *object, const char *key);
 bool hook_action_copy(const struct hook_action *from, struct hook_action *to);
 void hook_action_free(struct hook_action *task);
 
-// Whether both run the same program or request the same URL, with the same timeout.
+// Whether both run the same program or request the same URL, with the same timeout and headers.
 bool hook_action_equal(const struct hook_action *a, const struct hook_action *b);
 
 // Returns a name for the log: the program, the shell command, or the URL without credentials, query
 // and fragment.
 struct printable hook_action_name(const struct hook_action *task);
+
+// Like hook_action_name(), but cuts each URL after its host, also within a shell command. The path
+// of a webhook is often its secret.
+struct printable hook_receiver_name(const struct hook_action *task);
+
+// Identifies a receiver, in files and between agents, by its URL or its program and arguments.
+uint64_t hook_action_key(const struct hook_action *task);
 
 #endif

@@ -17,7 +17,7 @@
 
 // --- Files that are used later -------------------------------------------------------------------
 
-enum content { PEM, PASSWORD, TOKEN };
+enum content { PEM, PASSWORD, TOKEN, HEADERS };
 
 static void check_path(const char *name, const char *path, enum content content,
                        struct diagnostics *warnings)
@@ -26,8 +26,9 @@ static void check_path(const char *name, const char *path, enum content content,
     if (path == NULL || path[0] == '\0') {
         return;
     }
-    const char *error = content == PASSWORD ? secret_file_read_password(path, secret)
-                        : content == TOKEN  ? secret_file_read_token(path, SECRET_NO_WAIT, secret)
+    const char *error = content == PASSWORD  ? secret_file_read_password(path, secret)
+                        : content == TOKEN   ? secret_file_read_token(path, SECRET_NO_WAIT, secret)
+                        : content == HEADERS ? secret_file_read_headers(path, secret)
                         : access(path, R_OK) != 0 ? strerror(errno)
                                                   : NULL;
     explicit_bzero(secret, sizeof secret);
@@ -108,6 +109,7 @@ static void check_group_files(const struct group_settings *group, struct diagnos
     check_link_files("witness", group->witness, warnings);
     for (int i = 0; i < group->hook_count; i++) {
         check_program(where, &group->hooks[i].task, warnings);
+        check_path(where, group->hooks[i].task.header_file, HEADERS, warnings);
     }
     for (int i = 0; i < group->check_count; i++) {
         check_program(where, &group->checks[i].task, warnings);
@@ -189,6 +191,7 @@ static json_t *list_paths(const struct settings *settings)
         visit_url_files(group->witness, add_url_file, paths);
         for (int j = 0; j < group->hook_count; j++) {
             add_program(paths, &group->hooks[j].task);
+            json_array_append_new(paths, json_string(group->hooks[j].task.header_file));
         }
         for (int j = 0; j < group->check_count; j++) {
             add_program(paths, &group->checks[j].task);

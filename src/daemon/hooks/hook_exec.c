@@ -47,8 +47,8 @@ static const struct hook *current_hook(const struct hook_exec *exec)
 static void log_hook(const struct hook_exec *exec, enum actor_log_level level, const char *message)
 {
     log_printf(level, "group %s: hook on %s: %s: %s", exec->settings->name,
-               hook_event_name(exec->event->type), hook_action_name(&current_hook(exec)->task).text,
-               message);
+               hook_event_name(exec->event->type),
+               hook_receiver_name(&current_hook(exec)->task).text, message);
 }
 
 static void run_next(struct hook_exec *exec);

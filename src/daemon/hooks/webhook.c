@@ -43,7 +43,7 @@ static void log_receiver(const struct receiver *receiver, enum actor_log_level l
                          const char *message)
 {
     log_printf(level, "group %s: %s %s", receiver->settings->name,
-               hook_action_name(receiver->task).text, message);
+               hook_receiver_name(receiver->task).text, message);
 }
 
 static void send_next(struct receiver *receiver);
@@ -109,8 +109,14 @@ static void send_next(struct receiver *receiver)
         return;
     }
     char *json = hook_event_json(receiver->events, receiver->event->type, receiver->event->json);
-    if (json == NULL || !http_target_send(receiver->target, json)) {
-        back_off(receiver, "cannot be notified now: out of memory");
+    const char *error = "out of memory";
+    if (json != NULL) {
+        error = http_target_post(receiver->target, json, receiver->task->header_file);
+    }
+    if (error != NULL) {
+        char text[400];
+        snprintf(text, sizeof text, "cannot be notified now: %s", error);
+        back_off(receiver, text);
     }
     free(json);
 }

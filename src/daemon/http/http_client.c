@@ -2,6 +2,7 @@
 #include "http_client.h"
 
 #include "asyncactor/actor.h"
+#include "os/secret_file.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -10,6 +11,8 @@
 #include <uv.h>
 
 enum { RESPONSE_MAX_BYTES = 65536 }; // response bodies are discarded
+
+static const char json_type[] = "Content-Type: application/json";
 
 struct http_client {
     CURLM *multi;
@@ -203,7 +206,7 @@ struct http_target *http_target_new(struct http_client *client, const char *url,
     target->client = client;
     target->on_response = on_response;
     target->context = context;
-    target->headers = curl_slist_append(NULL, "Content-Type: application/json");
+    target->headers = curl_slist_append(NULL, json_type);
     snprintf(agent, sizeof agent, "actord/%s", actor_version());
     curl_easy_setopt(target->easy, CURLOPT_USERAGENT, agent);
     set_options(target, url, timeout_ms);
@@ -228,4 +231,51 @@ bool http_target_send(struct http_target *target, const char *json)
         return false;
     }
     return curl_multi_add_handle(target->client->multi, target->easy) == CURLM_OK;
+}
+
+// Returns NULL if out of memory.
+static struct curl_slist *split_headers(char *lines)
+{
+    struct curl_slist *list = curl_slist_append(NULL, json_type);
+    while (list != NULL && lines != NULL && lines[0] != '\0') {
+        struct curl_slist *longer = curl_slist_append(list, strsep(&lines, "\n"));
+        if (longer == NULL) {
+            curl_slist_free_all(list);
+        }
+        list = longer;
+    }
+    return list;
+}
+
+// Returns NULL, or the cause of a failure.
+static const char *load_headers(struct http_target *target, const char *path)
+{
+    char lines[SECRET_MAX];
+    const char *error = secret_file_read_headers(path, lines);
+    struct curl_slist *list = error == NULL ? split_headers(lines) : NULL;
+    explicit_bzero(lines, sizeof lines);
+    if (list == NULL) {
+        return error != NULL ? error : "out of memory";
+    }
+    curl_easy_setopt(target->easy, CURLOPT_HTTPHEADER, list);
+    curl_slist_free_all(target->headers);
+    target->headers = list;
+    return NULL;
+}
+
+const char *http_target_post(struct http_target *target, const char *json, const char *header_file)
+{
+    const char *error = header_file != NULL ? load_headers(target, header_file) : NULL;
+    if (error != NULL) {
+        snprintf(target->error, sizeof target->error, "cannot read its header-file: %s", error);
+        return target->error;
+    }
+    return http_target_send(target, json) ? NULL : "out of memory";
+}
+
+int64_t http_target_retry_after_s(const struct http_target *target)
+{
+    curl_off_t seconds = 0;
+    curl_easy_getinfo(target->easy, CURLINFO_RETRY_AFTER, &seconds);
+    return seconds > 0 ? seconds : 0;
 }

@@ -40,4 +40,11 @@ void http_target_free(struct http_target *target);
 // if out of memory.
 bool http_target_send(struct http_target *target, const char *json);
 
+// Sends a POST with the headers that `header_file` has now, unless that is NULL. Returns NULL, or
+// why nothing was sent; that text lasts until the next request.
+const char *http_target_post(struct http_target *target, const char *json, const char *header_file);
+
+// Returns the pause for which the last response has asked with Retry-After, or 0.
+int64_t http_target_retry_after_s(const struct http_target *target);
+
 #endif

@@ -37,3 +37,17 @@ bool http_target_send(struct http_target *target, const char *json)
     (void)json;
     return false;
 }
+
+const char *http_target_post(struct http_target *target, const char *json, const char *header_file)
+{
+    (void)target;
+    (void)json;
+    (void)header_file;
+    return "this build has no HTTP client";
+}
+
+int64_t http_target_retry_after_s(const struct http_target *target)
+{
+    (void)target;
+    return 0;
+}
