@@ -2,20 +2,16 @@
 #include "outbox.h"
 
 #include "daemon/base/log.h"
-#include "daemon/hooks/child.h"
 #include "daemon/hooks/hook_event.h"
-#include "daemon/hooks/hook_exec.h"
-#include "daemon/http/http_client.h"
+#include "daemon/hooks/notifier.h"
 #include "daemon/output/events_link.h"
 #include "daemon/output/retained.h"
 #include "format/exact_json.h"
-#include "os/backoff.h"
 #include "os/clock.h"
 #include "verdict/verdict.h"
 
 #include "asyncactor/client.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -24,100 +20,31 @@
 #define BROKER_NS (30 * NS_PER_S) // for the outcome of a publication
 #define GIVE_UP_NS (NS_PER_MINUTE * 60 * 24)
 
-enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000 };
-enum {
-    HTTP_BAD_REQUEST = 400,
-    HTTP_CONFLICT = 409,
-    HTTP_TOO_LARGE = 413,
-    HTTP_UNPROCESSABLE = 422
-};
-
 struct recipient {
     struct recipient *next;
     const struct agent_group *group;
     const struct incident_table *table;
-    struct hook_action task; // empty for the topic
-    int number;              // among the group's hooks, from 1; 0: the topic
-    struct child *child;
-    struct http_target *target;
-    uint64_t done, current; // tickets: the last that has ended, and the one in flight or 0
-    bool is_last_attempt;
-    bool is_unconfirmed; // the broker would not have reported a denial of the last publication
-    uint64_t outages;    // of the brokers, at the publication
-    int64_t created_ns, started_ns, retry_ns;
-    struct backoff backoff;
-    char error[200];
+    struct notifier notifier; // has no task and the number 0 for the topic
+    uint64_t done, current;   // tickets: the last that has ended, and the one in flight or 0
+    bool is_unconfirmed;      // the broker would not have reported a denial of the last publication
+    uint64_t outages;         // of the brokers, at the publication
+    int64_t created_ns, started_ns;
 };
 
 // --- One delivery --------------------------------------------------------------------------------
 
-// `error` is NULL after a success.
-static void finish(struct recipient *to, const char *error)
+static void on_ended(void *context, enum notifier_outcome outcome)
 {
-    if (error != NULL && to->number > 0 && (to->is_last_attempt || to->error[0] == '\0')) {
-        log_printf(ACTOR_LOG_WARNING, "group %s: hook on incident: %s: %s -> %s",
-                   to->group->settings->name, hook_action_name(&to->task).text, error,
-                   to->is_last_attempt ? "giving up; see actorctl history" : "retrying");
-    }
-    incident_copy_text(to->error, sizeof to->error, error);
-    if (error != NULL && to->is_last_attempt) {
+    struct recipient *to = context;
+    if (outcome == NOTIFIER_ABANDONED) {
         FOR_INCIDENTS (item, to->table) {
             item->is_abandoned |= item->ticket == to->current;
         }
     }
-    if (error == NULL || to->is_last_attempt) {
+    if (outcome != NOTIFIER_FAILED) {
         to->done = to->current;
-        backoff_reset(&to->backoff);
-    } else {
-        to->retry_ns = clock_boottime_ns() + (int64_t)backoff_take_ms(&to->backoff) * NS_PER_MS;
     }
     to->current = 0;
-}
-
-static void on_ended(void *context, const struct child_result *result)
-{
-    struct recipient *to = context;
-    const struct child_text outcome = child_text(result);
-    to->child = NULL;
-    finish(to, result->end == CHILD_EXITED && result->number == 0 ? NULL : outcome.text);
-}
-
-// An incident whose content is rejected must not hold up the later ones. Any other refusal, such as
-// that of an expired token, concerns them all and ends with a repair.
-static bool rejects_content(int status)
-{
-    return status == HTTP_BAD_REQUEST || status == HTTP_CONFLICT || status == HTTP_TOO_LARGE ||
-           status == HTTP_UNPROCESSABLE;
-}
-
-static void on_response(void *context, int status, const char *cause)
-{
-    struct recipient *to = context;
-    char text[40];
-    snprintf(text, sizeof text, "responded with status %d", status);
-    to->is_last_attempt |= rejects_content(status);
-    if (status == 0) {
-        finish(to, cause);
-    } else {
-        finish(to, status / 100 == 2 ? NULL : text);
-    }
-}
-
-static void run_program(struct recipient *to, const char *json)
-{
-    char **environment = hook_event_environment(json);
-    const struct child_options options = {.words = to->task.words,
-                                          .environment = environment,
-                                          .input = json,
-                                          .timeout_ms = to->task.timeout_ns / NS_PER_MS,
-                                          .grace_ms = HOOK_EXEC_GRACE_MS};
-    struct uv_loop_s *loop = actor_link_loop(to->group->agent->link);
-    int error =
-        environment != NULL ? child_start(&to->child, loop, &options, on_ended, to) : -ENOMEM;
-    if (error != 0) {
-        finish(to, strerror(-error));
-    }
-    hook_event_free_environment(environment);
 }
 
 static struct actor_link *link_of(const struct recipient *to)
@@ -134,8 +61,8 @@ static void name_topic(const struct recipient *to, char topic[TOPIC_MAX])
 // An ACL may deny the topic on purpose, so the incident is not kept for it.
 static void finish_denied(struct recipient *to)
 {
-    to->is_last_attempt = true;
-    finish(to, "the broker denies it; allow it in the ACL, and reload");
+    to->notifier.limit = NOTIFIER_LAST_ATTEMPT;
+    notifier_finish(&to->notifier, "the broker denies it; allow it in the ACL, and reload");
 }
 
 static void publish(struct recipient *to, const char *json)
@@ -147,7 +74,7 @@ static void publish(struct recipient *to, const char *json)
     if (error == ACTOR_EIO) {
         finish_denied(to);
     } else if (error != ACTOR_OK) {
-        finish(to, "the broker is unreachable");
+        notifier_finish(&to->notifier, "the broker is unreachable");
     }
 }
 
@@ -163,12 +90,12 @@ static void confirm_publication(struct recipient *to)
     if (delivery == ACTOR_DELIVERY_DENIED) {
         finish_denied(to);
     } else if (events_link_brokers(link_of(to)).outages != to->outages) {
-        finish(to, "the broker is unreachable");
+        notifier_finish(&to->notifier, "the broker is unreachable");
     } else if (delivery == ACTOR_DELIVERY_ACCEPTED || (to->is_unconfirmed && has_arrived)) {
-        finish(to, NULL);
+        notifier_finish(&to->notifier, NULL);
     } else if (delivery == ACTOR_DELIVERY_LOST ||
                clock_boottime_ns() - to->started_ns > BROKER_NS) {
-        finish(to, "the broker has not accepted it");
+        notifier_finish(&to->notifier, "the broker has not accepted it");
     }
 }
 
@@ -187,13 +114,13 @@ static void deliver(struct recipient *to, const struct incident *entry)
     to->current = entry->ticket;
     to->started_ns = clock_boottime_ns();
     // The entry's own date may come from a wrong clock.
-    to->is_last_attempt = to->started_ns - MAX(entry->learned_ns, to->created_ns) > GIVE_UP_NS;
-    if (json != NULL && to->number == 0) {
+    bool is_old = to->started_ns - MAX(entry->learned_ns, to->created_ns) > GIVE_UP_NS;
+    enum notifier_limit limit = is_old ? NOTIFIER_LAST_ATTEMPT : NOTIFIER_SKIP_REJECTED;
+    if (json != NULL && to->notifier.number == 0) {
+        notifier_begin(&to->notifier, limit);
         publish(to, json);
-    } else if (json != NULL && to->task.words != NULL) {
-        run_program(to, json);
-    } else if (json == NULL || !http_target_send(to->target, json)) {
-        finish(to, "out of memory");
+    } else {
+        notifier_send(&to->notifier, json, limit);
     }
     free(json);
     json_decref(event);
@@ -208,9 +135,10 @@ void outbox_enqueue(struct outbox *outbox, struct incident *entry)
         return;
     }
     entry->ticket = ++outbox->tickets;
-    // A test follows a repair, so it does not wait for the backoff.
     for (struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
-        to->retry_ns = entry->cause == INCIDENT_TEST ? 0 : to->retry_ns;
+        if (entry->cause == INCIDENT_TEST) {
+            notifier_hurry(&to->notifier);
+        }
     }
     json_t *event = event_of(group, entry);
     const char *summary = json_string_value(json_object_get(event, "summary"));
@@ -242,18 +170,18 @@ int64_t outbox_run(struct outbox *outbox)
     uint64_t done_by_all = outbox->tickets;
     bool has_hook = false;
     for (struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
-        if (to->number == 0 && to->current != 0) {
+        if (to->notifier.number == 0 && to->current != 0) {
             confirm_publication(to);
         }
         const struct incident *entry = next_after(outbox, to->done);
-        if (entry != NULL && to->current == 0 && now_ns >= to->retry_ns) {
+        if (entry != NULL && now_ns >= notifier_ready_ns(&to->notifier)) {
             deliver(to, entry);
         }
         if (entry != NULL) {
-            due_ns = MIN(due_ns, MAX(to->retry_ns, now_ns + POLL_NS));
+            due_ns = MIN(due_ns, MAX(to->notifier.retry_ns, now_ns + POLL_NS));
         }
         done_by_all = MIN(done_by_all, to->done);
-        has_hook |= to->number > 0;
+        has_hook |= to->notifier.number > 0;
     }
     const struct incident *oldest = next_after(outbox, 0);
     if (oldest == NULL || oldest->ticket > done_by_all) {
@@ -277,12 +205,12 @@ json_t *outbox_describe(const struct outbox *outbox)
 {
     json_t *list = json_array();
     for (const struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
-        json_t *name = to->number > 0 ? json_sprintf("hook %d", to->number) : json_string("topic");
-        json_array_insert_new(list, 0,
-                              json_pack("{so ss? sb sb}", "name", name, "error",
-                                        to->error[0] != '\0' ? to->error : NULL, "waiting",
-                                        next_after(outbox, to->done) != NULL, "unconfirmed",
-                                        to->is_unconfirmed));
+        json_t *name = to->notifier.number > 0 ? json_sprintf("hook %d", to->notifier.number)
+                                               : json_string("topic");
+        json_t *entry =
+            notifier_describe(&to->notifier, name, next_after(outbox, to->done) != NULL);
+        json_object_set_new(entry, "unconfirmed", json_boolean(to->is_unconfirmed));
+        json_array_insert_new(list, 0, entry);
     }
     return list;
 }
@@ -291,13 +219,13 @@ json_t *outbox_describe(const struct outbox *outbox)
 void outbox_add_causes(const struct outbox *outbox, struct causes *causes)
 {
     for (const struct recipient *to = outbox->recipients; to != NULL; to = to->next) {
-        if (to->number == 0 || to->error[0] == '\0') {
+        if (to->notifier.number == 0 || to->notifier.outcome == NOTIFIER_DELIVERED) {
             continue;
         }
         // An error is outdated once another host has delivered the incident.
-        if (to->is_last_attempt || next_after(outbox, to->done) != NULL) {
+        if (to->notifier.outcome == NOTIFIER_ABANDONED || next_after(outbox, to->done) != NULL) {
             causes_add(causes, CAUSE_NOTIFICATION_FAILING,
-                       "an incident was not delivered to hook %d", to->number);
+                       "an incident was not delivered to hook %d", to->notifier.number);
         }
     }
 }
@@ -307,9 +235,7 @@ static void free_recipients(struct recipient *first)
     while (first != NULL) {
         struct recipient *to = first;
         first = to->next;
-        child_kill(to->child);
-        http_target_free(to->target);
-        hook_action_free(&to->task);
+        notifier_close(&to->notifier);
         free(to);
     }
 }
@@ -318,31 +244,25 @@ static void free_recipients(struct recipient *first)
 static struct recipient *new_recipient(struct outbox *outbox, const struct hook_action *task)
 {
     struct recipient *to = calloc(1, sizeof *to);
-    bool has_memory = to != NULL && (task == NULL || hook_action_copy(task, &to->task));
-    if (has_memory && to->task.url != NULL) {
-        if (outbox->client == NULL) {
-            outbox->client = http_client_open(actor_link_loop(outbox->group->agent->link));
-        }
-        if (outbox->client != NULL) {
-            to->target = http_target_new(outbox->client, to->task.url,
-                                         to->task.timeout_ns / NS_PER_MS, on_response, to);
-        }
-        has_memory = to->target != NULL;
+    if (to == NULL) {
+        return NULL;
     }
-    if (!has_memory) {
+    to->notifier = (struct notifier){
+        .group = outbox->group, .events = "incident", .ended = on_ended, .context = to};
+    if (!notifier_open(&to->notifier, task)) {
         free_recipients(to);
         return NULL;
     }
     to->group = outbox->group;
     to->table = &outbox->exchange->table;
     to->created_ns = clock_boottime_ns();
-    to->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
     return to;
 }
 
 static bool has_task(const struct recipient *to, const struct hook_action *task)
 {
-    return task != NULL ? to->number > 0 && hook_action_equal(&to->task, task) : to->number == 0;
+    return task != NULL ? to->notifier.number > 0 && hook_action_equal(&to->notifier.task, task)
+                        : to->notifier.number == 0;
 }
 
 // Moves the receiver from the list `old`, or creates it.
@@ -355,7 +275,7 @@ static bool add_recipient(struct outbox *outbox, struct recipient **old,
     struct recipient *to = *old != NULL ? *old : new_recipient(outbox, task);
     if (to != NULL) {
         *old = to->next;
-        to->number = number;
+        to->notifier.number = number;
         to->next = outbox->recipients;
         outbox->recipients = to;
     }
@@ -385,5 +305,4 @@ bool outbox_configure(struct outbox *outbox)
 void outbox_close(struct outbox *outbox)
 {
     free_recipients(outbox->recipients);
-    http_client_close(outbox->client);
 }

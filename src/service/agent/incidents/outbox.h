@@ -11,7 +11,6 @@
 struct outbox {
     struct agent_group *group;
     struct exchange *exchange;
-    struct http_client *client; // NULL until a webhook needs it
     struct recipient *recipients;
     uint64_t tickets;
 };

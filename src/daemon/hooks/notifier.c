@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: MIT
+#include "notifier.h"
+
+#include "child.h"
+#include "daemon/base/log.h"
+#include "daemon/http/http_client.h"
+#include "hook_event.h"
+#include "hook_exec.h"
+#include "os/clock.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { BACKOFF_MS = 500, BACKOFF_MAX_MS = 30000, RETRY_AFTER_MAX_S = 3600 };
+enum {
+    HTTP_BAD_REQUEST = 400,
+    HTTP_CONFLICT = 409,
+    HTTP_TOO_LARGE = 413,
+    HTTP_UNPROCESSABLE = 422
+};
+
+// --- Outcomes ------------------------------------------------------------------------------------
+
+static void log_outcome(const struct notifier *notifier)
+{
+    const char *group = notifier->group->settings->name;
+    const struct printable name = hook_receiver_name(&notifier->task);
+    if (notifier->outcome == NOTIFIER_DELIVERED) {
+        log_printf(ACTOR_LOG_NOTICE, "group %s: hook on %s: %s: works again", group,
+                   notifier->events, name.text);
+        return;
+    }
+    log_printf(ACTOR_LOG_WARNING, "group %s: hook on %s: %s: %s -> %s", group, notifier->events,
+               name.text, notifier->error,
+               notifier->outcome == NOTIFIER_FAILED ? "retrying" : "giving up this message");
+}
+
+void notifier_finish(struct notifier *notifier, const char *error)
+{
+    const enum notifier_outcome before = notifier->outcome;
+    notifier->is_sending = false;
+    snprintf(notifier->error, sizeof notifier->error, "%s", error != NULL ? error : "");
+    if (error == NULL || notifier->limit == NOTIFIER_LAST_ATTEMPT) {
+        notifier->outcome = error == NULL ? NOTIFIER_DELIVERED : NOTIFIER_ABANDONED;
+        backoff_reset(&notifier->backoff);
+    } else {
+        int64_t pause_ns = (int64_t)backoff_take_ms(&notifier->backoff) * NS_PER_MS;
+        int64_t retry_ns = clock_boottime_ns() + pause_ns;
+        notifier->outcome = NOTIFIER_FAILED;
+        notifier->retry_ns = MAX(notifier->retry_ns, retry_ns);
+    }
+    bool is_news = notifier->outcome != before || notifier->outcome == NOTIFIER_ABANDONED;
+    if (notifier->number > 0 && is_news) {
+        log_outcome(notifier);
+    }
+    notifier->ended(notifier->context, notifier->outcome);
+}
+
+static void on_ended(void *context, const struct child_result *result)
+{
+    struct notifier *notifier = context;
+    const struct child_text outcome = child_text(result);
+    bool is_success = result->end == CHILD_EXITED && result->number == 0;
+    notifier->child = NULL;
+    notifier_finish(notifier, is_success ? NULL : outcome.text);
+}
+
+// A message whose content is rejected must not hold up the later ones. Any other refusal, such as
+// that of an expired token, concerns them all and ends with a repair.
+static bool rejects_content(int status)
+{
+    return status == HTTP_BAD_REQUEST || status == HTTP_CONFLICT || status == HTTP_TOO_LARGE ||
+           status == HTTP_UNPROCESSABLE;
+}
+
+static void on_response(void *context, int status, const char *cause)
+{
+    struct notifier *notifier = context;
+    if (status / 100 == 2) {
+        notifier_finish(notifier, NULL);
+        return;
+    }
+    if (notifier->limit == NOTIFIER_SKIP_REJECTED && rejects_content(status)) {
+        notifier->limit = NOTIFIER_LAST_ATTEMPT;
+    }
+    int64_t pause_s = http_target_retry_after_s(notifier->target);
+    notifier->retry_ns = clock_boottime_ns() + MIN(pause_s, RETRY_AFTER_MAX_S) * NS_PER_S;
+    char text[40];
+    snprintf(text, sizeof text, "responded with status %d", status);
+    notifier_finish(notifier, status != 0 ? text : cause);
+}
+
+// --- Attempts ------------------------------------------------------------------------------------
+
+// Returns NULL, or why the program has not started.
+static const char *run_program(struct notifier *notifier, const char *json)
+{
+    char **environment = hook_event_environment(json);
+    if (environment == NULL) {
+        return strerror(ENOMEM);
+    }
+    const struct child_options options = {.words = notifier->task.words,
+                                          .environment = environment,
+                                          .input = json,
+                                          .timeout_ms = notifier->task.timeout_ns / NS_PER_MS,
+                                          .grace_ms = HOOK_EXEC_GRACE_MS};
+    struct uv_loop_s *loop = actor_link_loop(notifier->group->agent->link);
+    int error = child_start(&notifier->child, loop, &options, on_ended, notifier);
+    hook_event_free_environment(environment);
+    return error != 0 ? strerror(-error) : NULL;
+}
+
+void notifier_begin(struct notifier *notifier, enum notifier_limit limit)
+{
+    notifier->is_sending = true;
+    notifier->limit = limit;
+}
+
+void notifier_send(struct notifier *notifier, const char *json, enum notifier_limit limit)
+{
+    const char *error;
+    notifier_begin(notifier, limit);
+    if (json == NULL) {
+        error = "out of memory";
+    } else if (notifier->task.words != NULL) {
+        error = run_program(notifier, json);
+    } else {
+        error = http_target_post(notifier->target, json, notifier->task.header_file);
+    }
+    if (error != NULL) {
+        notifier_finish(notifier, error);
+    }
+}
+
+int64_t notifier_ready_ns(const struct notifier *notifier)
+{
+    return notifier->is_sending ? INT64_MAX : notifier->retry_ns;
+}
+
+void notifier_hurry(struct notifier *notifier)
+{
+    notifier->retry_ns = 0;
+}
+
+json_t *notifier_describe(const struct notifier *notifier, json_t *name, bool is_waiting)
+{
+    const struct printable error = printable_text(notifier->error);
+    return json_pack("{so ss? sb sb}", "name", name, "error",
+                     notifier->error[0] != '\0' ? error.text : NULL, "waiting", is_waiting,
+                     "unconfirmed", false);
+}
+
+// --- Life cycle ----------------------------------------------------------------------------------
+
+bool notifier_open(struct notifier *notifier, const struct hook_action *task)
+{
+    notifier->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
+    if (task != NULL && !hook_action_copy(task, &notifier->task)) {
+        return false;
+    }
+    if (notifier->task.url == NULL) {
+        return true;
+    }
+    notifier->client = http_client_open(actor_link_loop(notifier->group->agent->link));
+    if (notifier->client == NULL) {
+        return false;
+    }
+    notifier->target =
+        http_target_new(notifier->client, notifier->task.url, notifier->task.timeout_ns / NS_PER_MS,
+                        on_response, notifier);
+    return notifier->target != NULL;
+}
+
+void notifier_close(struct notifier *notifier)
+{
+    child_kill(notifier->child);
+    http_target_free(notifier->target);
+    http_client_close(notifier->client);
+    hook_action_free(&notifier->task);
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+// Delivers one message at a time to one hook, and decides whether and when a failed one is tried
+// again. The owner has the queue and the timer: incidents, alerts, and the journal's joins and
+// leaves. No notifier delays another, or the hooks that start and stop a service.
+#ifndef DAEMON_HOOKS_NOTIFIER_H
+#define DAEMON_HOOKS_NOTIFIER_H
+
+#include "daemon/agent/module.h"
+#include "os/backoff.h"
+
+enum notifier_outcome {
+    NOTIFIER_DELIVERED,
+    NOTIFIER_FAILED,    // send again at notifier_ready_ns()
+    NOTIFIER_ABANDONED, // go on with the next message
+};
+
+// Which failure of an attempt abandons the message.
+enum notifier_limit {
+    NOTIFIER_KEEP,          // none
+    NOTIFIER_SKIP_REJECTED, // a rejection of its content
+    NOTIFIER_LAST_ATTEMPT,  // any
+};
+
+// May be called before notifier_send() returns. It must not close the notifier.
+typedef void notifier_ended_fn(void *context, enum notifier_outcome outcome);
+
+struct notifier {
+    // The owner sets these, and zeroes the rest.
+    const struct agent_group *group;
+    const char *events; // for the log
+    int number;         // among the group's hooks, from 1; 0: no hook, and failures are not logged
+    notifier_ended_fn *ended;
+    void *context;
+
+    struct hook_action task;
+    struct child *child;
+    struct http_client *client;
+    struct http_target *target;
+    bool is_sending;
+    enum notifier_limit limit;
+    enum notifier_outcome outcome; // of the last attempt
+    char error[200];               // likewise; empty after a success
+    int64_t retry_ns;
+    struct backoff backoff;
+};
+
+// Copies `task`, which is NULL if the owner makes the attempts itself. Returns false if out of
+// memory. Call notifier_close() in either case; it ends an attempt without calling back.
+bool notifier_open(struct notifier *notifier, const struct hook_action *task);
+void notifier_close(struct notifier *notifier);
+
+// Returns when the next attempt may begin, or INT64_MAX during one.
+int64_t notifier_ready_ns(const struct notifier *notifier);
+
+// Allows the next attempt at once. A test follows a repair, so it does not wait for the backoff.
+void notifier_hurry(struct notifier *notifier);
+
+// Begins an attempt. If `json` is NULL, it fails for lack of memory.
+void notifier_send(struct notifier *notifier, const char *json, enum notifier_limit limit);
+
+// These enclose an attempt of the owner's. `error` is NULL after a success.
+void notifier_begin(struct notifier *notifier, enum notifier_limit limit);
+void notifier_finish(struct notifier *notifier, const char *error);
+
+// Returns a new entry of `receivers` (doc/api.md), and takes `name`.
+struct json_t *notifier_describe(const struct notifier *notifier, struct json_t *name,
+                                 bool is_waiting);
+
+#endif
