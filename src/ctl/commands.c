@@ -49,6 +49,8 @@ static const struct command commands[] = {
      "print the verdict; exit with 0 (ok), 1 (degraded), 2 (failed) or 3 (unknown)"},
     {"reload", "[--dry-run]", 0, 0, cmd_reload, AGENT_REQUIRED, HELP_EVERYDAY,
      "read the configuration again, and report the result"},
+    {"notify", "--test", 0, 0, cmd_notify, AGENT_REQUIRED, HELP_EVERYDAY,
+     "send a test to this host's receivers of alerts and incidents"},
 
     {"forget", "NAME", 1, 1, cmd_forget, AGENT_REQUIRED, HELP_MEMBERSHIP,
      "remove an offline station or member from the register"},
@@ -93,8 +95,6 @@ static const struct command commands[] = {
      "move the service to each standby and back, and print the outages"},
     {"history", "", 0, 0, SERVICE(cmd_history), AGENT_REQUIRED, HELP_OPERATE,
      "list the last incidents, with their causes and outages"},
-    {"notify", "--test", 0, 0, SERVICE(cmd_notify), AGENT_REQUIRED, HELP_OPERATE,
-     "send a test incident to this host's hooks and topic"},
 
     {"serve", "[--config FILE]", 0, 0, SERVICE(cmd_serve), AGENT_UNUSED, HELP_RUN,
      "run the file's services while this node is the steady leader"},

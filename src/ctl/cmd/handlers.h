@@ -20,6 +20,8 @@ command_fn cmd_value, cmd_drain, cmd_handover, cmd_epoch, cmd_away, cmd_set, cmd
     cmd_forget;
 // Implements `disable` and `enable`. With --node, it passes the command to `send_order`.
 int control_set_enabled(const struct agent *agent, const struct args *args, command_fn *send_order);
+// Defined in cmd_notify.c.
+command_fn cmd_notify;
 // Defined in cmd_debug.c.
 command_fn cmd_why, cmd_record, cmd_decode;
 // Defined in cmd_handover.c, cmd_is_leader.c, cmd_reload.c and cmd_keygen.c.
@@ -29,7 +31,6 @@ command_fn cmd_handover_steady, cmd_is_leader, cmd_reload, cmd_keygen;
 // Defined in cmd_strict.c and cmd_lock.c.
 command_fn cmd_call, cmd_read, cmd_strict, cmd_lock;
 // Defined in src/service/host.
-command_fn cmd_order, cmd_history, cmd_notify, cmd_run, cmd_shards, cmd_shard_of, cmd_serve,
-    cmd_unit, cmd_vip;
+command_fn cmd_order, cmd_history, cmd_run, cmd_shards, cmd_shard_of, cmd_serve, cmd_unit, cmd_vip;
 
 #endif

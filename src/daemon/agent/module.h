@@ -192,6 +192,10 @@ struct module {
     // Called when a group's verdict or one of its causes has changed; `json` is the `verdict`
     // event.
     void (*verdict)(void *self, struct agent_group *group, const char *json);
+    // Tries the module's receivers, for `actorctl notify --test`. `text` may be NULL.
+    void (*test_receivers)(void *self, struct agent_group *group, const char *text);
+    // Appends an entry of notifier_describe() for each of those receivers.
+    void (*list_receivers)(void *self, const struct agent_group *group, struct json_t *list);
     // Called before this node leaves a group. The module may still receive events of that group.
     void (*leave)(void *self, struct agent_group *group);
     // Whether the event loop must keep running for this module at shutdown, after the connection to

@@ -176,6 +176,15 @@ static void get_why(struct agent_group *group, const struct request *request,
     json_decref(state);
 }
 
+static void get_receivers(struct agent_group *group, const struct request *request,
+                          struct response *response)
+{
+    (void)request;
+    json_t *list = json_array();
+    CALL_MODULES(group->agent, list_receivers, group, list);
+    api_send_json(response, json_pack("{s:o}", "receivers", list));
+}
+
 static void write_text(void *file, const char *text, size_t len)
 {
     fwrite(text, 1, len, file);
@@ -413,7 +422,8 @@ static const struct api_route routes[] = {
     {"POST", "/v1/groups/*/forget", .control = register_routes_forget},
     {"GET", "/v1/groups/*/why", .query = get_why},
     {"GET", "/v1/groups/*/history", .part = PART_SERVICE},
-    {"POST", "/v1/groups/*/notify", .part = PART_SERVICE},
+    {"POST", "/v1/groups/*/notify", .control = control_notify},
+    {"GET", "/v1/groups/*/notify", .query = get_receivers},
     {"GET", "/v1/groups/*/record", .query = get_record},
     {"PUT", "/v1/groups/*/value", .control = control_value, .accepts_nul = true},
     {"PUT", "/v1/groups/*/enabled", .control = control_enabled, .accepts_drained = true},

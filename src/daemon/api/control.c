@@ -267,3 +267,12 @@ json_t *control_parse_message(const void *payload, size_t len)
     return json_loadb((const char *)payload + prefix_len, len - prefix_len,
                       JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 }
+
+void control_notify(struct agent_group *group, const json_t *body, struct response *response)
+{
+    if (json_is_null(body) || json_is_string(body)) {
+        CALL_MODULES(group->agent, test_receivers, group, json_string_value(body));
+    } else {
+        response_error(response, 400, "the body must be null, or a text for the test");
+    }
+}

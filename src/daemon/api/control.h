@@ -6,7 +6,7 @@
 #include "api.h"
 
 control_fn control_value, control_enabled, control_away, control_handover, control_steady,
-    control_epoch, control_solo, control_drained, control_parameters, control_tell;
+    control_epoch, control_solo, control_drained, control_parameters, control_notify, control_tell;
 
 // Call before a request ends this node's role. Returns true, with an error, if it runs a paused
 // service.

@@ -486,6 +486,22 @@ static void add_causes(void *self, const struct agent_group *group, struct cause
     }
 }
 
+static void test_receivers(void *self, struct agent_group *group, const char *text)
+{
+    (void)self;
+    incidents_note(group, INCIDENT_TEST, NULL, text);
+}
+
+static void list_receivers(void *self, const struct agent_group *group, json_t *list)
+{
+    (void)self;
+    if (history_of(group) != NULL) {
+        json_t *own = outbox_describe(&history_of(group)->outbox);
+        json_array_extend(list, own);
+        json_decref(own);
+    }
+}
+
 static void on_verdict(void *self, struct agent_group *group, const char *json)
 {
     (void)self;
@@ -582,6 +598,8 @@ const struct module incidents_module = {.open = open_incidents,
                                         .event = on_event,
                                         .message = on_message,
                                         .add_causes = add_causes,
+                                        .test_receivers = test_receivers,
+                                        .list_receivers = list_receivers,
                                         .verdict = on_verdict,
                                         .reload = on_reload,
                                         .part = on_part,

@@ -38,15 +38,6 @@ static void get_history(struct agent_group *group, const struct request *request
     }
 }
 
-static void control_notify(struct agent_group *group, const json_t *body, struct response *response)
-{
-    if (json_is_null(body) || json_is_string(body)) {
-        incidents_note(group, INCIDENT_TEST, NULL, json_string_value(body));
-    } else {
-        response_error(response, 400, "the body must be null, or a text for the test");
-    }
-}
-
 static void ask_serve(void *self, const struct request *request, struct response *response)
 {
     struct service_api *api = self;
@@ -61,7 +52,6 @@ static void put_answer(void *self, const struct request *request, struct respons
 
 static const struct api_route routes[] = {
     {"GET", "/v1/groups/*/history", .query = get_history},
-    {"POST", "/v1/groups/*/notify", .control = control_notify},
     {"PUT", "/v1/groups/*/runner", .control = registration_report, .accepts_drained = true},
     {"PUT", "/v1/groups/*/obstacle", .control = registration_obstacle},
     {"PUT", "/v1/groups/*/resources", .control = registration_resources},
