@@ -99,6 +99,9 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_MODE_DIFFERS] =
         {"mode-differs", LEVEL_DEGRADED, false,
          "upgrade that host, or repair its state directory; see `journalctl -u actord` there"},
+    [CAUSE_ORDER_LATE] =
+        {"order-late", LEVEL_DEGRADED, true,
+         "end the order with `actorctl start` or `resume`, or confirm it by giving it again"},
     [CAUSE_HOSTS_DIFFER] = {"hosts-differ", LEVEL_DEGRADED, false,
                             "make the hosts equal and run `actorctl reload`, or set "
                             "`compare-hosts = false` if they differ on purpose"},

@@ -401,7 +401,7 @@ def unreadable_order_keeps_host_waiting(world: World) -> None:
 
 @case(seconds=20, timing=STEADY)
 def returning_order_is_reported(world: World) -> None:
-    """A host that has missed a forced stop runs the service. The history says why it stops later."""
+    """A host that has missed a forced stop runs the service. The history and the verdict say why it stops later."""
     group = Group(world)
     first, second = group.first, group.second
     group.cut_power(second)
@@ -412,6 +412,13 @@ def returning_order_is_reported(world: World) -> None:
     group.boot(first)
     world.wait("the stop", 10, lambda: f"{second} stop" in group.log())
     group.order(second, "history", says=f"earlier order from {first} has only now arrived")
+    group.await_cause(first, "order-late", "stopped")
+    group.cut_power(first, second)
+    for name in (second, first):
+        group.boot(name)
+        group.await_cause(name, "order-late")
+    group.order(second, "stop")
+    group.await_ok("ab")
 
 
 @case(seconds=20, timing=STEADY)

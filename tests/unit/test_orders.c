@@ -227,6 +227,19 @@ START_TEST(pause_fails_if_a_standby_is_lost_before_it_has_paused)
 }
 END_TEST
 
+START_TEST(only_an_unattended_stop_of_a_running_service_is_late)
+{
+    const bool is_active = _i != 1, is_attended = _i == 2;
+    view.report.flags |= flag_if(is_active, REPORT_ACTIVE);
+    pass(0);
+    receive((struct orders_message){.inquiry = is_attended ? INQUIRY_WATCH : INQUIRY_ONCE});
+    receive((struct orders_message){.mode = {MODE_STOPPED, .version = 1, .issuer = "b"}});
+    ck_assert_int_eq(orders.is_late, is_active && !is_attended);
+    orders_issue(&orders, &view, (struct mode){.kind = MODE_STOPPED});
+    ck_assert(!orders.is_late);
+}
+END_TEST
+
 START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
 {
     orders.is_mode_lost = true;
@@ -317,6 +330,7 @@ int main(void)
     tcase_add_test(tests, plain_member_ignores_a_request_to_probe);
     tcase_add_test(tests, failed_stop_is_undone_on_another_host_after_its_restart);
     tcase_add_test(tests, pause_fails_if_a_standby_is_lost_before_it_has_paused);
+    tcase_add_loop_test(tests, only_an_unattended_stop_of_a_running_service_is_late, 0, 3);
     tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
     tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);

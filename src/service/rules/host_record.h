@@ -38,6 +38,7 @@ enum report_flag {
     REPORT_STARTING = 1 << 22,    // it leads, and starts the service
     REPORT_ORDER_FAILED = 1 << 23, // the command that has set its mode has failed
     REPORT_UNSURE = 1 << 24,       // its agent is new, and `actorctl serve` has not reported
+    REPORT_ORDER_LATE = 1 << 25,   // its mode has reached a running service unattended
 };
 
 static inline int64_t flag_if(bool holds, enum report_flag flag)

@@ -115,6 +115,7 @@ static void adopt(struct orders *orders, const struct orders_view *view, const s
     }
     orders->mode = *mode;
     orders->has_failed = false;
+    orders->is_late = false;
     orders->is_mode_lost = false;
     orders->is_dirty = true;
     orders->adopted_ns = view->now_ns;
@@ -152,10 +153,22 @@ static bool is_paused(const struct orders *orders)
     return orders->mode.kind == MODE_PAUSED;
 }
 
-bool orders_is_late(const struct orders *orders, int64_t now_ns)
+static void note_late(struct orders *orders)
 {
-    const struct host_record *issuer = host_table_find(orders->hosts, orders->mode.issuer);
-    return issuer == NULL || now_ns >= issuer->operates_until_ns;
+    if (orders->mode.kind != MODE_RUNNING && !orders->is_late) {
+        orders->is_late = orders->is_dirty = true;
+    }
+}
+
+// No operator follows an order that a host brings back from an absence.
+static bool is_attended(const struct orders *orders, const struct orders_view *view,
+                        const struct orders_message *message)
+{
+    const struct host_record *issuer = host_table_find(orders->hosts, message->mode.issuer);
+    if (message->inquiry == INQUIRY_WATCH) {
+        return true;
+    }
+    return issuer != NULL && view->now_ns < issuer->operates_until_ns;
 }
 
 // --- Who may lead --------------------------------------------------------------------------------
@@ -303,11 +316,17 @@ static bool accept_request(struct orders *orders, const struct orders_view *view
 }
 
 static void receive_mode(struct orders *orders, const struct orders_view *view,
-                         const struct mode *mode)
+                         const struct orders_message *message)
 {
+    const struct mode *mode = &message->mode;
     int order = compare_modes(mode, &orders->mode);
     if (order > 0 && mode->version != 0) {
+        bool was_running =
+            orders->mode.kind == MODE_RUNNING && host_reports(orders->self, REPORT_ACTIVE);
         adopt(orders, view, mode);
+        if (was_running && !is_attended(orders, view, message)) {
+            note_late(orders);
+        }
     } else if (order < 0) {
         orders->send_ns = 0;
     }
@@ -323,7 +342,7 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
         orders_add(orders, sender, (message->report.flags & REPORT_SERVES) != 0);
     bool is_other = host != orders->self;
     if (is_other && view->has_key) { // a forged stop would outlast reboots
-        receive_mode(orders, view, &message->mode);
+        receive_mode(orders, view, message);
         // Another host may also know that no order was ever given.
         if (orders->is_mode_lost && (message->report.flags & REPORT_MODE_LOST) == 0) {
             orders->is_mode_lost = false;
@@ -354,6 +373,9 @@ bool orders_receive(struct orders *orders, const struct orders_view *view, const
     host->has_mode = compare_modes(&message->mode, &orders->mode) == 0;
     if (host->has_mode && host_reports(host, REPORT_ORDER_FAILED)) {
         orders_note_failure(orders);
+    }
+    if (host->has_mode && host_reports(host, REPORT_ORDER_LATE)) {
+        note_late(orders);
     }
     return accept_request(orders, view, host, &message->request);
 }
@@ -388,6 +410,7 @@ void orders_review(struct orders *orders, const struct orders_view *view)
     probes_review(orders, view, &report);
     report.flags |= flag_if(orders->is_mode_lost, REPORT_MODE_LOST);
     report.flags |= flag_if(orders->has_failed, REPORT_ORDER_FAILED);
+    report.flags |= flag_if(orders->is_late, REPORT_ORDER_LATE);
     report.seen_epoch = orders->seen_epoch;
     if (orders->is_dirty) {
         report.flags &= ~REPORT_STORED;

@@ -117,6 +117,7 @@ struct orders {
     bool is_dirty;     // what is stored has changed; the caller clears it to write
     bool is_mode_lost; // the stored mode was unreadable, and none has replaced it; stored
     bool has_failed;   // the command that has set this stop or pause has failed; stored
+    bool is_late;      // this stop or pause has reached a running service unattended; stored
     bool is_informed;  // another host has reported its mode
     bool is_paused;    // `actorctl serve` must leave the resources alone
     int inquiries;     // so many further messages ask for the others' reports
@@ -178,10 +179,6 @@ int64_t orders_next_ns(const struct orders *orders, const struct orders_view *vi
 
 // Whether the mode keeps the service away from the node. Raft may elect it nevertheless.
 bool orders_exclude(const struct orders *orders, const char *node);
-
-// Whether no operator follows the order that has set the mode: a host has brought it back from an
-// absence.
-bool orders_is_late(const struct orders *orders, int64_t now_ns);
 
 // Whether the host's report is recent enough to describe the present.
 static inline bool orders_is_fresh(const struct host_record *host, const struct orders_view *view)

@@ -216,8 +216,7 @@ static void receive(struct driver *driver, const char *sender, const struct orde
         driver->request = copy.request;
         orders_copy_name(driver->requester, sender);
     }
-    if (was_running && driver->orders.mode.kind != MODE_RUNNING &&
-        orders_is_late(&driver->orders, view.now_ns)) {
+    if (was_running && driver->orders.is_late) {
         report_late_order(driver, sender);
     }
     operation_receive(&driver->operation, &copy);

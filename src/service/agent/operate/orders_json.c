@@ -184,10 +184,11 @@ json_t *orders_json_record(const struct orders *orders, const struct host_report
         }
     }
     json_t *seen = orders->seen_epoch != 0 ? json_integer(orders->seen_epoch) : NULL;
-    return json_pack("{s:o, s:o, s:o, s:o*, s:o*, s:o*}", "mode", write_mode(&orders->mode),
+    return json_pack("{s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*}", "mode", write_mode(&orders->mode),
                      "report", write_report(own), "hosts", hosts, "seen", seen, "lost",
                      orders->is_mode_lost ? json_true() : NULL, "failed",
-                     orders->has_failed ? json_true() : NULL);
+                     orders->has_failed ? json_true() : NULL, "late",
+                     orders->is_late ? json_true() : NULL);
 }
 
 bool orders_json_restore(json_t *record, struct orders *orders, struct host_report *own)
@@ -201,6 +202,7 @@ bool orders_json_restore(json_t *record, struct orders *orders, struct host_repo
     orders->is_dirty = false;
     orders->is_mode_lost = json_is_true(json_object_get(record, "lost"));
     orders->has_failed = json_is_true(json_object_get(record, "failed"));
+    orders->is_late = json_is_true(json_object_get(record, "late"));
     orders->seen_epoch = number_of(json_object_get(record, "seen"));
     *own = read_report(json_object_get(record, "report"));
     return read_mode(json_object_get(record, "mode"), &orders->mode);

@@ -65,6 +65,12 @@ void verdict_mode_assess(const struct orders *orders, const struct facts *facts,
     if (orders->mode.version != 0) {
         assess_agreement(orders, facts, causes);
     }
+    if (orders->is_late) {
+        causes_add(
+            causes, CAUSE_ORDER_LATE,
+            "a returning host has brought an earlier order, which has %s the running service",
+            mode_names[orders->mode.kind]);
+    }
     if (orders->bar == BAR_MODE_LOST) {
         causes_add(causes, CAUSE_MODE_DIFFERS,
                    "%s could not read its stored order, and waits for another host or `actorctl "
