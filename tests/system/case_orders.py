@@ -421,6 +421,23 @@ def returning_order_is_reported(world: World) -> None:
     group.await_ok("ab")
 
 
+@case(seconds=15, timing=STEADY)
+def pause_lets_a_move_finish(world: World) -> None:
+    """A pause during a move leaves the service running. A pause of a service that is down says so."""
+    group = Group(world)
+    first, second = group.first, group.second
+    hang = world.dir / f"{first}.stop.hangs"
+    hang.touch()
+    group.order(first, "move", "--timeout", "1", status=75)
+    world.wait("the stop", 10, (world.dir / f"{first}.stop.waits").exists)
+    group.order(second, "pause", "--timeout", "2", status=75)
+    hang.unlink()
+    world.wait("the pause", 10, lambda: group.verdict(first)["mode"]["name"] == "paused")
+    group.expect(f"{first} stop", f"{second} start")
+    group.order(first, "stop")
+    group.order(first, "pause", says="is not up")
+
+
 @case(seconds=20, timing=STEADY)
 def failed_move_says_where_the_service_runs(world: World) -> None:
     """The target of a move dies during the stop. Another order says that it interrupts a restart."""

@@ -240,6 +240,30 @@ START_TEST(only_an_unattended_stop_of_a_running_service_is_late)
 }
 END_TEST
 
+static void follow(struct operation *operation, int seconds, int flags)
+{
+    for (int i = 0; i < seconds; i++) {
+        pass(1);
+        receive((struct orders_message){.report.flags = REPORT_LEADS | REPORT_PAUSABLE | flags});
+        operation_step(operation, &orders, &view, &(struct orders_message){0});
+    }
+}
+
+START_TEST(pause_waits_for_a_move_but_not_for_ever)
+{
+    struct operation pause = {.id = 1, .verb = VERB_PAUSE};
+    follow(&pause, 5, REPORT_STOPPING);
+    follow(&pause, 5, REPORT_STARTING);
+    ck_assert_int_eq(orders.mode.kind, MODE_RUNNING);
+    if (_i == 0) {
+        follow(&pause, 1, REPORT_UP);
+    } else {
+        follow(&pause, 11, REPORT_STARTING);
+    }
+    ck_assert_int_eq(orders.mode.kind, MODE_PAUSED);
+}
+END_TEST
+
 START_TEST(lost_mode_is_learned_only_from_a_host_that_knows_it)
 {
     orders.is_mode_lost = true;
@@ -331,6 +355,7 @@ int main(void)
     tcase_add_test(tests, failed_stop_is_undone_on_another_host_after_its_restart);
     tcase_add_test(tests, pause_fails_if_a_standby_is_lost_before_it_has_paused);
     tcase_add_loop_test(tests, only_an_unattended_stop_of_a_running_service_is_late, 0, 3);
+    tcase_add_loop_test(tests, pause_waits_for_a_move_but_not_for_ever, 0, 2);
     tcase_add_test(tests, lost_mode_is_learned_only_from_a_host_that_knows_it);
     tcase_add_test(tests, full_table_keeps_voters_and_notes_a_dropped_host);
     tcase_add_test(tests, long_reason_is_shortened_to_whole_characters);

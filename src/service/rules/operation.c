@@ -162,6 +162,26 @@ static enum progress issue(const struct context *c)
     return PROGRESS_STORING;
 }
 
+// A pause between a stop and the following start would leave the service down (rule G2).
+static bool must_await_move(const struct context *c)
+{
+    const struct operation *op = c->op;
+    if (op->verb != VERB_PAUSE || op->is_forced || c->orders->mode.kind != MODE_RUNNING) {
+        return false;
+    }
+    // The operator may need the pause to repair a service that does not come up.
+    if (c->view->now_ns - op->begun_ns >= stall_ns(c->view)) {
+        return false;
+    }
+    if (find_reporting(c, REPORT_STOPPING) != NULL) {
+        return true;
+    }
+    if (find_reporting(c, REPORT_UP) != NULL) {
+        return false;
+    }
+    return op->progress == PROGRESS_MOVING || find_reporting(c, REPORT_STARTING) != NULL;
+}
+
 static enum progress change_mode(const struct context *c)
 {
     struct operation *op = c->op;
@@ -188,6 +208,10 @@ static enum progress change_mode(const struct context *c)
     const struct host_record *diskless = find_diskless(c);
     if (!may_skip_hosts(op) && diskless != NULL) {
         return about(c, diskless->name, PROGRESS_NO_DISK);
+    }
+    if (must_await_move(c)) {
+        op->active_ns = c->view->now_ns;
+        return PROGRESS_MOVING;
     }
     return issue(c);
 }

@@ -17,6 +17,7 @@ static const char *const texts[][2] = {
     [PROGRESS_STOPPING] = {"stopping the service on ", ""},
     [PROGRESS_ELECTING] = {"waiting for a leader"},
     [PROGRESS_STARTING] = {"starting the service on ", ""},
+    [PROGRESS_MOVING] = {"waiting until the service is up; --force pauses at once"},
     [PROGRESS_PAUSING] = {"waiting for `actorctl serve` on ", ""},
     [PROGRESS_DRILLED] = {"proved on ", ""},
     [PROGRESS_RUNS] = {"the service runs on ", ""},
@@ -226,6 +227,8 @@ void progress_text(const struct progress_facts *facts, char line[PROGRESS_LINE_B
     // The other outcomes are about the service themselves.
     if (operation_has_failed(op) || op->progress == PROGRESS_DONE) {
         add_whereabouts(facts, parts[2]);
+    } else if (op->progress == PROGRESS_PAUSED && !host_reports(facts->subject, REPORT_UP)) {
+        sentence_add(parts[2], "", "The service is not up, and nothing starts it during the pause");
     }
     join(parts, line);
 }
