@@ -113,6 +113,8 @@ def arguments(description: str) -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("-k", metavar="PATTERN", action="append", default=[],
                         help="only cases whose name matches; may be repeated")
+    parser.add_argument("--file", type=pathlib.Path, action="append", default=[],
+                        help="only the cases of this file; may be repeated")
     parser.add_argument("-j", metavar="N", type=int, default=3, help="so many at a time (3)")
     parser.add_argument("--repeat", metavar="N", type=int, default=1, help="each so many times")
     parser.add_argument("--list", action="store_true", help="only tell what there is")
@@ -135,6 +137,8 @@ def main(directory: pathlib.Path, description: str) -> int:
     options = arguments(description)
     cases = [case for case in CASES
              if re.search("|".join(options.k), case.name) and (not options.names or case.name in options.names)]
+    if options.file:
+        cases = [case for case in cases if case.function.__module__ in {file.stem for file in options.file}]
     if options.list:
         for case in cases:
             print(f"{case.name}: {' '.join(case.function.__doc__.split())}")
