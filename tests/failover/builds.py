@@ -105,7 +105,7 @@ def step(directory: pathlib.Path, *command: str, given: bytes = b"") -> bytes:
 
 def compile_programs(source: pathlib.Path, target: pathlib.Path) -> None:
     step(source, "autoreconf", "--install")
-    step(source, "./configure", *CONFIGURE, "CFLAGS=-O1")
+    step(source, "./configure", *CONFIGURE, "CFLAGS=-O0")
     step(source, "nice", "make", "-s", f"-j{os.cpu_count()}", *PROGRAMS)
     for program in PROGRAMS:
         step(source, "cp", program, str(target / f"{program}.new"))
