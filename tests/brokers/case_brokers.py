@@ -15,7 +15,7 @@ from typing import Callable, Sequence
 from case_voting import PAIR, WAIT, await_causes, await_renewal_beyond_lease, await_roles, causes
 from cases import CASES, Case
 from clock import ALLOWANCE, Failure, Skip, check, check_duration, deadline, now, wait_until
-from ctl import start_agent
+from ctl import ctl, start_agent
 from processes import ROOT, Node, Process, free_port
 from world import NAMED, STEADY, Timing, World
 
@@ -375,6 +375,13 @@ def serve_as_witness(world: World, broker: Foreign) -> None:
     if broker.name in NO_WITNESS:
         await_causes(world, nodes, "witness-shared", seconds=6 * WAIT)
         world.note("fails the take-over test")
+        return
+    if broker.name == "nats":  # it refuses a client identifier for a second after a take-over
+        leader = world.await_event("steady", 3 * WAIT).node
+        world.await_event("steady", 7 * WAIT, after=now() + 6 * WAIT)
+        world.wait("the failed test", WAIT, lambda: "witness-unproved" in causes(leader))
+        check(ctl(leader, "check").returncode == 1, "the verdict is not degraded")
+        world.note("does not pass the take-over test")
         return
     leader, peer = await_roles(world, nodes)
     world.await_event("steady", 5 * WAIT, after=now() + 4.5 * WAIT)
