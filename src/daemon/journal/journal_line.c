@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: MIT
+#include "journal_line.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { CHANGE_STATION = 1, CHANGE_INITIAL = 2 };
+
+static const char *const beginnings[JOURNAL_UNREADABLE] = {
+    [JOURNAL_JOIN] = "[\"join\",",           [JOURNAL_LEAVE] = "[\"leave\",",
+    [JOURNAL_REMOVAL] = "[\"removal\",",     [JOURNAL_MEMBER_ROW] = "[\"member\",",
+    [JOURNAL_STATION_ROW] = "[\"station\",", [JOURNAL_HEARING] = "[\"hearing\",",
+    [JOURNAL_RECEIVER] = "[\"receiver\",",   [JOURNAL_HEADER] = "[\"format\",",
+};
+static const char ending[] = "]\n";
+
+static enum journal_type row_type(enum journal_source source)
+{
+    return source == JOURNAL_STATIONS ? JOURNAL_STATION_ROW : JOURNAL_MEMBER_ROW;
+}
+
+// --- Reading -------------------------------------------------------------------------------------
+
+bool journal_take_line(struct journal_text *rest, struct journal_text *line)
+{
+    const char *end = rest->len > 0 ? memchr(rest->bytes, '\n', rest->len) : NULL;
+    if (end == NULL) {
+        return false;
+    }
+    *line = (struct journal_text){rest->bytes, (size_t)(end - rest->bytes) + 1};
+    rest->bytes += line->len;
+    rest->len -= line->len;
+    return true;
+}
+
+enum journal_type journal_line_type(struct journal_text line)
+{
+    if (line.len > JOURNAL_LINE_MAX_BYTES) {
+        return JOURNAL_UNREADABLE;
+    }
+    for (int type = 0; type < JOURNAL_UNREADABLE; type++) {
+        size_t len = strlen(beginnings[type]);
+        if (line.len >= len + strlen(ending) && memcmp(line.bytes, beginnings[type], len) == 0) {
+            return (enum journal_type)type;
+        }
+    }
+    return JOURNAL_UNREADABLE;
+}
+
+static json_t *load(struct journal_text line, enum journal_type type)
+{
+    return journal_line_type(line) == type ? json_loadb(line.bytes, line.len, 0, NULL) : NULL;
+}
+
+static bool is_time(json_int_t time_ms)
+{
+    return time_ms >= 0 && time_ms <= REGISTER_TIME_MAX_MS;
+}
+
+static bool copy_text(char *to, size_t size, const char *text)
+{
+    size_t len = strlen(text);
+    if (len == 0 || len >= size) {
+        return false;
+    }
+    memcpy(to, text, len + 1);
+    return true;
+}
+
+static bool unpack_change(json_t *array, struct journal_change *change)
+{
+    const char *type, *name, *reason_text, *id;
+    json_int_t time_ms, mono_ns, flags;
+    json_t *more;
+    if (json_unpack(array, "[sIssIsIo]", &type, &time_ms, &name, &reason_text, &flags, &id,
+                    &mono_ns, &more) != 0) {
+        return false;
+    }
+    int reason = name_reason_parse(reason_text);
+    if (reason < 0 || !is_time(time_ms) || mono_ns < 0 || !json_is_object(more)) {
+        return false;
+    }
+    size_t len = 0;
+    if (json_object_size(more) > 0) {
+        len = json_dumpb(more, change->more, sizeof change->more, JSON_COMPACT);
+    }
+    if (len >= sizeof change->more) {
+        return false;
+    }
+    change->more[len] = '\0';
+    change->reason = (enum name_reason)reason;
+    change->time = (struct register_time){.ns = mono_ns, .ms = time_ms};
+    change->id = strtoull(id, NULL, 16);
+    change->is_station = (flags & CHANGE_STATION) != 0;
+    change->is_initial = (flags & CHANGE_INITIAL) != 0;
+    return copy_text(change->name, sizeof change->name, name);
+}
+
+bool journal_parse_change(struct journal_text line, struct journal_change *change)
+{
+    change->type = journal_line_type(line);
+    json_t *array = journal_is_change(change->type) ? load(line, change->type) : NULL;
+    bool is_valid = array != NULL && unpack_change(array, change);
+    json_decref(array);
+    return is_valid;
+}
+
+bool journal_parse_row(struct journal_text line, enum journal_source source,
+                       struct journal_text *row)
+{
+    if (journal_line_type(line) != row_type(source)) {
+        return false;
+    }
+    size_t skip = strlen(beginnings[row_type(source)]);
+    *row = (struct journal_text){line.bytes + skip, line.len - skip - strlen(ending)};
+    return true;
+}
+
+bool journal_parse_hearing(struct journal_text line, struct journal_hearing *hearing)
+{
+    json_t *array = load(line, JOURNAL_HEARING);
+    const char *type;
+    json_int_t time_ms = 0;
+    int members = 0, stations = 0, is_start = 0;
+    int error = json_unpack(array, "[sIbbb]", &type, &time_ms, &members, &stations, &is_start);
+    json_decref(array);
+    *hearing = (struct journal_hearing){time_ms, {members, stations}, is_start};
+    return error == 0 && is_time(time_ms);
+}
+
+bool journal_parse_receiver(struct journal_text line, struct journal_receiver *receiver)
+{
+    json_t *array = load(line, JOURNAL_RECEIVER);
+    const char *type, *key;
+    json_int_t position = 0;
+    bool is_valid = json_unpack(array, "[ssI]", &type, &key, &position) == 0 &&
+                    copy_text(receiver->key, sizeof receiver->key, key);
+    json_decref(array);
+    receiver->position = (uint64_t)position;
+    return is_valid && position >= 0;
+}
+
+bool journal_parse_header(struct journal_text line, int *format)
+{
+    json_t *array = load(line, JOURNAL_HEADER);
+    const char *type;
+    int error = json_unpack(array, "[si]", &type, format);
+    json_decref(array);
+    return error == 0;
+}
+
+// --- Writing -------------------------------------------------------------------------------------
+
+__attribute__((format(printf, 3, 4))) static void
+write_line(struct journal_line *line, enum journal_type type, const char *format, ...)
+{
+    const size_t skip = strlen(beginnings[type]);
+    const size_t room = sizeof line->bytes - skip - sizeof ending;
+    va_list arguments;
+    va_start(arguments, format);
+    size_t len = (size_t)vsnprintf(line->bytes + skip, room, format, arguments);
+    va_end(arguments);
+    line->len = 0;
+    if (len < room) {
+        memcpy(line->bytes, beginnings[type], skip);
+        memcpy(line->bytes + skip + len, ending, sizeof ending);
+        line->len = skip + len + strlen(ending);
+    }
+}
+
+char *journal_quote(const char *text)
+{
+    json_t *string = json_string(text);
+    char *quoted = json_dumps(string, JSON_ENCODE_ANY);
+    json_decref(string);
+    return quoted;
+}
+
+void journal_write_change(struct journal_line *line, const struct journal_change *change)
+{
+    char *name = journal_quote(change->name);
+    int flags = change->is_station * CHANGE_STATION + change->is_initial * CHANGE_INITIAL;
+    line->len = 0;
+    if (name != NULL) {
+        write_line(line, change->type, "%" PRId64 ",%s,\"%s\",%d,\"%" PRIx64 "\",%" PRId64 ",%s",
+                   change->time.ms, name, name_reason_text(change->reason), flags, change->id,
+                   change->time.ns, change->more[0] != '\0' ? change->more : "{}");
+    }
+    free(name);
+}
+
+void journal_write_row(struct journal_line *line, enum journal_source source,
+                       struct journal_text row)
+{
+    line->len = 0;
+    if (row.len > 0) {
+        write_line(line, row_type(source), "%.*s", (int)row.len - 1, row.bytes);
+    }
+}
+
+void journal_write_hearing(struct journal_line *line, const struct journal_hearing *hearing)
+{
+    static const char *const words[] = {"false", "true"};
+    write_line(line, JOURNAL_HEARING, "%" PRId64 ",%s,%s,%s", hearing->time_ms,
+               words[hearing->hears[JOURNAL_MEMBERS]], words[hearing->hears[JOURNAL_STATIONS]],
+               words[hearing->is_start]);
+}
+
+void journal_write_receiver(struct journal_line *line, const struct journal_receiver *receiver)
+{
+    char *key = journal_quote(receiver->key);
+    line->len = 0;
+    if (key != NULL) {
+        write_line(line, JOURNAL_RECEIVER, "%s,%" PRIu64, key, receiver->position);
+    }
+    free(key);
+}
+
+void journal_write_header(struct journal_line *line)
+{
+    write_line(line, JOURNAL_HEADER, "%d", JOURNAL_FORMAT);
+}
