@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: MIT
+// Which changes of a row must survive a crash, and how much one name may write
+// (doc/protocol/presence.md, "The journal"). Other changes wait for the next snapshot.
+#ifndef PRESENCE_FLUSH_RULE_H
+#define PRESENCE_FLUSH_RULE_H
+
+#include "register.h"
+
+// What is stored of a row. Zeros: nothing.
+struct flush_mark {
+    uint32_t digest;
+    uint32_t for_s;
+};
+
+struct flush_mark flush_mark(const struct register_entry *entry);
+bool flush_is_due(const struct flush_mark *mark, const struct register_entry *entry);
+
+// A snapshot has taken the row, and may or may not reach the disk.
+void flush_note_snapshot(struct flush_mark *mark, const struct register_entry *entry);
+
+// A name may add FLUSH_BURST_LINES at once, and then one in FLUSH_LINE_S. An event takes up to
+// three, so a station under the default `leave-after` never reaches the limit.
+enum { FLUSH_BURST_LINES = 1000, FLUSH_LINE_S = 5 };
+
+// Zero-initialize.
+struct flush_budget {
+    uint32_t repaid_s; // when the whole burst is available again
+};
+
+bool flush_has_budget(const struct flush_budget *budget, int64_t now_ns);
+void flush_spend_line(struct flush_budget *budget, int64_t now_ns);
+
+#endif
