@@ -15,6 +15,11 @@ def program(world, name, *options):
     return world.node(name, "--topics", "none", *options)
 
 
+def stored_as_online(segment):
+    lines = [json.loads(line) for line in segment.read_text().split("\n")[:-1]]
+    return {line[1][0] for line in lines if line[0] == "member" and line[1][2] == "online"}
+
+
 def await_timeout(world):
     """Waits for longer than an agent waits for a missing member."""
     for _ in range(4):
@@ -49,11 +54,11 @@ def register_outlasts_the_broker(world: World) -> None:
 def register_outlasts_the_agent(world: World) -> None:
     """A restarted agent publishes what has changed and nothing else, and then leaves its disk alone."""
     world.start_broker()
-    topic, file = Subscriber(world), world.dir / "a" / "g+a.register"
+    topic, file = Subscriber(world), world.dir / "a" / "g+a.journal" / "0000000000000001.jsonl"
     agent, victim = stored_agent(world, "a"), program(world, "x")
     program(world, "y")
     topic.expect("join", "axy")
-    world.wait("the stored rows", 5, lambda: file.exists() and file.read_text().count('"online"') == 3)
+    world.wait("the stored rows", 5, lambda: file.exists() and stored_as_online(file) == set("axy"))
     agent.kill()
     victim.kill()
     program(world, "z")

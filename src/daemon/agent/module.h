@@ -38,6 +38,7 @@ struct agent_group {
     struct directory *directory; // members and their addresses; NULL while not joined
     struct orders *orders; // service/rules/orders.h; NULL while not joined, or without the API
     struct group_register *names; // register/register_query.h; NULL while not joined
+    struct journal *journal;      // journal/journal.h; NULL whenever `names` is
     struct group_state state;     // all zero while not joined
     // When this node stops being the steady leader, it keeps the lease until its service has
     // stopped, so that the next leader cannot start the service too early (rule L7).
@@ -146,6 +147,9 @@ struct module {
     // `leave-after` and for the proof that this node can hear, and may be a station's.
     void (*register_changed)(void *self, struct agent_group *group, const struct actor_event *event,
                              const char *json, bool is_station);
+    // The journal may have gained a change without register_changed(): a removal, or one that the
+    // limit for each name has held back.
+    void (*journal_grown)(void *self, struct agent_group *group);
     // Called when this node is no longer the steady leader, but keeps the lease while its service
     // stops. No other node becomes the leader before `until_ns`.
     void (*retained)(void *self, struct agent_group *group, int64_t until_ns);

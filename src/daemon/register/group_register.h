@@ -23,6 +23,7 @@ struct group_register {
     uv_timer_t timer;
     int64_t timer_ns; // when it expires
     bool has_left;
+    struct register_time noted; // when the journal last learned whether this agent hears
 
     // A second connection carries the state topics and everything about stations, so that neither a
     // flood nor a denied topic disturbs the group's own. NULL without `states`.
@@ -96,6 +97,27 @@ const char *station_driver_receive(struct group_register *self, const char *name
 const char *watch_driver_message(struct group_register *self,
                                  const struct actor_client_event *event);
 
+// --- register_journal.c ---
+
+// In this order. Those with a result return false if out of memory.
+bool register_journal_open(struct group_register *self);
+bool register_journal_load(struct group_register *self, enum journal_source source);
+void register_journal_start(struct group_register *self);
+int64_t register_journal_run(struct group_register *self); // returns when to call it again
+void register_journal_stop(struct group_register *self);
+void register_journal_close(struct group_register *self);
+
+struct register_news {
+    const struct change *change;
+    uint64_t id; // of the event on the topic; 0: not known
+    bool is_station, is_initial;
+    struct json_t *more; // further fields of the event, which register_record() takes; or NULL
+};
+
+// Passes a join or leave to the journal, and to this agent's readers.
+void register_record(struct group_register *self, const struct register_entry *entry,
+                     const struct register_news *news);
+
 // --- register_output.c ---
 
 // PREFIX/GROUP/LEVEL, followed by /NAME unless that is NULL.
@@ -111,10 +133,6 @@ struct actor_event register_event(const struct group_register *self, const struc
 // Publishes on the event topic. Returns false if the connection has not taken the event.
 bool register_publish(const struct group_register *self, const struct actor_event *event,
                       uint64_t id, bool is_station);
-
-// Passes a join or leave to this agent's hooks and readers.
-void register_announce(const struct group_register *self, const struct actor_event *event,
-                       bool is_station);
 
 // Returns `state`, `since`, `seen`, `reason` and `until`, as on the state topic.
 struct json_t *register_describe(const struct register_entry *entry);

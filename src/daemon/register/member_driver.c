@@ -74,9 +74,9 @@ static void list_members(void *context)
 static void announce(void *context, const struct change *change)
 {
     struct group_register *self = context;
-    const struct actor_event event = register_event(self, change);
     self->revision++;
-    register_announce(self, &event, false);
+    register_record(self, register_find(&self->members.publisher.names, change->member),
+                    &(struct register_news){.change = change});
 }
 
 static void prove(void *context)
@@ -88,7 +88,7 @@ static void prove(void *context)
 static void drop(void *context, struct register_entry *entry)
 {
     struct group_register *self = context;
-    register_store_set_details(&self->member_store, entry, "");
+    register_store_drop(&self->member_store, entry);
 }
 
 // --- Facts ---------------------------------------------------------------------------------------
@@ -402,8 +402,7 @@ int64_t member_driver_run(struct group_register *self)
                    self->group->settings->name, MEMBER_NAMES_MAX, CHANGES_MAX);
     }
     write_states(self);
-    int64_t store_ns = register_store_run(&self->member_store, now_ns);
-    return MIN(self->members_ns, store_ns);
+    return self->members_ns;
 }
 
 void member_driver_stop(struct group_register *self)
@@ -438,8 +437,7 @@ bool member_driver_open(struct group_register *self)
                              &register_ops, self)) {
         return false;
     }
-    bool has_memory =
-        register_store_load(&self->member_store, self->group, "register", register_now());
+    bool has_memory = register_journal_load(self, JOURNAL_MEMBERS);
     publisher->is_stored = self->member_store.is_intact;
     return has_memory;
 }

@@ -2,6 +2,7 @@
 // The module that keeps each group's register, with its timer and its connection.
 #include "group_register.h"
 
+#include "daemon/agent/agent.h"
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/output/events_link.h"
@@ -37,6 +38,7 @@ static void on_timer(uv_timer_t *timer)
     }
     wake_by(self, member_driver_run(self));
     hearing_update(self);
+    wake_by(self, register_journal_run(self));
 }
 
 // --- The connection ------------------------------------------------------------------------------
@@ -56,6 +58,7 @@ static void on_client(void *context, const struct actor_client_event *event)
     if (self->has_stations) {
         station_driver_event(self, event);
         wake_by(self, station_publisher_deadline(&self->stations));
+        wake_by(self, register_store_deadline(&self->station_store));
     }
     if (event->type != ACTOR_CLIENT_MESSAGE) {
         wake_by(self, 0);
@@ -111,9 +114,12 @@ static void on_join(void *module, struct agent_group *group, bool *has_memory)
     uv_timer_init(actor_link_loop(group->agent->link), &self->timer);
     self->timer.data = self;
     self->timer_ns = REGISTER_NEVER;
-    *has_memory &= member_driver_open(self);
+    *has_memory &= register_journal_open(self) && member_driver_open(self);
     if (*has_memory && self->has_stations) {
         *has_memory = station_driver_open(self);
+    }
+    if (*has_memory) {
+        register_journal_start(self);
     }
     hearing_open(self, has_memory);
     if (*has_memory && group->settings->has_states) {
@@ -181,8 +187,7 @@ static void on_leave(void *module, struct agent_group *group)
     self->has_left = true;
     member_driver_stop(self);
     close_client(self);
-    register_store_flush(&self->member_store);
-    register_store_flush(&self->station_store);
+    register_journal_stop(self);
     wake_by(self, 0);
 }
 
@@ -203,12 +208,28 @@ static void on_part(void *module, struct agent_group *group)
     (void)module;
     if (self != NULL) {
         close_client(self);
-        register_store_free(&self->member_store);
-        register_store_free(&self->station_store);
+        register_journal_close(self);
         stored_record_close(&self->hearing.record);
         uv_close((uv_handle_t *)&self->timer, free_handle_data);
     }
     group->names = NULL;
+}
+
+static bool is_configured(void *agent, const char *group)
+{
+    return agent_find_group(agent, group) != NULL;
+}
+
+static void on_reloaded(void *module, const struct reload_report *report)
+{
+    (void)report;
+    journal_close_unused(is_configured, module);
+}
+
+static void free_module(void *module)
+{
+    (void)module;
+    journal_close_all();
 }
 
 static enum status open_module(struct agent *agent, void **module)
@@ -225,4 +246,6 @@ const struct module register_module = {.open = open_module,
                                        .reload = on_reload,
                                        .leave = on_leave,
                                        .is_busy = is_busy,
-                                       .part = on_part};
+                                       .part = on_part,
+                                       .reloaded = on_reloaded,
+                                       .free = free_module};

@@ -61,15 +61,6 @@ bool register_publish(const struct group_register *self, const struct actor_even
     return actor_link_publish(self->link, topic.text, json, strlen(json), false) == ACTOR_OK;
 }
 
-void register_announce(const struct group_register *self, const struct actor_event *event,
-                       bool is_station)
-{
-    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES];
-    if (encode(event, is_station, "", json)) {
-        CALL_MODULES(self->group->agent, register_changed, self->group, event, json, is_station);
-    }
-}
-
 json_t *register_describe(const struct register_entry *entry)
 {
     const struct register_row *row = &entry->row;

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: MIT
 #include "register_store.h"
 
-#include "daemon/agent/stored_record.h"
 #include "daemon/base/atomic_file.h"
-#include "daemon/base/log.h"
+#include "daemon/journal/segments.h"
+#include "os/clock.h"
+#include "os/thread.h"
 #include "register_text.h"
-#include "util/time_units.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -18,16 +15,18 @@
 #include <uv.h>
 
 enum {
-    FORMAT = 1,
-    RECENT_ROWS_MAX = 256,
     ROWS_PER_TURN = 2000,
-    PAUSE_MS = 100,           // between two writes
-    PAUSE_NS_PER_ROW = 50000, // in addition, after writing all rows
+    PAUSE_MS = 100, // between two searches
     RETRY_S = 10,
     DETAILS_BYTES_PER_NAME = 256, // on average
 };
 
-static const char end_line[] = "end\n"; // shows that a file is complete
+_Static_assert(ROW_MAX_BYTES + 32 <= JOURNAL_LINE_MAX_BYTES, "a row must fit into a line");
+
+static size_t write_row(const struct register_entry *entry, char line[ROW_MAX_BYTES])
+{
+    return register_write_row(entry, line);
+}
 
 // --- Memory --------------------------------------------------------------------------------------
 
@@ -36,13 +35,22 @@ bool register_store_init(struct register_store *store, struct name_register *nam
 {
     uint64_t seed = 0;
     void *memory = calloc(1, register_size(capacity));
-    if (memory == NULL) {
+    struct store_slot *slots = calloc(capacity, sizeof *slots);
+    if (memory == NULL || slots == NULL) {
+        free(memory);
+        free(slots);
         return false;
     }
     uv_random(NULL, NULL, &seed, sizeof seed, 0, NULL);
     register_init(names, memory, capacity, seed, ops, context);
-    *store = (struct register_store){.names = names};
+    *store = (struct register_store){.names = names, .slots = slots};
     return true;
+}
+
+static struct store_slot *slot_of(const struct register_store *store,
+                                  const struct register_entry *entry)
+{
+    return &store->slots[entry - store->names->entries];
 }
 
 bool register_store_set_details(struct register_store *store, struct register_entry *entry,
@@ -62,6 +70,15 @@ bool register_store_set_details(struct register_store *store, struct register_en
     return has_room;
 }
 
+static void discard_draft(struct snapshot *snapshot)
+{
+    if (snapshot->draft != NULL) {
+        fclose(snapshot->draft);
+        free(snapshot->text);
+        snapshot->draft = NULL;
+    }
+}
+
 void register_store_free(struct register_store *store)
 {
     if (store->names == NULL) {
@@ -69,261 +86,309 @@ void register_store_free(struct register_store *store)
     }
     FOR_ENTRIES (entry, store->names) {
         free(entry->details);
+        free(slot_of(store, entry)->held);
     }
-    if (store->draft != NULL) {
-        fclose(store->draft);
-        free(store->text);
-    }
+    discard_draft(&store->snapshot);
     free(store->names->entries);
-    atomic_file_free(store->whole);
-    atomic_file_free(store->recent);
+    free(store->slots);
+    free(store->snapshot.obsolete_path);
+    atomic_file_free(store->snapshot.file);
 }
 
-// --- Reading -------------------------------------------------------------------------------------
+// --- The journal ---------------------------------------------------------------------------------
 
-// These return NULL, or what is wrong with the file.
-static const char *read_header(struct name_register *names, const char *line)
+static bool has_stored_journal(const struct register_store *store)
 {
-    json_int_t format = 0, serial = 0;
-    json_t *header = json_loads(line, 0, NULL);
-    json_unpack(header, "{sI s?I}", "format", &format, "serial", &serial);
-    json_decref(header);
-    if (format > FORMAT) {
-        return "a later release has written it";
-    }
-    if (format != FORMAT || !register_is_serial(serial)) {
-        return "its first line is damaged";
-    }
-    names->first_serial = MAX(names->first_serial, serial);
-    return NULL;
+    return segments_are_stored(journal_segments(store->journal));
 }
 
-static const char *read_rows(struct register_store *store, FILE *file, struct register_time now)
+static void add_held(const struct register_store *store, struct store_slot *slot, int64_t now_ns)
 {
-    char line[ROW_MAX_BYTES + 1];
-    struct parsed_row parsed;
-    for (bool is_first = true; fgets(line, sizeof line, file) != NULL; is_first = false) {
-        if (is_first) {
-            const char *error = read_header(store->names, line);
-            if (error != NULL) {
-                return error;
-            }
-        } else if (strcmp(line, end_line) == 0) {
-            return NULL;
-        } else if (!register_parse_row(line, strlen(line), &parsed)) {
-            return "a line is damaged";
-        } else {
-            struct register_entry *entry =
-                register_restore(store->names, parsed.name, &parsed.row, now);
-            if (entry != NULL) {
-                register_store_set_details(store, entry, parsed.details);
-            }
-        }
+    if (slot->held != NULL) {
+        journal_add_change(store->journal, slot->held);
+        flush_spend_line(&slot->budget, now_ns);
+        free(slot->held);
+        slot->held = NULL;
     }
-    return ferror(file) ? strerror(errno) : "its end is missing";
 }
 
-static FILE *open_without_blocking(const char *path)
+// Returns false if out of memory.
+static bool hold(struct store_slot *slot, const struct journal_change *change)
 {
-    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    FILE *file = fd >= 0 ? fdopen(fd, "r") : NULL;
-    if (file == NULL && fd >= 0) {
-        close(fd);
-    }
-    return file;
-}
-
-// Returns false if the file exists and cannot be read.
-static bool load_file(struct register_store *store, const struct atomic_file *writer,
-                      const char *path, struct register_time now)
-{
-    // When a group is rejoined, its last write may not have reached the file.
-    char *pending = atomic_file_pending(writer);
-    FILE *file =
-        pending != NULL ? fmemopen(pending, strlen(pending), "r") : open_without_blocking(path);
-    const char *error = NULL;
-    if (file != NULL) {
-        error = read_rows(store, file, now);
-        fclose(file);
-    } else if (errno != ENOENT) {
-        error = strerror(errno);
-    }
-    free(pending);
-    if (error != NULL) {
-        stored_record_set_aside(path, error);
-    }
-    return error == NULL;
-}
-
-bool register_store_load(struct register_store *store, const struct agent_group *group,
-                         const char *kind, struct register_time now)
-{
-    struct name_register *names = store->names;
-    char path[PATH_MAX], recent_path[PATH_MAX + sizeof "-recent"];
-    if (!stored_record_path(group->agent, group->settings->name, kind, path)) {
+    bool undoes_held = slot->held != NULL && slot->held->type != change->type;
+    free(slot->held);
+    slot->held = NULL;
+    if (undoes_held) {
         return true;
     }
-    snprintf(recent_path, sizeof recent_path, "%s-recent", path);
-    store->whole = atomic_file_new(path);
-    store->recent = atomic_file_new(recent_path);
-    if (store->whole == NULL || store->recent == NULL) {
+    slot->held = malloc(sizeof *slot->held);
+    if (slot->held != NULL) {
+        *slot->held = *change;
+    }
+    return slot->held != NULL;
+}
+
+void register_store_add_change(struct register_store *store, const struct register_entry *entry,
+                               const struct journal_change *change)
+{
+    struct store_slot *slot = slot_of(store, entry);
+    if (!flush_has_budget(&slot->budget, change->time.ns) && hold(slot, change)) {
+        slot->is_deferred = store->has_deferred = true;
+        log_failure_warn(&store->flapping,
+                         "%s joins and leaves too often -> hooks and outages get only the outcome "
+                         "of its changes (repair the device, or raise leave-after)",
+                         entry->name);
+        return;
+    }
+    add_held(store, slot, change->time.ns);
+    journal_add_change(store->journal, change);
+    flush_spend_line(&slot->budget, change->time.ns);
+}
+
+// `serial` is 0 if the row stays, as the mark of a forgotten name.
+static void add_removal(const struct register_store *store, const struct register_entry *entry,
+                        int64_t serial)
+{
+    struct journal_change removal = {.type = JOURNAL_REMOVAL,
+                                     .reason = entry->row.reason,
+                                     .time = {clock_boottime_ns(), clock_realtime_ms()},
+                                     .id = (uint64_t)serial,
+                                     .is_station = store->source == JOURNAL_STATIONS};
+    memcpy(removal.name, entry->name, sizeof removal.name);
+    journal_add_change(store->journal, &removal);
+}
+
+void register_store_drop(struct register_store *store, struct register_entry *entry)
+{
+    struct store_slot *slot = slot_of(store, entry);
+    bool is_in_journal = entry->row.serial != 0 || slot->budget.repaid_s != 0;
+    if (store->journal != NULL && is_in_journal) {
+        add_held(store, slot, 0);
+        add_removal(store, entry, entry->row.serial);
+    }
+    register_store_set_details(store, entry, "");
+    *slot = (struct store_slot){0};
+}
+
+// Adds what the journal lacks of an entry. A change precedes its row, so that a crash between the
+// two repeats the event instead of losing it.
+static void add_lines(struct register_store *store, const struct register_entry *entry,
+                      int64_t now_ns)
+{
+    struct store_slot *slot = slot_of(store, entry);
+    add_held(store, slot, now_ns);
+    if (!flush_is_due(&slot->mark, entry)) {
+        store->snapshot.is_outdated |= entry->row.serial != 0;
+        return;
+    }
+    if (entry->row.state == NAME_FORGOTTEN) {
+        add_removal(store, entry, 0);
+    }
+    if (has_stored_journal(store)) {
+        char row[ROW_MAX_BYTES];
+        size_t len = write_row(entry, row);
+        journal_add_row(store->journal, store->source, (struct journal_text){row, len});
+    } else {
+        store->snapshot.is_outdated = true;
+    }
+    slot->mark = flush_mark(entry);
+    flush_spend_line(&slot->budget, now_ns);
+}
+
+// Returns whether the entry needed any work.
+static bool review(struct register_store *store, const struct register_entry *entry, int64_t now_ns)
+{
+    struct store_slot *slot = slot_of(store, entry);
+    if (entry->version <= store->searched_version && !slot->is_deferred) {
         return false;
     }
-    bool is_read = load_file(store, store->whole, path, now);
-    store->whole_version = names->version;
-    is_read &= load_file(store, store->recent, recent_path, now);
-    store->has_recent = names->version != store->whole_version;
-    store->passed_version = names->version;
-    store->is_intact = is_read;
-    if (is_read) {
-        return true;
+    slot->is_deferred = !flush_has_budget(&slot->budget, now_ns);
+    if (slot->is_deferred) {
+        store->has_deferred = true;
+    } else {
+        add_lines(store, entry, now_ns);
     }
-    // Rows that lack their later changes would lead to identifiers that were used before.
-    FOR_ENTRIES (entry, names) {
-        register_remove(names, entry);
-    }
-    names->first_serial = 0;
-    store->whole_version = 0;
-    log_printf(ACTOR_LOG_WARNING,
-               "group %s: the stored register is unusable -> starting an empty one, so some joins "
-               "may be published again (check the disk)",
-               group->settings->name);
     return true;
 }
 
-// --- Writing -------------------------------------------------------------------------------------
-
-static bool begin_text(struct register_store *store)
+int64_t register_store_deadline(const struct register_store *store)
 {
-    store->draft = open_memstream(&store->text, &store->len);
-    store->position = 0;
-    if (store->draft != NULL) {
-        fprintf(store->draft, "{\"format\":%d,\"serial\":%" PRId64 "}\n", FORMAT,
-                store->names->first_serial);
-    }
-    return store->draft != NULL;
+    bool has_work = store->searched_version != store->names->version || store->has_deferred;
+    return has_work ? store->pause_ns : REGISTER_NEVER;
 }
 
-// Adds those of the next `count` rows that have changed after `version`. Returns whether any
-// remain.
-static bool add_rows(struct register_store *store, uint32_t count, uint64_t version)
+// Returns when to call it again.
+static int64_t search(struct register_store *store, int64_t now_ns)
 {
+    const struct name_register *names = store->names;
+    if (store->cursor == 0) {
+        if (now_ns < register_store_deadline(store)) {
+            return register_store_deadline(store);
+        }
+        store->search_version = names->version;
+        store->has_deferred = false;
+    }
+    for (int count = 0; store->cursor < names->used; store->cursor++) {
+        if (count == ROWS_PER_TURN) {
+            return now_ns;
+        }
+        count += review(store, &names->entries[store->cursor], now_ns);
+    }
+    store->cursor = 0;
+    store->searched_version = store->search_version;
+    store->pause_ns = now_ns + PAUSE_MS * NS_PER_MS;
+    return register_store_deadline(store);
+}
+
+// --- The snapshot --------------------------------------------------------------------------------
+
+static void note_failure(struct snapshot *snapshot, int64_t now_ns)
+{
+    snapshot->is_owed = true;
+    snapshot->retry_ns = now_ns + RETRY_S * NS_PER_S;
+}
+
+static void note_no_memory(struct snapshot *snapshot)
+{
+    log_printf(ACTOR_LOG_WARNING, "out of memory; the register's snapshot is outdated");
+    note_failure(snapshot, snapshot->taken_ns);
+}
+
+static void begin_draft(struct register_store *store, int64_t now_ns, bool has_stopped)
+{
+    struct snapshot *snapshot = &store->snapshot;
+    snapshot->is_owed = snapshot->is_outdated = false;
+    snapshot->taken_ns = now_ns;
+    snapshot->renewal_ns = now_ns + SNAPSHOT_PERIOD_S * NS_PER_S;
+    snapshot->cursor = 0;
+    if (has_stored_journal(store)) {
+        snapshot->position = journal_end(store->journal);
+    }
+    snapshot->draft = open_memstream(&snapshot->text, &snapshot->len);
+    if (snapshot->draft == NULL) {
+        note_no_memory(snapshot);
+        return;
+    }
+    fprintf(snapshot->draft,
+            "{\"format\":%d,\"serial\":%" PRId64 ",\"position\":%" PRIu64 ",\"stopped\":%s}\n",
+            SNAPSHOT_FORMAT, store->names->first_serial, snapshot->position,
+            has_stopped ? "true" : "false");
+}
+
+static void end_draft(struct snapshot *snapshot)
+{
+    bool is_complete = fputs(SNAPSHOT_END, snapshot->draft) >= 0 && !ferror(snapshot->draft);
+    is_complete &= fclose(snapshot->draft) == 0;
+    snapshot->draft = NULL;
+    if (is_complete) {
+        atomic_file_write(snapshot->file, snapshot->text);
+        snapshot->is_writing = true;
+    } else {
+        free(snapshot->text);
+        note_no_memory(snapshot);
+    }
+}
+
+static void continue_draft(struct register_store *store)
+{
+    struct snapshot *snapshot = &store->snapshot;
     char line[ROW_MAX_BYTES];
-    for (; count > 0 && store->position < store->names->used; count--) {
-        const struct register_entry *entry = &store->names->entries[store->position++];
-        if (entry->row.serial != 0 && entry->version > version) {
-            size_t len = register_write_row(entry, line);
-            fwrite(line, 1, len, store->draft);
+    for (int i = 0; i < ROWS_PER_TURN && snapshot->cursor < store->names->used; i++) {
+        const struct register_entry *entry = &store->names->entries[snapshot->cursor++];
+        if (entry->row.serial != 0) {
+            // The snapshot must not have a row whose event is in no journal.
+            add_held(store, slot_of(store, entry), snapshot->taken_ns);
+            size_t len = write_row(entry, line);
+            fwrite(line, 1, len, snapshot->draft);
+            flush_note_snapshot(&slot_of(store, entry)->mark, entry);
         }
     }
-    return store->position < store->names->used;
-}
-
-static void end_text(struct register_store *store, struct atomic_file *file)
-{
-    bool is_complete = fputs(end_line, store->draft) >= 0 && !ferror(store->draft);
-    is_complete &= fclose(store->draft) == 0;
-    store->draft = NULL;
-    if (is_complete) {
-        atomic_file_write(file, store->text);
-    } else {
-        free(store->text);
-        store->passed_version = store->draft_version = 0;
-        log_printf(ACTOR_LOG_WARNING, "out of memory; the stored register is outdated");
+    if (snapshot->cursor == store->names->used) {
+        end_draft(snapshot);
     }
 }
 
-static uint32_t count_recent(const struct register_store *store)
+static void *remove_file(void *path)
 {
-    uint32_t count = 0;
-    FOR_ENTRIES (entry, store->names) {
-        count += entry->version > store->whole_version;
+    unlink(path);
+    free(path);
+    return NULL;
+}
+
+static void check_outcome(struct snapshot *snapshot, int64_t now_ns)
+{
+    const enum atomic_file_state state = atomic_file_state(snapshot->file);
+    snapshot->is_writing = state == ATOMIC_FILE_WRITING;
+    if (state == ATOMIC_FILE_FAILED) {
+        note_failure(snapshot, now_ns);
     }
-    return count;
-}
-
-static void write_recent(struct register_store *store)
-{
-    if (begin_text(store)) {
-        store->passed_version = store->names->version;
-        store->has_recent = count_recent(store) > 0;
-        add_rows(store, UINT32_MAX, store->whole_version);
-        end_text(store, store->recent);
-    }
-}
-
-static bool is_in_state(const struct register_store *store, enum atomic_file_state state)
-{
-    return atomic_file_state(store->whole) == state || atomic_file_state(store->recent) == state;
-}
-
-static void begin_write(struct register_store *store)
-{
-    bool is_usable = store->whole_version != 0 && store->draft_version == 0;
-    bool is_large = store->names->used > RECENT_ROWS_MAX;
-    if (is_usable && is_large && count_recent(store) <= RECENT_ROWS_MAX) {
-        write_recent(store);
-    } else if (begin_text(store)) {
-        store->draft_version = store->passed_version = store->names->version;
+    bool is_migrated = state == ATOMIC_FILE_WRITTEN && snapshot->obsolete_path != NULL;
+    if (is_migrated && thread_start_detached(remove_file, snapshot->obsolete_path)) {
+        snapshot->obsolete_path = NULL;
     }
 }
 
-// The second file may lose its rows only once the first one has them.
-static void note_whole_written(struct register_store *store)
+// The upper limit renews a huge snapshot long before the journal deletes the lines after it.
+static bool is_outweighed(const struct register_store *store)
 {
-    store->whole_version = store->draft_version;
-    store->draft_version = 0;
-    if (store->has_recent && count_recent(store) <= RECENT_ROWS_MAX) {
-        write_recent(store);
+    const struct snapshot *snapshot = &store->snapshot;
+    size_t weight = MAX(snapshot->len, SEGMENT_BYTES);
+    weight = MIN(weight, SEGMENT_BYTES * SEGMENTS_MAX / 2);
+    return has_stored_journal(store) && journal_end(store->journal) - snapshot->position > weight;
+}
+
+// Returns when to call it again.
+static int64_t run_snapshot(struct register_store *store, int64_t now_ns)
+{
+    struct snapshot *snapshot = &store->snapshot;
+    if (snapshot->draft != NULL) {
+        continue_draft(store);
+        return now_ns;
     }
+    if (snapshot->is_writing) {
+        check_outcome(snapshot, now_ns);
+        return now_ns + PAUSE_MS * NS_PER_MS;
+    }
+    int64_t due_ns = REGISTER_NEVER;
+    if (snapshot->is_owed || is_outweighed(store)) {
+        due_ns = snapshot->retry_ns;
+    } else if (snapshot->is_outdated) {
+        due_ns = snapshot->renewal_ns;
+    }
+    if (now_ns >= due_ns) {
+        begin_draft(store, now_ns, false);
+    }
+    return MAX(due_ns, now_ns);
 }
 
 int64_t register_store_run(struct register_store *store, int64_t now_ns)
 {
-    if (store->whole == NULL) {
+    if (store->journal == NULL) {
         return REGISTER_NEVER;
     }
-    if (store->draft != NULL) {
-        if (!add_rows(store, ROWS_PER_TURN, 0)) {
-            end_text(store, store->whole);
-            store->pause_ns += (int64_t)store->names->used * PAUSE_NS_PER_ROW;
-        }
-        return now_ns;
+    const int64_t search_ns = search(store, now_ns);
+    if (store->snapshot.file == NULL) {
+        return search_ns;
     }
-    if (now_ns < store->pause_ns) {
-        return store->pause_ns;
-    }
-    if (is_in_state(store, ATOMIC_FILE_WRITING)) {
-        return now_ns + PAUSE_MS * NS_PER_MS;
-    }
-    if (store->draft_version != 0 && atomic_file_state(store->whole) == ATOMIC_FILE_WRITTEN) {
-        note_whole_written(store);
-    }
-    bool has_failed = is_in_state(store, ATOMIC_FILE_FAILED);
-    if (!has_failed && store->passed_version == store->names->version) {
-        return REGISTER_NEVER;
-    }
-    store->pause_ns = now_ns + (has_failed ? RETRY_S * NS_PER_S : PAUSE_MS * NS_PER_MS);
-    begin_write(store);
-    return now_ns;
+    const int64_t snapshot_ns = run_snapshot(store, now_ns);
+    return MIN(search_ns, snapshot_ns);
 }
 
-static void finish_draft(struct register_store *store)
+void register_store_stop(struct register_store *store, int64_t now_ns)
 {
-    if (store->draft != NULL) {
-        add_rows(store, UINT32_MAX, 0);
-        end_text(store, store->whole);
-    }
-}
-
-void register_store_flush(struct register_store *store)
-{
-    if (store->whole == NULL) {
+    struct snapshot *snapshot = &store->snapshot;
+    if (store->journal == NULL) {
         return;
     }
-    finish_draft(store);
-    if (store->passed_version != store->names->version || is_in_state(store, ATOMIC_FILE_FAILED)) {
-        begin_write(store);
-        finish_draft(store);
+    FOR_ENTRIES (entry, store->names) {
+        add_lines(store, entry, now_ns);
+    }
+    if (snapshot->file == NULL) {
+        return;
+    }
+    discard_draft(snapshot);
+    begin_draft(store, now_ns, true);
+    while (snapshot->draft != NULL) {
+        continue_draft(store);
     }
 }

@@ -53,8 +53,9 @@ static bool publish(void *context, const struct register_entry *entry)
 static void announce(void *context, const struct register_entry *entry)
 {
     const struct change change = change_of(context, entry);
-    const struct actor_event event = register_event(context, &change);
-    register_announce(context, &event, true);
+    const struct register_news news = {
+        .change = &change, .id = station_event_id(entry), .is_station = true};
+    register_record(context, entry, &news);
 }
 
 static void probe(void *context, int64_t now_ns)
@@ -81,7 +82,7 @@ static bool write_state(void *context, const struct register_entry *entry)
 static void drop(void *context, struct register_entry *entry)
 {
     struct group_register *self = context;
-    register_store_set_details(&self->station_store, entry, "");
+    register_store_drop(&self->station_store, entry);
 }
 
 // --- Messages ------------------------------------------------------------------------------------
@@ -245,9 +246,7 @@ int64_t station_driver_run(struct group_register *self)
     update_facts(self);
     station_publisher_run(&self->stations);
     self->stations.is_acked = actor_client_unacked(self->client) == 0;
-    int64_t store_ns = register_store_run(&self->station_store, self->stations.stations.now.ns);
-    int64_t at_ns = station_publisher_deadline(&self->stations);
-    return MIN(at_ns, store_ns);
+    return station_publisher_deadline(&self->stations);
 }
 
 bool station_driver_open(struct group_register *self)
@@ -258,5 +257,5 @@ bool station_driver_open(struct group_register *self)
     self->stations.self = actor_link_name(self->link);
     return register_store_init(&self->station_store, &self->stations.stations.names,
                                self->group->settings->stations_max, &register_ops, self) &&
-           register_store_load(&self->station_store, self->group, "stations", register_now());
+           register_journal_load(self, JOURNAL_STATIONS);
 }
