@@ -106,6 +106,11 @@ void stream_send_event(struct stream *stream, const char *json)
     stream_write(stream, "\n\n", 2);
 }
 
+size_t stream_backlog(const struct stream *stream)
+{
+    return buffer_len(&stream->pending);
+}
+
 bool stream_has_unread(const struct stream *stream)
 {
     int bytes = 0;

@@ -26,6 +26,9 @@ void stream_write(struct stream *stream, const char *text, size_t len);
 // Writes a server-sent event without an ID.
 void stream_send_event(struct stream *stream, const char *json);
 
+// Returns the number of bytes that wait to be sent.
+size_t stream_backlog(const struct stream *stream);
+
 // Whether a reader on a Unix socket has yet to read some of what was sent.
 bool stream_has_unread(const struct stream *stream);
 
