@@ -5,6 +5,7 @@
 #include "daemon/agent/agent.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/base/log.h"
+#include "daemon/register/register_query.h"
 #include "modules.h"
 
 #include <jansson.h>
@@ -19,6 +20,10 @@ static void dispatch_event(struct agent_group *group, const struct actor_event *
         log_printf(ACTOR_LOG_ERROR, "group %s: cannot encode the event %s: too long", event->group,
                    actor_event_name(event->type));
         return;
+    }
+    if (event->type == ACTOR_EVENT_JOIN && register_is_initial(group, event->member)) {
+        size_t brace = strlen(json) - 1;
+        snprintf(json + brace, sizeof json - brace, ", \"initial\": true}");
     }
     group_state_event(&group->state, event);
     CALL_MODULES(group->agent, event, group, event, json);

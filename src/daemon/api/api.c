@@ -8,6 +8,7 @@
 #include "event_stream.h"
 #include "metrics.h"
 #include "page_route.h"
+#include "presence_metrics.h"
 #include "register_routes.h"
 #include "reload_route.h"
 
@@ -16,6 +17,7 @@
 #include "daemon/config/raw_values.h"
 #include "daemon/http/http_endpoint.h"
 #include "daemon/http/stream.h"
+#include "daemon/register/register_query.h"
 #include "format/exact_json.h"
 #include "listener_check.h"
 #include "os/clock.h"
@@ -42,6 +44,8 @@ struct listener {
 struct api {
     struct agent *agent;
     struct event_stream *events;
+    struct event_stream *confirmed; // only the register's joins and leaves
+    struct slices *slices;
     char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
     struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
@@ -61,6 +65,17 @@ struct api {
 struct event_stream *api_events(const struct agent *agent)
 {
     return agent->api->events;
+}
+
+struct slices *api_slices(const struct agent *agent)
+{
+    return agent->api->slices;
+}
+
+bool api_has_flag(const struct request *request, const char *name)
+{
+    const char *value = request_query(request, name);
+    return value != NULL && strcmp(value, "0") != 0;
 }
 
 void api_send_json(struct response *response, json_t *json)
@@ -248,7 +263,9 @@ static void get_events(void *context, const struct request *request, struct resp
                                            .wants_past = request_query(request, "past") != NULL,
                                            .is_runner = request_query(request, "runner") != NULL &&
                                                         auth_may_change(api->agent, request)};
-    struct stream *stream = event_stream_subscribe(api->events, &options, &has_missed);
+    bool is_confirmed = api_has_flag(request, "confirmed") && !options.is_runner;
+    struct stream *stream =
+        event_stream_subscribe(is_confirmed ? api->confirmed : api->events, &options, &has_missed);
     if (stream == NULL) {
         response_error(response, 503, "too many event stream readers (limit: %d)",
                        options.is_runner ? EVENT_STREAM_RUNNERS_MAX : EVENT_STREAM_READERS_MAX);
@@ -369,9 +386,20 @@ static void get_metrics(void *context, const struct request *request, struct res
 {
     const struct api *api = context;
     (void)request;
-    response->type = "text/plain; version=0.0.4; charset=utf-8";
+    response->type = METRICS_TYPE;
     response->body = metrics_text(api->agent, api->metrics);
     response->status = response->body != NULL ? 200 : 503;
+}
+
+static void get_presence_metrics(void *context, const struct request *request,
+                                 struct response *response)
+{
+    const struct api *api = context;
+    (void)request;
+    slices_respond(api->slices, &presence_metrics_ops, presence_metrics_new(api->agent), response);
+    if (response->stream != NULL) {
+        response->type = METRICS_TYPE;
+    }
 }
 
 // --- Control requests ----------------------------------------------------------------------------
@@ -418,6 +446,7 @@ static const struct api_route routes[] = {
     {"GET", "/v1/groups", .serve = get_groups},
     {"GET", "/v1/groups/*", .query = get_group},
     {"GET", "/v1/groups/*/peers", .part = PART_DIRECTORY},
+    {"GET", "/v1/groups/*/names", .query = register_routes_names},
     {"GET", "/v1/groups/*/stations", .query = register_routes_stations},
     {"POST", "/v1/groups/*/forget", .control = register_routes_forget},
     {"GET", "/v1/groups/*/why", .query = get_why},
@@ -454,6 +483,7 @@ static const struct api_route routes[] = {
     {"POST", "/v1/reload/services", .part = PART_SERVICE},
     {"PUT", "/v1/reload/services", .part = PART_SERVICE},
     {"GET", "/metrics", .serve = get_metrics},
+    {"GET", "/metrics/presence", .serve = get_presence_metrics},
     {"GET", "/live", .serve = get_live},
     {"GET", "/ready", .serve = get_ready},
     {"GET", "/leader", .query = get_leader},
@@ -556,8 +586,11 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
 static void on_register_changed(void *self, struct agent_group *group,
                                 const struct actor_event *event, const char *json, bool is_station)
 {
-    if (is_station || agent_group_delays(group, event)) {
-        event_stream_publish_in_burst(((const struct api *)self)->events, event->group, json);
+    struct api *api = self;
+    metrics_change(&api->metrics[group->number], event);
+    event_stream_publish(api->confirmed, event->group, json);
+    if (is_station || agent_group_delays(group, event) || !register_has_met(group, event->member)) {
+        event_stream_publish_in_burst(api->events, event->group, json);
     }
 }
 
@@ -752,9 +785,14 @@ static enum status open_api(struct agent *agent, void **self)
     api->agent = agent;
     bind_routes(api);
     api->events = event_stream_new(actor_link_loop(agent->link), on_stream_ended, agent);
+    api->confirmed = event_stream_new(actor_link_loop(agent->link), on_stream_ended, agent);
+    api->slices = slices_new(actor_link_loop(agent->link));
     *self = agent->api = api;
     agent->publish = publish;
-    return api->events != NULL ? open_listeners(api) : STATUS_ERROR;
+    if (api->events == NULL || api->confirmed == NULL || api->slices == NULL) {
+        return STATUS_ERROR;
+    }
+    return open_listeners(api);
 }
 
 static void stop(void *self)
@@ -764,10 +802,14 @@ static void stop(void *self)
     if (api->events != NULL) {
         event_stream_close(api->events);
     }
+    if (api->confirmed != NULL) {
+        event_stream_close(api->confirmed);
+    }
     reload_route_cancel(&api->reload_waiters);
     for (int i = 0; i < LISTENERS_MAX; i++) {
         close_listener(api, &api->listeners[i]);
     }
+    slices_close(api->slices);
 }
 
 static void free_api(void *self)

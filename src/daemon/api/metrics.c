@@ -13,6 +13,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 // --- Counting ------------------------------------------------------------------------------------
 
@@ -50,6 +51,14 @@ void metrics_event(struct metrics *metrics, const struct group_state *state,
     }
 }
 
+void metrics_change(struct metrics *metrics, const struct actor_event *event)
+{
+    int reason = event->type == ACTOR_EVENT_LEAVE ? name_reason_parse(event->reason) : -1;
+    if (reason >= 0) {
+        metrics->leaves[reason]++;
+    }
+}
+
 // --- Printing ------------------------------------------------------------------------------------
 
 void metrics_header(FILE *out, const char *name, const char *type, const char *help)
@@ -57,13 +66,22 @@ void metrics_header(FILE *out, const char *name, const char *type, const char *h
     fprintf(out, "# HELP actord_%s %s\n# TYPE actord_%s %s\n", name, help, name, type);
 }
 
-static void print_labelled(FILE *out, const char *name, const char *label, const char *text)
+void metrics_quote(FILE *out, const char *text)
 {
-    fprintf(out, "actord_%s{%s=\"", name, label);
+    fputc('"', out);
     for (const char *c = text; *c != '\0'; c++) {
-        fprintf(out, "%s%c", *c == '"' || *c == '\\' ? "\\" : "", *c);
+        if (strchr("\"\\\n", *c) != NULL) {
+            fputc('\\', out);
+        }
+        fputc(*c == '\n' ? 'n' : *c, out);
     }
     fputc('"', out);
+}
+
+static void print_labelled(FILE *out, const char *name, const char *label, const char *text)
+{
+    fprintf(out, "actord_%s{%s=", name, label);
+    metrics_quote(out, text);
 }
 
 void metrics_label(FILE *out, const char *name, const struct agent_group *group)
@@ -156,6 +174,35 @@ static void print_stations(FILE *out, struct agent *agent)
         if (register_has_stations(group)) {
             metrics_label(out, "invalid_reports_total", group);
             fprintf(out, "} %" PRIu64 "\n", register_invalid_reports(group));
+        }
+    }
+}
+
+static void print_names(FILE *out, struct agent *agent, const struct metrics *metrics)
+{
+    const struct agent_group *group = NULL;
+    if (agent->settings->is_station) {
+        return;
+    }
+    metrics_header(out, "hearing", "gauge", "Whether this agent knows who is there at present.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        metrics_label(out, "hearing", group);
+        fprintf(out, "} %d\n", register_is_caught_up(group));
+    }
+    metrics_header(out, "missing", "gauge",
+                   "Members, stations and expected names that are missing.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        metrics_label(out, "missing", group);
+        fprintf(out, "} %" PRIu32 "\n", register_count(group).missing);
+    }
+    metrics_header(out, "leaves_total", "counter",
+                   "Confirmed leaves of members and stations, by reason.");
+    while ((group = agent_next_group(agent, group)) != NULL) {
+        for (int reason = NAME_LEFT; reason < NAME_REASONS; reason++) {
+            metrics_label(out, "leaves_total", group);
+            fprintf(out, ",reason=\"%s\"} %" PRIu64 "\n",
+                    name_reason_text((enum name_reason)reason),
+                    metrics[group->number].leaves[reason]);
         }
     }
 }
@@ -287,6 +334,7 @@ char *metrics_text(struct agent *agent, const struct metrics *metrics)
     print_verdicts(out, agent);
     print_groups(out, agent, metrics);
     print_stations(out, agent);
+    print_names(out, agent, metrics);
     print_events(out, agent, metrics);
     print_drops(out, agent);
     print_takeovers(out, agent, metrics);

@@ -5,15 +5,19 @@
 
 #include "daemon/agent/group_state.h"
 #include "daemon/agent/module.h"
+#include "presence/register.h"
 
 #include <stdint.h>
 #include <stdio.h>
+
+#define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
 enum { METRIC_EVENTS = ACTOR_EVENT_BEACONS_BACK + 1, TAKEOVER_BUCKETS = 7 };
 
 // The counters of a group. Zero-initialize before use.
 struct metrics {
     uint64_t events[METRIC_EVENTS];
+    uint64_t leaves[NAME_REASONS];
     uint32_t index, total;
     int64_t lost_ns;                          // when the leader left; 0: a leader exists
     uint64_t takeovers[TAKEOVER_BUCKETS + 1]; // histogram of leaderless periods; last: +Inf
@@ -23,6 +27,9 @@ struct metrics {
 // Counts an event that `state` has already recorded.
 void metrics_event(struct metrics *metrics, const struct group_state *state,
                    const struct actor_event *event);
+
+// Counts a join or leave of the register.
+void metrics_change(struct metrics *metrics, const struct actor_event *event);
 
 // Renders all metrics. `metrics` is indexed by group number. The caller frees the text. Returns
 // NULL if out of memory.
@@ -36,6 +43,9 @@ struct metric_sample {
 };
 
 void metrics_header(FILE *out, const char *name, const char *type, const char *help);
+
+// Prints the value of a label, in quotes.
+void metrics_quote(FILE *out, const char *text);
 
 // Prints the metric's name and the label of the group. The caller prints the closing brace.
 void metrics_label(FILE *out, const char *name, const struct agent_group *group);

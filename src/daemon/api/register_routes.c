@@ -1,57 +1,75 @@
 // SPDX-License-Identifier: MIT
 #include "register_routes.h"
 
-#include "daemon/register/register_query.h"
+#include "daemon/http/stream.h"
+#include "name_list.h"
 
 #include <jansson.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { LIMIT_DEFAULT = 100 };
 
 // Returns NULL, or what is wrong with the query.
-static const char *parse_filter(const struct request *request, struct station_filter *filter)
+static const char *parse_filter(const struct request *request, struct name_filter *filter)
 {
     const char *state = request_query(request, "state"), *limit = request_query(request, "limit");
-    *filter = (struct station_filter){.search = request_query(request, "search"),
-                                      .after = request_query(request, "after"),
-                                      .limit = LIMIT_DEFAULT};
-    if (state != NULL) {
+    filter->search = request_query(request, "search");
+    filter->tag = request_query(request, "tag");
+    filter->after = request_query(request, "after");
+    filter->limit = LIMIT_DEFAULT;
+    filter->wants_missing = state != NULL && strcmp(state, "missing") == 0;
+    if (state != NULL && !filter->wants_missing) {
         int parsed = name_state_parse(state);
         if (parsed != NAME_ONLINE && parsed != NAME_ASLEEP && parsed != NAME_OFFLINE) {
-            return "state must be online, asleep or offline";
+            return "state must be online, asleep or offline, or else missing";
         }
         filter->state = (enum name_state)parsed;
     }
     if (limit != NULL) {
         char *end;
         filter->limit = strtoul(limit, &end, 10);
-        if (*end != '\0' || filter->limit < 1 || filter->limit > STATION_PAGE_MAX) {
+        if (*end != '\0' || filter->limit < 1 || filter->limit > NAME_PAGE_MAX) {
             return "limit must be a number from 1 to 1000";
         }
     }
     return NULL;
 }
 
-void register_routes_stations(struct agent_group *group, const struct request *request,
-                              struct response *response)
+static void list(const struct agent_group *group, struct name_filter filter,
+                 const struct request *request, struct response *response)
 {
-    struct station_filter filter;
     const char *error = parse_filter(request, &filter);
     if (error != NULL) {
         response_error(response, 400, "%s", error);
     } else if (group->drained) {
         response_error(response, 409, "this node has left the group: ask another agent");
-    } else if (!register_has_stations(group)) {
+    } else if (filter.is_station_list && !register_has_stations(group)) {
         response_error(response, 409,
                        "this node keeps no stations in the group %s: ask an agent that has "
                        "`stations = true`",
                        group->settings->name);
     } else {
-        json_t *page = register_list_stations(group, &filter);
-        response->body = json_dumps(page, 0);
-        response->status = response->body != NULL ? 200 : 503;
-        json_decref(page);
+        slices_respond(api_slices(group->agent), &name_list_ops, name_list_new(group, &filter),
+                       response);
     }
+    if (response->stream != NULL) {
+        stream_withhold(response->stream);
+    }
+}
+
+void register_routes_stations(struct agent_group *group, const struct request *request,
+                              struct response *response)
+{
+    list(group, (struct name_filter){.is_station_list = true}, request, response);
+}
+
+void register_routes_names(struct agent_group *group, const struct request *request,
+                           struct response *response)
+{
+    const struct name_filter filter = {.omits_stations = api_has_flag(request, "members"),
+                                       .counts_tags = api_has_flag(request, "tags")};
+    list(group, filter, request, response);
 }
 
 void register_routes_forget(struct agent_group *group, const json_t *body,

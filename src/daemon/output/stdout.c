@@ -5,6 +5,7 @@
 
 #include "daemon/base/async_writer.h"
 #include "daemon/base/log.h"
+#include "daemon/register/register_query.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
@@ -92,7 +93,7 @@ static void print(void *self, struct agent_group *group, const struct actor_even
 static void on_register_changed(void *self, struct agent_group *group,
                                 const struct actor_event *event, const char *json, bool is_station)
 {
-    if (is_station || agent_group_delays(group, event)) {
+    if (is_station || agent_group_delays(group, event) || !register_has_met(group, event->member)) {
         print_stamped(self, (struct line_stamp){group->number, event->time_ms, event->mono_ns},
                       json);
     }

@@ -70,6 +70,7 @@ void member_driver_event(struct group_register *self, const struct actor_event *
 void member_driver_message(struct group_register *self, const char *sender, const void *payload,
                            size_t len);
 void member_driver_forget(struct group_register *self, const char *name); // on all agents
+void member_driver_set_silent(struct group_register *self, const char *name, bool is_silent);
 void member_driver_stop(struct group_register *self);
 int64_t member_driver_run(struct group_register *self); // returns when to call it again
 

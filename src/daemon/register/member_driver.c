@@ -144,6 +144,16 @@ static void update_facts(struct group_register *self)
     }
 }
 
+void member_driver_set_silent(struct group_register *self, const char *name, bool is_silent)
+{
+    struct register_entry *entry = register_find(&self->members.publisher.names, name);
+    if (entry != NULL && entry->row.is_silent != is_silent) {
+        struct register_row row = entry->row;
+        row.is_silent = is_silent;
+        publisher_set_row(&self->members.publisher, entry, row);
+    }
+}
+
 // --- Announcements -------------------------------------------------------------------------------
 
 // Returns a node's announcement, or NULL.
@@ -228,6 +238,7 @@ static void join(struct group_register *self, const char *name, enum name_reason
         return;
     }
     step(self, (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
+    member_driver_set_silent(self, name, false);
     describe(self, name);
     // A station that has become a member is not missing.
     struct register_entry *former =
@@ -306,6 +317,8 @@ static void on_member_event(struct group_register *self, const struct actor_even
     } else if (event->type == ACTOR_EVENT_LEAVE) {
         input.type = MEMBER_INPUT_LEAVE;
         input.reason = (enum name_reason)name_reason_parse(event->reason);
+        member_driver_set_silent(self, event->member,
+                                 input.reason == NAME_LOST || input.reason == NAME_EXPIRED);
         step(self, input);
     } else if (event->here && is_station(self, event->member)) {
         input.type = MEMBER_INPUT_STATION;

@@ -175,6 +175,7 @@ static void on_reload(void *module, struct agent_group *group, const struct grou
     (void)old;
     (void)has_memory;
     group->names->revision++; // other names may be expected
+    wake_by(group->names, 0); // to store what the reload dismisses
 }
 
 static void on_leave(void *module, struct agent_group *group)

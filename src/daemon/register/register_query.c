@@ -20,7 +20,8 @@ json_t *register_count_stations(const struct agent_group *group)
     }
     const uint32_t *counts = group->names->stations.stations.names.counts;
     return json_pack("{s:i, s:i, s:i}", "online", (int)counts[NAME_ONLINE], "asleep",
-                     (int)counts[NAME_ASLEEP], "offline", (int)counts[NAME_OFFLINE]);
+                     (int)counts[NAME_ASLEEP], "offline",
+                     (int)(counts[NAME_OFFLINE] + register_count(group).unseen));
 }
 
 uint64_t register_invalid_reports(const struct agent_group *group)
@@ -28,83 +29,82 @@ uint64_t register_invalid_reports(const struct agent_group *group)
     return register_has_stations(group) ? group->names->invalid_reports : 0;
 }
 
-// --- The list of stations ------------------------------------------------------------------------
+json_t *register_counts_json(const struct agent_group *group)
+{
+    if (group->names == NULL) {
+        return NULL;
+    }
+    const struct name_counts counts = register_count(group);
+    return json_pack("{s:i, s:i, s:i, s:i}", "online", (int)counts.online, "asleep",
+                     (int)counts.asleep, "missing", (int)counts.missing, "total",
+                     (int)counts.total);
+}
+
+json_t *register_name_json(const struct name_view *view)
+{
+    const struct register_entry *entry = view->entry;
+    json_t *object = json_pack("{s:s}", "name", view->name);
+    if (entry != NULL && entry->row.state == view->state) {
+        json_object_update_new(object, register_describe(entry));
+    } else {
+        json_object_update_new(object, json_pack("{s:s, s:s, s:n, s:s*}", "state",
+                                                 name_state_text(view->state), "since",
+                                                 utc_text(view->since_ms).text, "seen", "reason",
+                                                 view->reason));
+    }
+    if (view->details != NULL) {
+        json_object_update_new(object, json_loads(view->details, 0, NULL));
+    }
+    if (entry != NULL && view->is_station && clock_boottime_ns() < entry->station.duplicate_ns) {
+        json_object_set_new(object, "duplicate", json_true());
+    }
+    return object;
+}
+
+// --- Members -------------------------------------------------------------------------------------
+
+static const struct register_entry *find_member(const struct agent_group *group, const char *name)
+{
+    return group->names != NULL ? register_find(&group->names->members.publisher.names, name)
+                                : NULL;
+}
+
+bool register_has_met(const struct agent_group *group, const char *member)
+{
+    const struct register_entry *entry = find_member(group, member);
+    return entry != NULL && entry->member.has_joined;
+}
+
+bool register_is_initial(const struct agent_group *group, const char *member)
+{
+    enum { GREETING_GAPS = 2 };
+    const struct register_entry *entry = find_member(group, member);
+    if (group->names == NULL || register_has_met(group, member)) {
+        return false;
+    }
+    // The stored row or the broker's record says whether the member was there.
+    if (entry != NULL) {
+        return name_is_joined(entry->observed.state);
+    }
+    const int64_t linked_ns = group->names->linked_ns;
+    return linked_ns == 0 || clock_boottime_ns() - linked_ns < GREETING_GAPS * group->state.gap_ns;
+}
+
+void register_dismiss(struct agent_group *group, const char *member)
+{
+    if (group->names == NULL) {
+        return;
+    }
+    FOR_ENTRIES (entry, &group->names->members.publisher.names) {
+        if (member == NULL || strcmp(entry->name, member) == 0) {
+            member_driver_set_silent(group->names, entry->name, false);
+        }
+    }
+}
 
 static bool is_known(const struct register_entry *entry)
 {
     return entry != NULL && entry->row.state != NAME_UNKNOWN && entry->row.state != NAME_FORGOTTEN;
-}
-
-static bool matches(const struct register_entry *entry, const struct station_filter *filter)
-{
-    if (!is_known(entry)) {
-        return false;
-    }
-    if (filter->state != NAME_UNKNOWN && filter->state != entry->row.state) {
-        return false;
-    }
-    if (filter->search == NULL || strcasestr(entry->name, filter->search) != NULL) {
-        return true;
-    }
-    return entry->details != NULL && strcasestr(entry->details, filter->search) != NULL;
-}
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static json_t *describe_station(const struct register_entry *entry, int64_t now_ns)
-{
-    json_t *station = json_pack("{s:s}", "name", entry->name);
-    json_object_update_new(station, register_describe(entry));
-    if (entry->details != NULL) {
-        json_object_update_new(station, json_loads(entry->details, 0, NULL));
-    }
-    if (now_ns < entry->station.duplicate_ns) {
-        json_object_set_new(station, "duplicate", json_true());
-    }
-    return station;
-}
-
-json_t *register_list_stations(const struct agent_group *group, const struct station_filter *filter)
-{
-    if (!register_has_stations(group)) {
-        return NULL;
-    }
-    // Sorting all names would hold up the loop, so only the lowest ones so far are kept.
-    const struct name_register *names = &group->names->stations.stations.names;
-    const char *kept[2 * STATION_PAGE_MAX] = {0}, *bound = NULL;
-    size_t count = 0, matching = 0, remaining = 0;
-    FOR_ENTRIES (entry, names) {
-        if (!matches(entry, filter)) {
-            continue;
-        }
-        matching++;
-        if (filter->after != NULL && strcmp(entry->name, filter->after) <= 0) {
-            continue;
-        }
-        remaining++;
-        if (bound == NULL || strcmp(entry->name, bound) < 0) {
-            kept[count++] = entry->name;
-        }
-        if (count == 2 * filter->limit) {
-            qsort(kept, count, sizeof *kept, compare_names);
-            count = filter->limit;
-            bound = kept[count - 1];
-        }
-    }
-    qsort(kept, count, sizeof *kept, compare_names);
-    json_t *list = json_array();
-    const char *last = NULL;
-    const int64_t now_ns = clock_boottime_ns();
-    for (size_t i = 0; i < MIN(count, filter->limit); i++) {
-        last = kept[i];
-        json_array_append_new(list, describe_station(register_find(names, last), now_ns));
-    }
-    return json_pack("{s:o, s:I, s:o, s:s?}", "counts", register_count_stations(group), "matches",
-                     (json_int_t)matching, "stations", list, "next",
-                     remaining > filter->limit ? last : NULL);
 }
 
 // --- Forgetting ----------------------------------------------------------------------------------

@@ -21,6 +21,15 @@ struct name_view {
     const struct register_entry *entry; // NULL: the name is unseen, and has no state topic
 };
 
+// Whether the name is a program that has ended, and so counts neither as there nor as missing.
+static inline bool name_has_ended(const struct name_view *view)
+{
+    return view->state == NAME_OFFLINE && !view->is_missing;
+}
+
+// Returns a new object with the name, the fields of its state topic and its details.
+struct json_t *register_name_json(const struct name_view *view);
+
 // Returns false if the name is unknown or forgotten.
 bool register_look_up(const struct agent_group *group, const char *name, struct name_view *view);
 
@@ -46,6 +55,9 @@ struct name_counts {
 // Takes no longer for many stations than for a few.
 struct name_counts register_count(const struct agent_group *group);
 
+// Returns `online`, `asleep`, `missing` and `total`, or NULL if the group has no register.
+struct json_t *register_counts_json(const struct agent_group *group);
+
 // Returns a number that changes whenever a name may have changed, until the group is left.
 uint64_t register_revision(const struct agent_group *group);
 
@@ -56,24 +68,23 @@ const char *register_blindness(const struct agent_group *group);
 // Whether this agent hears, and has had the time to learn what it missed before.
 bool register_is_caught_up(const struct agent_group *group);
 
+// Whether the engine's join of this member, which the register has yet to get, only shows who was
+// there before this agent started.
+bool register_is_initial(const struct agent_group *group, const char *member);
+
+// Whether the engine has had events of its own about the name, unlike for a station or for a
+// member that has died before this agent started.
+bool register_has_met(const struct agent_group *group, const char *member);
+
+// Ends `is_silent` in the row of a member, or of all if that is NULL. They stay missing.
+void register_dismiss(struct agent_group *group, const char *member);
+
 bool register_has_stations(const struct agent_group *group);
 
-// Returns the number of stations in each state, or NULL if the group keeps none.
+// Returns the number of stations in each state, or NULL if the group keeps none. Unseen names count
+// as offline.
 struct json_t *register_count_stations(const struct agent_group *group);
 uint64_t register_invalid_reports(const struct agent_group *group);
-
-enum { STATION_PAGE_MAX = 1000 };
-
-struct station_filter {
-    enum name_state state; // NAME_UNKNOWN: any
-    const char *search;    // a part of the name or the details, in any letter case; NULL: any
-    const char *after;     // the page begins after this name; NULL: at the first
-    size_t limit;          // 1 to STATION_PAGE_MAX
-};
-
-// Returns one page of stations in the order of their names, or NULL if the group keeps none.
-struct json_t *register_list_stations(const struct agent_group *group,
-                                      const struct station_filter *filter);
 
 enum forget_result { FORGET_DONE, FORGET_UNKNOWN, FORGET_NOT_OFFLINE, FORGET_DISCONNECTED };
 

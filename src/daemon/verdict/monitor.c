@@ -3,6 +3,7 @@
 
 #include "daemon/agent/agent.h"
 #include "daemon/base/log.h"
+#include "daemon/register/register_query.h"
 #include "format/exact_json.h"
 #include "os/clock.h"
 #include "verdict_facts.h"
@@ -209,6 +210,16 @@ static struct verdict_timing timing_of(const struct agent_group *group)
                                        MAX(delay_ns, state->cycle_ns + 4 * state->gap_ns)};
 }
 
+// A host that was disabled before it fell silent is no cause, and must not become one at a restart.
+static void dismiss_disabled(struct agent_group *group, const struct facts *facts)
+{
+    for (int i = 0; i < facts->member_count; i++) {
+        if (facts->members[i].is_disabled && facts->members[i].presence == HOST_SILENT) {
+            register_dismiss(group, facts->members[i].name);
+        }
+    }
+}
+
 static void assess(struct monitor *monitor, struct agent_group *group)
 {
     struct watched *watched = watched_of(group);
@@ -217,6 +228,7 @@ static void assess(struct monitor *monitor, struct agent_group *group)
     struct causes causes;
     recollection_update(&watched->past, group, timing.now_ns);
     facts_collect(&monitor->collected, group, &watched->past, &monitor->findings);
+    dismiss_disabled(group, facts);
     verdict_assess(facts, &causes);
     verdict_summarize(facts, watched->summary);
     const struct verdict_layer *layer = layer_of(group);
@@ -302,13 +314,18 @@ static void on_announced(void *self, const char *about)
 }
 
 // A reload is the operator's way to declare that the absent members are gone for good.
-static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
-                      bool *has_memory)
+static void on_reloaded(void *self, const struct reload_report *report)
 {
-    (void)old;
-    (void)has_memory;
-    watched_of(group)->past.absent_count = 0;
-    assess_within(self, SOON_MS);
+    struct monitor *monitor = self;
+    struct agent_group *group = NULL;
+    if (report->errors.count > 0) {
+        return;
+    }
+    while ((group = agent_next_group(monitor->agent, group)) != NULL) {
+        watched_of(group)->past.absent_count = 0;
+        register_dismiss(group, NULL);
+    }
+    assess_within(monitor, SOON_MS);
 }
 
 static void on_leave(void *self, struct agent_group *group)
@@ -354,7 +371,7 @@ const struct module monitor_module = {.open = open_monitor,
                                       .join = on_join,
                                       .event = on_event,
                                       .announced = on_announced,
-                                      .reload = on_reload,
+                                      .reloaded = on_reloaded,
                                       .leave = on_leave,
                                       .part = on_part,
                                       .stop = stop,

@@ -2,6 +2,7 @@
 #include "verdict_facts.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/register/register_query.h"
 #include "os/clock.h"
 #include "os/endpoint.h"
 #include "register_causes.h"
@@ -274,6 +275,32 @@ static void collect_absent(struct collected_facts *collected, const struct recol
     }
 }
 
+static bool is_host(const struct facts *facts, const char *name)
+{
+    for (int i = 0; i < facts->member_count; i++) {
+        if (strcmp(facts->members[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// The register knows the members that fell silent before this agent's start. They are no hosts,
+// since nothing says whether they were standbys.
+static void collect_silent(struct facts *facts, const struct agent_group *group)
+{
+    struct name_cursor cursor = {0};
+    struct name_view view;
+    if (!actor_link_is_up(group->agent->link)) {
+        return;
+    }
+    while (register_walk_members(group, &cursor, &view)) {
+        if (view.is_missing && view.entry->row.is_silent && !is_host(facts, view.name)) {
+            causes_add(&facts->reported, CAUSE_MEMBER_SILENT, "the member %s is silent", view.name);
+        }
+    }
+}
+
 // In a strict group, the cluster's own list says who is a member and who is present.
 static void add_member(void *context, const struct actor_strict_member *member)
 {
@@ -344,6 +371,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
                              sizeof facts->waits_for);
     } else if (!group->settings->is_strict) {
         collect_absent(collected, past);
+        collect_silent(facts, group);
     }
     if (facts->leader != NULL) {
         host_of(collected, facts->leader, true);
