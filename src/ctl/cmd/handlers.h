@@ -12,7 +12,7 @@ typedef int command_fn(const struct agent *agent, const struct args *args);
 // Defined in cmd_status.c.
 command_fn cmd_status, cmd_members, cmd_watch;
 // Defined in cmd_stations.c.
-command_fn cmd_stations;
+command_fn cmd_stations, cmd_all_members;
 // Defined in cmd_check.c.
 command_fn cmd_check;
 // Defined in cmd_control.c.

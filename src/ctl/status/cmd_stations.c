@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// Implements `actorctl stations`: reads the pages of the agent's register, and prints one list.
+// Implements `actorctl stations` and `members --all`: reads the pages of the agent's register, and
+// prints one list.
 #include "ctl/cmd/columns.h"
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
@@ -29,14 +30,14 @@ static json_t *fetch_next_page(const struct agent *agent, const char *first_path
     return rest_call(agent, "GET", path, NULL, status);
 }
 
-// Appends the rows of all pages to `stations`. Returns the last page, which has the newest counts,
+// Appends the rows of all pages to `rows`. Returns the last page, which has the newest counts,
 // or NULL with the exit status in `*status`.
-static json_t *fetch_stations(const struct agent *agent, const char *path, json_t *stations,
-                              int *status)
+static json_t *fetch_rows(const struct agent *agent, const char *path, const char *key,
+                          json_t *rows, int *status)
 {
     json_t *page = rest_call(agent, "GET", path, NULL, status);
     while (page != NULL) {
-        json_array_extend(stations, json_object_get(page, "stations"));
+        json_array_extend(rows, json_object_get(page, key));
         const char *after = rest_text(page, "next");
         if (after[0] == '\0') {
             break;
@@ -114,13 +115,16 @@ static void print_stations(const json_t *stations)
     columns_free(&table);
 }
 
-static int print_register(const struct args *args, json_t *counts, json_t *stations)
+static int print_register(const struct args *args, const json_t *page, json_t *stations)
 {
+    json_t *counts = json_object_get(page, "counts");
     if (!args->is_for_all && !sort_by_absence(stations)) {
         return fail(STATUS_REFUSED, "out of memory");
     }
+    overview_warn_if_outdated(page);
     if (args->is_json) {
-        json_t *result = json_pack("{s:O?, s:O}", "counts", counts, "stations", stations);
+        json_t *result = json_pack("{s:O?, s:O, s:O*}", "counts", counts, "stations", stations,
+                                   "outdated", json_object_get(page, "outdated"));
         print_json(result);
         json_decref(result);
     } else {
@@ -130,23 +134,49 @@ static int print_register(const struct args *args, json_t *counts, json_t *stati
     return STATUS_OK;
 }
 
-int cmd_stations(const struct agent *agent, const struct args *args)
+static int print_members(const struct args *args, const json_t *page, json_t *members)
+{
+    overview_warn_if_outdated(page);
+    if (args->is_json) {
+        json_t *result = json_pack("{s:O, s:O*}", "members", members, "outdated",
+                                   json_object_get(page, "outdated"));
+        print_json(result);
+        json_decref(result);
+    } else {
+        print_stations(members);
+    }
+    return STATUS_OK;
+}
+
+static int list(const struct agent *agent, const struct args *args, const char *resource,
+                const char *key,
+                int (*print)(const struct args *args, const json_t *page, json_t *rows))
 {
     char path[PATH_MAX_BYTES];
     int status = STATUS_USAGE;
-    const char *resource = args->is_for_all ? ALL_STATIONS : MISSING_STATIONS;
     if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
         return status;
     }
-    json_t *stations = json_array();
-    if (stations == NULL) {
+    json_t *rows = json_array();
+    if (rows == NULL) {
         return fail(STATUS_REFUSED, "out of memory");
     }
-    json_t *page = fetch_stations(agent, path, stations, &status);
+    json_t *page = fetch_rows(agent, path, key, rows, &status);
     if (page != NULL) {
-        status = print_register(args, json_object_get(page, "counts"), stations);
+        status = print(args, page, rows);
     }
     json_decref(page);
-    json_decref(stations);
+    json_decref(rows);
     return status;
+}
+
+int cmd_stations(const struct agent *agent, const struct args *args)
+{
+    return list(agent, args, args->is_for_all ? ALL_STATIONS : MISSING_STATIONS, "stations",
+                print_register);
+}
+
+int cmd_all_members(const struct agent *agent, const struct args *args)
+{
+    return list(agent, args, "/names?limit=1000&members=1", "names", print_members);
 }

@@ -242,6 +242,7 @@ static void add_members(struct columns *table, const json_t *group)
     const char *self = string_of(group, "node");
     const json_t *member;
     size_t i;
+    overview_warn_if_outdated(group);
     add_member(table, group, self != NULL ? self : "", json_object_get(group, "about"));
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
@@ -254,6 +255,9 @@ static void add_members(struct columns *table, const json_t *group)
 
 int cmd_members(const struct agent *agent, const struct args *args)
 {
+    if (args->is_for_all) {
+        return cmd_all_members(agent, args);
+    }
     struct columns table = {.headings = {"GROUP", "NODE", "LEADS", "VERSION", "ADDRESSES", "TAGS"}};
     if (isatty(STDOUT_FILENO)) {
         table = (struct columns){

@@ -94,6 +94,15 @@ void overview_print_station_counts(const json_t *counts)
            json_integer_value(json_object_get(counts, "offline")));
 }
 
+void overview_warn_if_outdated(const json_t *object)
+{
+    if (rest_text(object, "outdated")[0] != '\0') {
+        fail(STATUS_OK,
+             "this list may be outdated: %s (see `actorctl status`, or ask another agent)",
+             rest_text(object, "outdated"));
+    }
+}
+
 void overview_print(const json_t *group)
 {
     const json_t *verdict = json_object_get(group, "verdict");
@@ -108,6 +117,13 @@ void overview_print(const json_t *group)
     if (json_is_object(json_object_get(group, "stations"))) {
         fputs("  stations: ", stdout);
         overview_print_station_counts(json_object_get(group, "stations"));
+    }
+    json_int_t missing =
+        json_integer_value(json_object_get(json_object_get(group, "names"), "missing"));
+    missing -= json_integer_value(json_object_get(json_object_get(group, "stations"), "offline"));
+    if (missing > 0) {
+        printf("  members: %" JSON_INTEGER_FORMAT " missing (see `actorctl members --all`)\n",
+               missing);
     }
     if (json_is_object(json_object_get(group, "service"))) {
         print_service(json_object_get(group, "service"));

@@ -16,4 +16,7 @@ bool overview_has_role(const json_t *group, const char *role);
 // Prints the line "N online, N asleep, N offline".
 void overview_print_station_counts(const json_t *counts);
 
+// Says on standard error why a group or a page of its names may be outdated, if it may.
+void overview_warn_if_outdated(const json_t *object);
+
 #endif
