@@ -43,13 +43,31 @@ groups:
           summary: "No agent of group {{ $labels.group }} responds."
   - name: actord-stations
     rules:
-      # Each agent counts the whole fleet. The highest count applies, because a disconnected agent sees nobody leave.
+      # Each agent counts the whole fleet. The count of one that cannot hear is old.
       - alert: StationsMissing
-        expr: max by (group) (actord_stations{state="offline"}) > 0
+        expr: >-
+          max by (group) (actord_stations{state="offline"}
+          unless on (instance, group) actord_hearing == 0 unless on (instance) actord_link_up == 0) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} misses {{ $value }} of its stations; `actorctl stations` lists them."
+      # Needs a scrape of /metrics/presence. While no agent of the group reports, its last word stands
+      # for two minutes, so that a restart of the broker does not resolve the alert.
+      - alert: NameMissing
+        expr: >-
+          max by (group, name) (actord_present
+          or (last_over_time(actord_present[2m]) unless on (group) actord_present)) == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} is missing from group {{ $labels.group }}."
+      - alert: NoAgentHears
+        expr: max by (group) (actord_hearing) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent of group {{ $labels.group }} can tell who is there; `actorctl status` gives the remedy."
   - name: actord-strict
     rules:
       - alert: StrictFrequentElections
