@@ -50,7 +50,9 @@ def page_stations(world: World) -> None:
     report("pump0002", {"for": 3600, "asleep": True})
     for name in ("pump0003", "pump9000"):
         report(name, {"gone": "lost"})
-    world.wait("the counts", 20, lambda: browser.text("states") == "All 100009997 online1 asleep2 offline")
+    world.wait("the counts", 20, lambda: browser.text("states") == "All 100012 missing9998 online1 asleep")
+    missing = ["pump0003", "pump9000"]
+    names = [*missing, MARKUP, "a", *(name for name in names[1:] if name not in missing)]
     await_names(names[:PAGE_ROWS])
     check("site=<b>north</b>" in browser.text("rows"), "the tag is missing")
     check(not browser.run("return document.querySelector('img, b')"), "a name or tag has become markup")
@@ -65,10 +67,10 @@ def page_stations(world: World) -> None:
 
     browser.click("#next")
     await_names(names[PAGE_ROWS : 2 * PAGE_ROWS])
-    check(browser.text("matches") == "101 to 200 of 10000", browser.text("matches"))
+    check(browser.text("matches") == "101 to 200 of 10001", browser.text("matches"))
     browser.click("#back")
     await_names(names[:PAGE_ROWS])
-    browser.click("#states [value=offline]")
+    browser.click("#states [value=missing]")
     await_names(["pump0003", "pump9000"])
     report("pump0003", {})
     await_names(["pump9000"])
