@@ -55,7 +55,8 @@ static void feed(struct station_publisher *publisher, const char *line, size_t l
     struct parsed_report report;
     struct parsed_row parsed;
     struct station_header header;
-    if (register_parse_report(line, len, &report) == NULL) {
+    const char *old_details = len % 2 ? "{\"ip\":\"::1\",\"skipped\":[\"for\",\"tags\"]}" : NULL;
+    if (register_parse_report(line, len, old_details, &report) == NULL) {
         assert(report.message.for_s >= 1 && report.message.for_s <= STATION_FOR_MAX_S);
         station_register_receive(&publisher->stations, name, &report.message);
     }

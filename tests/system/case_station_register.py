@@ -78,13 +78,9 @@ BAD_REPORTS = [
     b"online",
     b"[]",
     b"\xff",
-    b'{"for": 0}',
-    b'{"for": 604801}',
-    b'{"for": "9"}',
+    b'{"for": }',
     b'{"gone": "x"}',
-    b'{"session": 5}',
-    b'{"asleep": 1}',
-    b'{"tags": {"a": 1}}',
+    b'{"for": 9, "gone": {}}',
     b"[" * 1000,
     b" " * 2000 + b"{}",
     b"x" * 17000,
@@ -109,6 +105,26 @@ def bad_reports_change_nothing(world: World) -> None:
     check([stations(agent, f"?search={word}")["matches"] for word in ("harb", "dock")] == [1, 0], "the search is wrong")
     world.wait("the hook", 5, lambda: hooked.exists() and hooked.read_text() == f"true {name}\n")
     check(sum("ignored a message" in line for line in agent.log) == 1, "the log is not limited")
+
+
+@case(seconds=6, timing=TOLERANT, long_lease=True)
+def bad_fields_are_skipped_and_named(world: World) -> None:
+    """A report counts despite a bad field, which the station's row names until it is corrected."""
+    world.start_broker()
+    topic, agent = Subscriber(world, stations=True), start_keeper(world, "--leave-after", "0")
+
+    def await_skipped(names):
+        world.wait(f"skipped = {names}", 5, lambda: stations(agent)["stations"][0].get("skipped") == names)
+
+    topic.tap.publish("actor/g/station/x", b'\xef\xbb\xbf{"for": "soon", "tags": {"rssi": -71}}\0')
+    topic.expect("join", "x")
+    await_skipped(["for"])
+    report(topic.tap, "x", gone="fishing")
+    await_skipped(["gone"])
+    report(topic.tap, "x", **{"for": "1"})
+    topic.expect("leave", "x")
+    await_skipped(None)
+    check(stations(agent)["stations"][0]["tags"] == {"rssi": "-71"}, "the station has lost its tags")
 
 
 @case(seconds=15, timing=TOLERANT, long_lease=True)

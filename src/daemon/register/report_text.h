@@ -12,11 +12,16 @@ struct json_t;
 struct parsed_report {
     struct station_message message;
     int64_t probe_ns; // not 0: this is an agent's test of its subscription, and no report
-    char details[REPORT_MAX_BYTES + 1]; // a JSON object with `ip`, `version` and `tags`; "": none
+    // A JSON object with `ip`, `version`, `tags`, and the names of bad fields as `skipped`. "": the
+    // station keeps its details.
+    char details[REPORT_MAX_BYTES + 1];
 };
 
-// Returns NULL, or a static description of what is wrong. A payload that is too large is not read.
-const char *register_parse_report(const void *payload, size_t len, struct parsed_report *report);
+// `old_details` are the station's, or NULL. Returns NULL, or a static description of why the
+// message is neither a report nor a will; only `details` is set then. A payload that is too large
+// is not read.
+const char *register_parse_report(const void *payload, size_t len, const char *old_details,
+                                  struct parsed_report *report);
 
 // Whether a watched device's payload says that the device is gone.
 bool register_is_device_will(const void *payload, size_t len);

@@ -134,8 +134,13 @@ static const char *on_report(struct group_register *self, const char *level,
     if (event->is_retained) {
         return "a report must not be retained, since it would outlast the station";
     }
-    const char *error = register_parse_report(event->payload, event->len, &report);
+    struct register_entry *known = register_find(&self->stations.stations.names, name);
+    const char *details = known != NULL ? known->details : NULL;
+    const char *error = register_parse_report(event->payload, event->len, details, &report);
     if (error != NULL) {
+        if (known != NULL) {
+            set_details(self, known, report.details);
+        }
         return error;
     }
     if (report.probe_ns == 0) {
