@@ -36,6 +36,7 @@ struct group_register {
     int64_t published_ns; // when the last change was passed to the link
     uint64_t outages;     // of the brokers, at the last step
     bool is_member;       // this agent has joined, and does not only listen
+    bool is_initial;      // the join that is being handled; see register_is_initial()
     bool is_described;    // its own entry has its last announcement
     int64_t linked_ns;    // when the link first came up; 0: it has not
     uint64_t revision;    // counts what changes a reader's view without changing a row

@@ -6,6 +6,7 @@
 #include "asyncactor/presence.h"
 #include "daemon/agent/agent.h"
 #include "daemon/output/events_link.h"
+#include "register_query.h"
 #include "register_text.h"
 
 #include <jansson.h>
@@ -76,7 +77,8 @@ static void announce(void *context, const struct change *change)
     struct group_register *self = context;
     self->revision++;
     register_record(self, register_find(&self->members.publisher.names, change->member),
-                    &(struct register_news){.change = change});
+                    &(struct register_news){.change = change,
+                                            .is_initial = change->is_join && self->is_initial});
 }
 
 static void prove(void *context)
@@ -237,6 +239,7 @@ static void join(struct group_register *self, const char *name, enum name_reason
     if (is_station(self, name)) {
         return;
     }
+    self->is_initial = register_is_initial(self->group, name);
     step(self, (struct member_input){.type = MEMBER_INPUT_JOIN, .name = name, .reason = reason});
     member_driver_set_silent(self, name, false);
     describe(self, name);
