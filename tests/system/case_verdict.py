@@ -180,6 +180,8 @@ def pair(**changes: str) -> dict[str, str]:
             ("actord_verdict", ',group="g"', 0),
             ("actord_steady_leader", ',group="g"', leads),
             ("actord_stations", ',group="g",state="offline"', None),
+            ("actord_hearing", ',group="g"', None),
+            ("actord_present", ',group="g",name="pump7"', None),
             ("actord_verdict_cause", ',group="g",code="no-standby",state="degraded"', None),
         ):
             values = changes.get(f"{metric.removeprefix('actord_')}_{name}", None if value is None else f"{value}x20")
@@ -205,6 +207,10 @@ def alert_rules(world: World) -> None:
         (pair(steady_leader_b="0x4 1x15"), {"TwoSteadyLeaders"}),
         (pair(stations_a="0x20", stations_b="0x4 3x2 0x12"), set()),
         (pair(stations_a="0x20", stations_b="0x4 3x15"), {"StationsMissing"}),
+        (pair(stations_a="0x20", stations_b="3x20", hearing_a="1x20", hearing_b="0x20"), set()),
+        (pair(present_a="1x4 0x15", present_b="1x4 0x15"), {"NameMissing"}),
+        (pair(present_a="0 1x19", present_b="0 stale"), set()),
+        (pair(present_a="1x4 0 stale", hearing_a="1x5 0x14"), {"NoAgentHears"}),
         (pair(**dead("b")), {"AgentDown"}),
         (pair(**dead("a"), **dead("b")), {"AgentDown", "NoAgent", "GroupVanished"}),
     )

@@ -174,8 +174,10 @@ def check_epochs(nodes: Iterable[Node]) -> None:
 
 
 def check_members(node: Node, group: str) -> None:
-    """H4: who is told to join was not there, and who is told to leave was."""
+    """H4: who is told to join was not there, and who is told to leave was. The register may add one expiry of a
+    member that was there only before this node."""
     here: dict[str, bool] = {}  # those that ever were
+    inherited: set[str] = set()
     left = list(node.left_at)
     for event in list(node.events):
         if event.group == group and event.kind == "lost":
@@ -183,8 +185,12 @@ def check_members(node: Node, group: str) -> None:
         while left and event.mono > left[0]:
             left.pop(0)
             here.clear()
+            inherited.clear()
         if event.group == group and event.kind in ("join", "leave") and "station" not in event.data:
             member, joins = event["member"], event.kind == "join"
+            if event["reason"] == "expired" and member not in here and member not in inherited:
+                inherited.add(member)
+                continue
             check(here.get(member, False) != joins, f"not so before: {event.data}")
             check(not joins or (event["reason"] == "new") == (member not in here),
                   f"the wrong reason: {event.data}")

@@ -56,11 +56,12 @@ static void end_info(FILE *out, const struct name_view *view)
 }
 
 static const struct family {
-    const char *name, *help;
+    const char *name, *type, *help;
     void (*end_line)(FILE *out, const struct name_view *view);
 } families[] = {
-    {"present", "1 if the member or station is online or asleep, 0 if it is missing.", end_present},
-    {"presence_info", "The version and the tags of each member and station.", end_info},
+    {"present", "gauge", "1 if the member or station is online or asleep, 0 if it is missing.",
+     end_present},
+    {"presence_info", "gauge", "The version and the tags of each member and station.", end_info},
 };
 enum { FAMILIES = sizeof families / sizeof *families };
 
@@ -71,7 +72,7 @@ static void advance(struct scrape *scrape, FILE *out)
     struct name_view view;
     if (!scrape->has_header) {
         scrape->has_header = true;
-        metrics_header(out, family->name, "gauge", family->help);
+        metrics_header(out, family->name, family->type, family->help);
     }
     if (scrape->group == GROUPS_MAX) {
         *scrape = (struct scrape){.agent = scrape->agent, .family = scrape->family + 1};

@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: MIT
+"""Missing names in the lists, the stream, the log, the metrics and the verdict."""
+
+import json
+import re
+import shutil
+import subprocess
+import urllib.parse
+
+import api
+from case_station_register import report, start_keeper
+from cases import case
+from clock import Skip, check
+from ctl import ask, ctl
+from member_program import start_member
+from subscriber import stored_agent
+from world import STEADY, TOLERANT, World
+
+
+def page(agent, group="g", **query):
+    return api.ask(agent.socket, f"/v1/groups/{group}/names?{urllib.parse.urlencode(query)}")[1]
+
+
+def names(agent, **query):
+    return [row["name"] for row in page(agent, **query)["names"]]
+
+
+def await_missing(world, agent, wanted, group="g"):
+    def missing():
+        return {row["name"]: row["reason"] for row in page(agent, group, state="missing")["names"]}
+
+    world.wait(f"the missing names {wanted}", 30, lambda: missing() == wanted)
+
+
+def stop(agent):
+    agent.terminate()
+    agent.wait(10)
+
+
+def causes(agent):
+    """None until there is a verdict."""
+    verdict = api.ask(agent.socket, "/v1/groups/g")[1]["verdict"]
+    if verdict["state"] in ("ok", "degraded", "failed"):
+        return {cause["code"]: cause["sentence"] for cause in verdict["causes"]}
+    return None
+
+
+@case(seconds=25, timing=TOLERANT, long_lease=True)
+def missing_member_outlasts_restart(world: World) -> None:
+    """Without a broker, a dead member stays missing with its tags, and silent until a reload."""
+    config = world.dir / "a.conf"
+    config.write_text("")
+    agent = stored_agent(world, "a", "-c", str(config))
+    dead, unnoticed, _ = (world.node(name, "--tag", "site=south") for name in "bcd")
+    world.wait("the tags", 10, lambda: names(agent, search="site=south") == ["b", "c", "d"])
+    dead.kill()
+    await_missing(world, agent, {"b": "lost"})
+    stop(agent)
+    stop(unnoticed)
+    agent = stored_agent(world, "a", "-c", str(config))
+    check(world.await_event("join", 10, node=agent).data.get("initial"), "the join of d is not initial")
+    check(world.await_event("leave", 30, node=agent)["member"] == "c", "standard output lacks the leave")
+    silent = world.wait("the cause", 15, lambda: (causes(agent) or {}).get("member-silent"))
+    check(silent == "the member b is silent", silent)
+    listed = ctl(agent, "members", "--all").stdout
+    check(re.match(r"b\toffline\tlost\t.*\tsite=south\nc\toffline\texpired\t.*\na\tonline", listed), listed)
+    check(ctl(agent, "reload").returncode == 0, "the reload has failed")
+    stop(agent)
+    agent = stored_agent(world, "a", "-c", str(config))
+    world.wait("the verdict ok", 15, lambda: causes(agent) == {})
+    check(ctl(agent, "forget", "c").returncode == 0, "c was not forgotten")
+    await_missing(world, agent, {"b": "lost"})
+
+
+@case(seconds=5, timing=STEADY)
+def missing_agents_and_programs(world: World) -> None:
+    """A stopped agent is missing. A program is only if it has failed or is expected."""
+    agent = stored_agent(world, "a", "--expected", "wanted", groups=("default",))
+    nodes = {name: start_member(world, name) for name in ("done", "failed", "wanted")}
+    nodes["b"] = world.node("b", groups=("default",))
+    world.wait("all", 15, lambda: sum("version" in row for row in page(agent, "default")["names"]) == 5)
+    nodes.pop("failed").kill()
+    for node in nodes.values():
+        stop(node)
+    await_missing(world, agent, {"b": "left", "failed": "lost", "wanted": "left"}, "default")
+    listed = page(agent, "default")
+    check(listed["counts"] == {"online": 1, "asleep": 0, "missing": 3, "total": 4}, listed)
+    check(listed["names"][-1]["name"] == "done", listed)
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def missing_expected_names(world: World) -> None:
+    """An agent that has heard for long enough misses unseen names, and drops no expected one."""
+    world.start_broker()
+    config = world.dir / "a.conf"
+    config.write_text('expected = { "pump2", "pump1", "pump2" }')
+    (world.dir / "a").mkdir()
+    (world.dir / "a/g+a.expected").write_text('{"format": 1, "record": {"unseen_ms": 1700000000000}}')
+    tap = world.tap("actor/g/event", "actor/g/state/+")
+    agent = start_keeper(world, "-c", str(config), "--leave-after", "0", "--stations-max", "2")
+    await_missing(world, agent, {"pump1": "unseen", "pump2": "unseen"})
+    listed = ctl(agent, "stations").stdout
+    check(listed.startswith("0 online, 0 asleep, 2 offline\npump1\toffline\tunseen\t2023-11-14"), listed)
+    for name in ("pump1", "other", "last"):
+        world.wait(name, 10, lambda name=name: report(tap, name) or name in names(agent, state="online"))
+        report(tap, name, gone="lost")
+        await_missing(world, agent, {"pump1": "lost", "pump2": "unseen", name: "lost"})
+    config.write_text('expected = { "pump3" }')
+    check(ctl(agent, "reload").returncode == 0, "the reload has failed")
+    await_missing(world, agent, {"pump1": "lost", "last": "lost", "pump3": "unseen"})
+    world.wait("the series", 10, lambda: 'name="pump3"} 0' in api.ask(agent.socket, "/metrics/presence")[1])
+    check(not any("pump2" in heard.topic + heard.payload.decode() for heard in tap.heard), "pump2 is on a topic")
+
+
+@case(seconds=12, timing=STEADY)
+def missing_stations_in_every_output(world: World) -> None:
+    """A dead site is in the list, the tag counts, the metrics and a few lines of the log."""
+    promtool = shutil.which("promtool")
+    if promtool is None:
+        raise Skip("promtool is not installed")
+    world.start_broker()
+    agent, tap = start_keeper(world, "--leave-after", "0", "--log", "notice"), world.tap("none")
+    north, south = ([f"pump{number}" for number in range(first, 61, 2)] for first in (1, 2))
+    for name in north + south:
+        report(tap, name, tags={"site": "south" if name in south else "southwest"})
+    report(tap, 'x"\\', tags={"a-b": "1", "a.b": 'line\n"\\', "name": "2", "\u00e4": ""})
+    world.wait("all", 10, lambda: page(agent)["counts"]["online"] == 62)
+    for name in south:
+        report(tap, name, gone="lost")
+    await_missing(world, agent, dict.fromkeys(south, "lost"))
+
+    listed, after = [], ""
+    while after is not None:
+        part = page(agent, limit=7, after=after)
+        listed, after = listed + [row["name"] for row in part["names"]], part["next"]
+    check(listed == [*south, "a", *north, 'x"\\'], listed)
+    check(names(agent, tag="site=south") == names(agent, search="SITE=south missing, lost") == south, "wrong search")
+    check(names(agent, search="tags") == [] and names(agent, members=1) == ["a"], "too much is found")
+    sites = {t["value"]: (t["missing"], t["total"]) for t in page(agent, tags=1)["tags"] if t["key"] == "site"}
+    check(sites == {"south": (30, 30), "southwest": (0, 30)}, sites)
+
+    world.wait("a current register", 10, lambda: 'hearing{group="g"} 1' in api.ask(agent.socket, "/metrics")[1])
+    text = api.ask(agent.socket, "/metrics/presence")[1]
+    check(set(re.findall(r'actord_present\{group="g",name="(\w+)"\} 0', text)) == set(south), text)
+    check('name="pump2",station="true",tag_site="south"} 1' in text, text)
+    done = subprocess.run([promtool, "check", "metrics"], input=text, capture_output=True, text=True, check=False)
+    check(done.returncode == 0, done)
+    check('actord_leaves_total{group="g",reason="lost"} 30' in api.ask(agent.socket, "/metrics")[1], "no leaves")
+
+    def logged():
+        return [int(more or 1) for more in re.findall(r"(?:station \w+|(\d+) more) left", "\n".join(agent.log))]
+
+    world.wait("all leaves in the log", 10, lambda: sum(logged()) == len(south))
+    check(len(logged()) < len(south), agent.log)
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True, partitioned=True)
+def missing_broker_is_no_leave(world: World) -> None:
+    """Without its broker, an agent marks its lists and omits its series. Log and confirmed stream get no leave."""
+    world.start_broker()
+    other, agent = world.node("b"), start_keeper(world, "--log", "notice")
+    world.wait("the series", 10, lambda: 'name="b"} 1' in api.ask(agent.socket, "/metrics/presence")[1])
+    reader, healthy = api.Reader(agent.socket, world.changed, "/v1/events?confirmed=1"), ctl(agent, "stations")
+    stopped = world.broker.terminate()
+    world.broker.wait(10)
+    world.await_event("link-down", 10, stopped, node=agent)
+    check(ctl(agent, "stations").stdout == healthy.stdout, "the table has changed")
+    for command in (["stations"], ["members"], ["members", "--all"]):
+        done = ctl(agent, *command)
+        check(done.returncode == 0 and "may be outdated" in done.stderr, done)
+        check('"outdated"' in json.dumps(ask(agent, *command)), f"{command} lacks the field")
+    check("name=" not in api.ask(agent.socket, "/metrics/presence")[1], "old series are served")
+    started = world.broker.start()
+    world.wait("b's turn", 20, lambda: world.events("ping", started, node=agent))
+    world.wait("a current list", 15, lambda: not ctl(agent, "stations").stderr)
+    stop(other)
+    world.wait("the true leave", 10, lambda: "leave" in reader.kinds())
+    world.await_word(agent, "member b left: orderly")
+    check(reader.kinds() == ["state", "leave"], reader.events)
+    check(sum("member b left" in line for line in agent.log) == 1, agent.log)
