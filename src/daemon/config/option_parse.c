@@ -139,6 +139,10 @@ const char *option_parse(const struct option_def *setting, const char *text,
     case SWITCH:
         return parse_switch(text, &value->is_on);
     case SECONDS:
+        if (setting->may_be_never && strcmp(text, "never") == 0) {
+            value->ns = INT64_MAX;
+            return NULL;
+        }
         return spelling_parse_seconds(text, &value->ns);
     case NUMBER:
         if (setting->path_option != NULL && strchr(text, '.') != NULL) {
@@ -160,6 +164,9 @@ static const char *bounds_error(const struct option_def *setting, const struct o
 {
     static char message[80];
     double seconds = (double)value->ns / 1e9;
+    if (setting->may_be_never && value->ns == INT64_MAX) {
+        return NULL;
+    }
     if (setting->type != SECONDS || setting->maximum <= 0 ||
         (seconds >= setting->minimum && seconds <= setting->maximum)) {
         return NULL;

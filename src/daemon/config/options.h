@@ -31,10 +31,11 @@ struct option_def {
     enum part part;
     char letter; // '\0': none
     bool is_per_group;
-    bool may_repeat;  // each occurrence adds a value
-    bool is_secret;   // the value must not be logged
-    bool is_mqtt_url; // tcp:// and ssl:// mean mqtt:// and mqtts://
-    bool is_live;     // a reload can change the value without rejoining a group or restarting
+    bool may_repeat;   // each occurrence adds a value
+    bool is_secret;    // the value must not be logged
+    bool is_mqtt_url;  // tcp:// and ssl:// mean mqtt:// and mqtts://
+    bool is_live;      // a reload can change the value without rejoining a group or restarting
+    bool may_be_never; // a time may be the word `never`, which is INT64_MAX
     bool is_command_line_only;
     const char *within; // enclosing section in files; NULL: none
     const char *key;    // key in files, if different from `name`
