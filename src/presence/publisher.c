@@ -106,6 +106,10 @@ static bool may_answer(const struct publisher *p, const char *sender,
     if (changes_find(p, entry->key) >= 0) {
         return false;
     }
+    // The claimant may have published its own leave while this agent was away, and lost its rows.
+    if (known_ms == 1 && strcmp(entry->name, sender) == 0) {
+        return entry->member.is_confirmed;
+    }
     // Of two agents that remember different events, believe the one with the later event.
     if (known_ms != 0) {
         return entry->row.known_ms > known_ms && !entry->row.is_repeat;
