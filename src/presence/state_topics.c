@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+#include "state_topics.h"
+
+#include "util/time_units.h"
+
+enum {
+    BATCH_MAX = 100,
+    REPEATS_MAX = 20, // of a batch: the pace at which topics that the broker may have lost return
+    CLEARED_DAYS = 7, // for this long, a broker's old database may bring a cleared topic back
+};
+
+void state_topics_owe_all(struct name_register *names, int64_t now_ns)
+{
+    FOR_ENTRIES (entry, names) {
+        bool is_recent = now_ns - entry->ended_ns < NS_PER_S * 86400 * CLEARED_DAYS;
+        if (entry->row.state != NAME_FORGOTTEN || is_recent) {
+            register_owe(names, entry, DEBT_STATE_AGAIN);
+        }
+    }
+}
+
+static bool owes_any(const struct name_register *names)
+{
+    return names->owed[DEBT_STATE] > 0 || names->owed[DEBT_STATE_AGAIN] > 0;
+}
+
+void state_topics_refuse(struct name_register *names, struct register_entry *entry, int64_t now_ns)
+{
+    pace_refuse(&names->states.pace);
+    register_owe(names, entry, DEBT_STATE_AGAIN);
+    if (names->states.refused == NULL) {
+        names->states.refused = entry;
+        names->states.refused_ns = now_ns;
+    }
+}
+
+void state_topics_settle(struct name_register *names, int64_t now_ns)
+{
+    const struct register_entry *refused = names->states.refused;
+    pace_settle(&names->states.pace, BATCH_MAX, now_ns);
+    if (refused != NULL && !register_owes(names, refused, DEBT_STATE_AGAIN)) {
+        names->states.refused = NULL;
+    }
+    if (!owes_any(names)) {
+        names->states.pace.waiting_ns = 0;
+    }
+}
+
+static void write_some(struct name_register *names, enum register_debt debt, int limit,
+                       int64_t now_ns)
+{
+    struct pace *pace = &names->states.pace;
+    for (uint32_t left = names->owed[debt]; left > 0 && pace->sent < limit; left--) {
+        struct register_entry *entry = register_next_owed(names, debt);
+        register_acquit(names, entry, DEBT_STATE);
+        register_acquit(names, entry, DEBT_STATE_AGAIN);
+        // A state follows its event, whose acknowledgement makes it owed again.
+        if (entry->row.owes_event) {
+            continue;
+        }
+        entry->stated_ns = now_ns;
+        pace_send(pace, true, now_ns);
+        if (!names->ops->write_state(names->context, entry)) {
+            state_topics_refuse(names, entry, now_ns);
+        }
+    }
+}
+
+void state_topics_write(struct name_register *names, int64_t now_ns)
+{
+    const int size = pace_size(&names->states.pace, BATCH_MAX);
+    if (now_ns >= state_topics_deadline(names)) {
+        write_some(names, DEBT_STATE, size, now_ns);
+        write_some(names, DEBT_STATE_AGAIN, size < REPEATS_MAX ? size : REPEATS_MAX, now_ns);
+    }
+}
+
+int64_t state_topics_deadline(const struct name_register *names)
+{
+    return names->is_writer && owes_any(names) ? names->states.pace.next_ns : REGISTER_NEVER;
+}
+
+void state_topics_hand_over(struct name_register *names)
+{
+    names->states.pace.waiting_ns = 0;
+    names->states.refused = NULL;
+}
+
+bool state_topics_are_stuck(const struct name_register *names, int64_t now_ns)
+{
+    // The broker may refuse one name's topic, and accept all others.
+    if (names->states.refused != NULL &&
+        now_ns - names->states.refused_ns >= PACE_STUCK_S * NS_PER_S) {
+        return true;
+    }
+    return pace_is_stuck(&names->states.pace, now_ns);
+}
