@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+#include "memo.h"
+
+#include "util/time_units.h"
+
+#include <sys/param.h>
+
+static int64_t span_ms(int64_t span_ns)
+{
+    return MIN(MAX(span_ns, 0) / NS_PER_MS + 1, MEMO_SPAN_MAX_MS);
+}
+
+struct register_memo memo_of(const struct name_register *names, const struct register_entry *entry,
+                             struct register_time now)
+{
+    if (!name_is_joined(entry->row.state)) {
+        return (struct register_memo){.age_ms = span_ms(now.ns - entry->ended_ns)};
+    }
+    struct register_memo memo = {.observed = entry->observed};
+    // A leave that is not on the topic yet counts as pending.
+    if (!name_is_joined(memo.observed.state)) {
+        memo.observed.state = entry->row.state;
+        memo.observed.deadline_ns = names->heard_ns;
+    }
+    if (memo.observed.deadline_ns != REGISTER_NEVER) {
+        memo.heard_ms = MAX(now.ms - (now.ns - names->heard_ns) / NS_PER_MS, 0);
+        memo.left_ms = span_ms(memo.observed.deadline_ns - names->heard_ns);
+    }
+    memo.observed.deadline_ns = 0;
+    memo.observed.is_present = false;
+    return memo;
+}
+
+struct observation memo_resume(const struct register_memo *memo, int64_t now_ns)
+{
+    struct observation observed = memo->observed;
+    observed.deadline_ns = memo->left_ms != 0 ? now_ns + memo->left_ms * NS_PER_MS : REGISTER_NEVER;
+    return observed;
+}
+
+static bool has_observation(const struct register_entry *entry, const struct register_memo *memo)
+{
+    return name_is_joined(entry->row.state) && name_is_joined(memo->observed.state);
+}
+
+// A name that is online shows itself without a change that would be stored.
+static void forget_sighting(struct observation *observed)
+{
+    if (observed->state == NAME_ONLINE) {
+        observed->seen_ms = 0;
+    }
+    observed->session = 0;
+}
+
+void memo_restore_member(struct register_entry *entry, const struct register_memo *memo,
+                         bool was_orderly, struct register_time now)
+{
+    entry->ended_ns = now.ns - memo->age_ms * NS_PER_MS;
+    if (was_orderly && has_observation(entry, memo)) {
+        entry->observed = memo_resume(memo, now.ns);
+        entry->observed.reason = NAME_EXPIRED;
+    } else {
+        forget_sighting(&entry->observed);
+    }
+}
+
+// Lets the timeout run through the time in which the agent was down. Returns false if it has ended
+// meanwhile, or the clock has gone back. A wrong clock thus causes a grace, and no leave.
+static bool keep_due_time(struct observation *observed, const struct register_memo *memo,
+                          struct register_time now)
+{
+    const int64_t down_ms = now.ms - memo->heard_ms;
+    if (down_ms < 0 || down_ms >= memo->left_ms) {
+        return false;
+    }
+    observed->deadline_ns -= down_ms * NS_PER_MS;
+    return true;
+}
+
+static void restore_after_crash(struct observation *observed, const struct register_memo *memo,
+                                struct register_time now)
+{
+    forget_sighting(observed);
+    // The name may have returned after a pending will.
+    if (observed->reason != NAME_EXPIRED) {
+        observed->reason = NAME_EXPIRED;
+        observed->word = NAME_UNKNOWN;
+        observed->graces = 0;
+    }
+    // Only a name without a further grace would have been stored at its next report.
+    if (observed->graces < REGISTER_GRACES_MAX) {
+        observed->deadline_ns = REGISTER_NEVER;
+    } else {
+        keep_due_time(observed, memo, now);
+    }
+}
+
+void memo_restore_station(struct register_entry *entry, const struct register_memo *memo,
+                          bool was_orderly, struct register_time now)
+{
+    struct observation *observed = &entry->observed;
+    entry->ended_ns = now.ns - memo->age_ms * NS_PER_MS;
+    if (!has_observation(entry, memo)) {
+        forget_sighting(observed);
+        return;
+    }
+    *observed = memo_resume(memo, now.ns);
+    if (!was_orderly) {
+        restore_after_crash(observed, memo, now);
+    } else if (observation_has_due_time(observed) && !keep_due_time(observed, memo, now)) {
+        observed->deadline_ns = REGISTER_NEVER; // until the grace at the first connection
+    }
+}
