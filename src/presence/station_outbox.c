@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: MIT
+// Sends the rows, events and state topics that the stations' publisher owes. Each kind has its own
+// pace, so that a broker which refuses one does not hold up the others (rules R12 to R14).
+#include "station_parts.h"
+
+#include "util/time_units.h"
+
+#include <sys/param.h>
+
+bool station_publisher_is_stuck(const struct station_publisher *p)
+{
+    return pace_is_stuck(&p->events.pace, now_of(p)) || pace_is_stuck(&p->rows.pace, now_of(p));
+}
+
+bool station_outbox_gives_way(const struct station_publisher *p)
+{
+    bool has_tried = now_of(p) - p->vacant_ns >= PACE_STUCK_S * NS_PER_S;
+    return has_tried && station_publisher_is_stuck(p);
+}
+
+// --- Rows ----------------------------------------------------------------------------------------
+
+static int send_message(struct station_publisher *p, struct station_header header,
+                        struct register_entry *const *entries, int count)
+{
+    header.node = p->self;
+    header.number = p->number + 1;
+    header.first_serial = p->stations.names.first_serial;
+    header.publishes = p->publishes && !station_outbox_gives_way(p);
+    int taken = p->ops->send(p->stations.names.context, &header, entries, count);
+    p->number += taken >= 0;
+    p->sent_ns = now_of(p);
+    return taken;
+}
+
+void station_outbox_heartbeat(struct station_publisher *p)
+{
+    send_message(p, (struct station_header){0}, NULL, 0);
+}
+
+static bool owes_rows(const struct station_publisher *p)
+{
+    const uint32_t *owed = p->stations.names.owed;
+    return p->owes_question || owed[DEBT_ROW] > 0 || owed[DEBT_SHARE] > 0;
+}
+
+// Changes and shared rows take turns, so that neither waits for the end of the other.
+static enum register_debt next_debt(const struct station_publisher *p)
+{
+    enum register_debt other = p->rows.debt == DEBT_ROW ? DEBT_SHARE : DEBT_ROW;
+    if (p->stations.names.owed[other] > 0) {
+        return other;
+    }
+    return other == DEBT_ROW ? DEBT_SHARE : DEBT_ROW;
+}
+
+static void send_rows(struct station_publisher *p)
+{
+    struct name_register *names = &p->stations.names;
+    const enum register_debt debt = p->rows.debt = next_debt(p);
+    while (names->owed[debt] > 0 && p->rows.count < pace_size(&p->rows.pace, STATION_ROWS_MAX)) {
+        struct register_entry *entry = register_next_owed(names, debt);
+        register_acquit(names, entry, debt);
+        p->rows.entries[p->rows.count++] = entry;
+    }
+    p->rows.asks = p->owes_question;
+    p->owes_question = false;
+    struct station_header header = {.asks = p->rows.asks, .is_old = debt == DEBT_SHARE};
+    header.shares = header.is_old && names->owed[debt] > 0;
+    int next = 0, taken;
+    do {
+        taken = send_message(p, header, p->rows.entries + next, p->rows.count - next);
+        pace_send(&p->rows.pace, taken >= 0, now_of(p));
+        header.asks = false;
+        next += taken;
+    } while (taken > 0 && next < p->rows.count);
+}
+
+void station_publisher_refuse_rows(struct station_publisher *p)
+{
+    pace_refuse(&p->rows.pace);
+    // The others would take a skipped number for a lost message, and ask for all rows.
+    p->number = MAX(p->number - 1, 0);
+}
+
+static void end_rows(struct station_publisher *p, bool has_failed)
+{
+    for (int i = 0; has_failed && i < p->rows.count; i++) {
+        register_owe(&p->stations.names, p->rows.entries[i], p->rows.debt);
+    }
+    if (p->rows.asks) {
+        p->owes_question |= has_failed;
+        p->progress_ns = now_of(p);
+    }
+    p->rows.count = 0;
+    p->rows.asks = false;
+}
+
+// --- Events --------------------------------------------------------------------------------------
+
+static bool owes_events(const struct station_publisher *p)
+{
+    return p->publishes && p->stations.names.owed[DEBT_EVENT] > 0;
+}
+
+// A row precedes its event, so that a successor knows each event that may be on the topic. But a
+// broker that takes no rows must not stop the events.
+static bool awaits_row(const struct station_publisher *p, const struct register_entry *entry)
+{
+    return register_owes(&p->stations.names, entry, DEBT_ROW) &&
+           !pace_is_stuck(&p->rows.pace, now_of(p));
+}
+
+static void send_events(struct station_publisher *p)
+{
+    struct name_register *names = &p->stations.names;
+    struct pace *pace = &p->events.pace;
+    const int size = pace_size(pace, STATION_BATCH_MAX);
+    for (uint32_t left = names->owed[DEBT_EVENT]; left > 0 && pace->sent < size; left--) {
+        struct register_entry *entry = register_next_owed(names, DEBT_EVENT);
+        if (awaits_row(p, entry)) {
+            continue;
+        }
+        bool is_taken = p->ops->publish(names->context, entry);
+        p->events.batch[pace->sent].entry = is_taken ? entry : NULL;
+        p->events.batch[pace->sent].serial = entry->row.serial;
+        pace_send(pace, is_taken, now_of(p));
+    }
+    if (pace->sent == 0) {
+        pace->next_ns = p->rows.pace.next_ns;
+    }
+}
+
+void station_publisher_refuse_event(struct station_publisher *p, const struct register_entry *entry)
+{
+    for (int i = 0; i < p->events.pace.sent; i++) {
+        if (p->events.batch[i].entry == entry) {
+            p->events.batch[i].entry = NULL;
+            pace_refuse(&p->events.pace);
+        }
+    }
+}
+
+// --- Batches -------------------------------------------------------------------------------------
+
+bool station_outbox_is_open(const struct station_publisher *p)
+{
+    return p->rows.pace.sent + p->events.pace.sent + p->stations.names.states.pace.sent > 0;
+}
+
+void station_outbox_settle(struct station_publisher *p)
+{
+    end_rows(p, p->rows.pace.refused > 0);
+    for (int i = 0; i < p->events.pace.sent; i++) {
+        struct register_entry *entry = p->events.batch[i].entry;
+        if (entry != NULL && entry->row.serial == p->events.batch[i].serial) {
+            station_rows_confirm(p, entry);
+        }
+    }
+    pace_settle(&p->rows.pace, STATION_ROWS_MAX, now_of(p));
+    pace_settle(&p->events.pace, STATION_BATCH_MAX, now_of(p));
+    state_topics_settle(&p->stations.names, now_of(p));
+    // Another agent may have published what this one could not.
+    if (p->stations.names.owed[DEBT_EVENT] == 0) {
+        p->events.pace.waiting_ns = 0;
+    }
+}
+
+void station_outbox_lose(struct station_publisher *p)
+{
+    end_rows(p, true);
+    pace_lose(&p->rows.pace, now_of(p));
+    pace_lose(&p->events.pace, now_of(p));
+    pace_lose(&p->stations.names.states.pace, now_of(p));
+}
+
+bool station_publisher_has_news(const struct station_publisher *p)
+{
+    if (p->stations.review_ns <= now_of(p)) {
+        return true;
+    }
+    // Events that the broker keeps refusing do not hold up the state topics of other names.
+    return owes_events(p) &&
+           !(pace_is_stuck(&p->events.pace, now_of(p)) && station_outbox_gives_way(p));
+}
+
+static bool may_write_states(const struct station_publisher *p)
+{
+    const struct name_register *names = &p->stations.names;
+    // Where the broker has a limit, a state would use up its quota or end the connection.
+    bool has_limit = p->events.pace.slowness > 0 || names->states.pace.slowness > 0;
+    if (has_limit || names->owed[DEBT_EVENT] >= STATION_BATCH_MAX) {
+        return !station_publisher_has_news(p);
+    }
+    return true;
+}
+
+void station_outbox_send(struct station_publisher *p)
+{
+    if (owes_events(p) && now_of(p) >= p->events.pace.next_ns) {
+        send_events(p);
+    }
+    if (owes_rows(p) && now_of(p) >= p->rows.pace.next_ns) {
+        send_rows(p);
+    }
+    if (may_write_states(p)) {
+        state_topics_write(&p->stations.names, now_of(p));
+    }
+}
+
+int64_t station_outbox_deadline(const struct station_publisher *p)
+{
+    int64_t at_ns =
+        may_write_states(p) ? state_topics_deadline(&p->stations.names) : REGISTER_NEVER;
+    if (owes_events(p)) {
+        at_ns = MIN(at_ns, p->events.pace.next_ns);
+    }
+    if (owes_rows(p)) {
+        at_ns = MIN(at_ns, p->rows.pace.next_ns);
+    }
+    return at_ns;
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: MIT
+// What the three files of the stations' publisher share.
+#ifndef PRESENCE_STATION_PARTS_H
+#define PRESENCE_STATION_PARTS_H
+
+#include "state_topics.h"
+#include "station_publisher.h"
+
+static inline int64_t now_of(const struct station_publisher *p)
+{
+    return p->stations.now.ns;
+}
+
+// --- station_rows.c ---
+
+// Changes some of the rows that differ from this agent's observations.
+void station_rows_review(struct station_publisher *p);
+
+// Notes that the broker has the row's event.
+void station_rows_confirm(struct station_publisher *p, struct register_entry *entry);
+
+// --- station_outbox.c ---
+
+// Whether this agent publishes, but asks the others to take over (rule R14).
+bool station_outbox_gives_way(const struct station_publisher *p);
+
+void station_outbox_heartbeat(struct station_publisher *p);
+
+// These end the open batches: the broker has answered everything, or the connection has ended.
+void station_outbox_settle(struct station_publisher *p);
+void station_outbox_lose(struct station_publisher *p);
+bool station_outbox_is_open(const struct station_publisher *p);
+
+// Begins the batches that are due. None may be open.
+void station_outbox_send(struct station_publisher *p);
+int64_t station_outbox_deadline(const struct station_publisher *p);
+
+#endif
