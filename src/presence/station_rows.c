@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: MIT
+// How the rows of stations change: by this agent's observations, by the rows of other agents, and
+// by the state topics.
+#include "station_parts.h"
+
+#include "util/hash.h"
+
+#include <sys/param.h>
+
+uint64_t station_event_id(const struct register_entry *entry)
+{
+    uint64_t id = splitmix_mix(entry->key ^ splitmix_mix((uint64_t)entry->row.serial));
+    return splitmix_mix(id ^
+                        ((uint64_t)entry->row.session << 1 | name_is_joined(entry->row.state)));
+}
+
+static bool is_event(enum name_state old, enum name_state state)
+{
+    if (old == NAME_UNKNOWN) {
+        return state != NAME_FORGOTTEN;
+    }
+    return name_is_joined(old) != name_is_joined(state);
+}
+
+// Every agent reports a change of the topic locally, whichever agent has published it.
+static void set_row(struct station_publisher *p, struct register_entry *entry,
+                    const struct register_row *row)
+{
+    struct name_register *names = &p->stations.names;
+    if (is_event(entry->row.state, row->state)) {
+        bool is_news = row->owes_event && row->seen_ms != 0;
+        bool is_initial = p->is_new && entry->row.state == NAME_UNKNOWN && !is_news;
+        // A name that is removed leaves first.
+        struct register_row announced = *row;
+        announced.state = row->state == NAME_FORGOTTEN ? NAME_OFFLINE : row->state;
+        register_set_row(names, entry, &announced, p->stations.now);
+        p->ops->announce(names->context, entry, is_initial);
+    }
+    register_set_row(names, entry, row, p->stations.now);
+    station_register_note(&p->stations, entry);
+}
+
+// --- This agent's changes ------------------------------------------------------------------------
+
+static void change_row(struct station_publisher *p, struct register_entry *entry,
+                       const struct register_row *row)
+{
+    set_row(p, entry, row);
+    register_owe(&p->stations.names, entry, DEBT_ROW);
+    register_owe(&p->stations.names, entry, DEBT_STATE);
+}
+
+// A serial follows the wall clock where it can, so that a change wins over earlier ones of which
+// its agent knows nothing.
+static int64_t serial_after(const struct station_publisher *p, int64_t serial)
+{
+    return MIN(MAX(serial + 1, p->stations.now.ms), REGISTER_SERIAL_MAX);
+}
+
+static void begin_event(struct station_publisher *p, struct register_row *row)
+{
+    row->owes_event = true;
+    row->known_ms = MAX(p->stations.now.ms, MIN(row->known_ms + 1, REGISTER_TIME_MAX_MS));
+    // Rule R8: a restored file and a wrong clock can bring a serial back, but not a random number.
+    p->seed += SPLITMIX_GAMMA;
+    row->session = (uint32_t)splitmix_mix(p->seed);
+}
+
+static void adopt_observation(struct station_publisher *p, struct register_entry *entry)
+{
+    const struct observation *observed = &entry->observed;
+    const struct register_row old = entry->row;
+    struct register_row row = old;
+    bool is_new = old.state == NAME_UNKNOWN || old.state == NAME_FORGOTTEN;
+    row.serial =
+        serial_after(p, old.state != NAME_UNKNOWN ? old.serial : p->stations.names.first_serial);
+    row.is_doubted = false;
+    row.seen_ms = observed->seen_ms;
+    row.for_s = observed->for_s;
+    if (old.state != NAME_FORGOTTEN || name_is_joined(observed->state)) {
+        row.state = observed->state;
+    }
+    if (row.state != old.state) {
+        row.since_ms = p->stations.now.ms;
+    }
+    if (old.is_doubted || is_event(old.state, row.state)) {
+        begin_event(p, &row);
+        row.reason = observed->reason;
+        if (name_is_joined(row.state)) {
+            row.reason = is_new ? NAME_NEW : NAME_RETURNED;
+        }
+        entry->station.is_witnessed = true;
+    }
+    entry->stated_ns = now_of(p);
+    change_row(p, entry, &row);
+}
+
+void station_rows_review(struct station_publisher *p)
+{
+    struct name_register *names = &p->stations.names;
+    int64_t next_ns = REGISTER_NEVER;
+    int count = 0;
+    for (uint32_t left = names->owed[DEBT_REVIEW]; left > 0; left--) {
+        struct register_entry *entry = register_next_owed(names, DEBT_REVIEW);
+        const int64_t at_ns = station_change_ns(entry);
+        if (at_ns <= now_of(p)) {
+            register_acquit(names, entry, DEBT_REVIEW);
+            adopt_observation(p, entry);
+            if (++count == STATION_BATCH_MAX) {
+                return;
+            }
+        } else if (at_ns == REGISTER_NEVER) {
+            register_acquit(names, entry, DEBT_REVIEW);
+        } else {
+            next_ns = MIN(next_ns, at_ns);
+        }
+    }
+    p->stations.review_ns = next_ns;
+}
+
+void station_rows_confirm(struct station_publisher *p, struct register_entry *entry)
+{
+    struct register_row row = entry->row;
+    row.owes_event = false;
+    change_row(p, entry, &row);
+}
+
+bool station_may_be_forgotten(const struct register_entry *entry)
+{
+    if (name_is_joined(entry->row.state)) {
+        return entry->observed.for_s == 0;
+    }
+    return entry->row.state == NAME_OFFLINE;
+}
+
+void station_publisher_forget(struct station_publisher *p, struct register_entry *entry)
+{
+    const struct station_message removal = {.state = NAME_FORGOTTEN};
+    station_register_receive(&p->stations, entry->name, &removal);
+    adopt_observation(p, entry);
+}
+
+// --- Rows of other agents ------------------------------------------------------------------------
+
+// Whether two agents have published the name without knowing of each other. In one line of changes,
+// the time of the last event grows with the serial.
+static bool have_diverged(const struct register_row *lower, const struct register_row *higher)
+{
+    if (lower->serial == higher->serial) {
+        return lower->state != higher->state;
+    }
+    if (lower->known_ms != higher->known_ms) {
+        return lower->known_ms > higher->known_ms;
+    }
+    return name_is_joined(lower->state) != name_is_joined(higher->state);
+}
+
+// Whether an agent that has missed a removal has let the name expire once more.
+static bool has_missed_removal(const struct register_row *lower, const struct register_row *higher)
+{
+    if (lower->state != NAME_FORGOTTEN || higher->state != NAME_OFFLINE) {
+        return false;
+    }
+    return higher->reason == NAME_EXPIRED && higher->seen_ms != 0 &&
+           higher->seen_ms < lower->since_ms;
+}
+
+// The higher serial wins, and then the later event. A doubt makes the publisher repeat the name's
+// present state.
+static struct register_row merged(const struct register_row *own, const struct register_row *other)
+{
+    bool is_later = other->serial == own->serial && other->known_ms > own->known_ms;
+    const struct register_row *higher = other->serial > own->serial || is_later ? other : own;
+    const struct register_row *lower = higher == own ? other : own;
+    struct register_row row = *higher;
+    if (lower->state == NAME_UNKNOWN) {
+        return row;
+    }
+    row.known_ms = MAX(own->known_ms, other->known_ms);
+    row.is_doubted |= have_diverged(lower, higher);
+    if (own->serial == other->serial) {
+        row.is_doubted |= lower->is_doubted;
+        // One agent's acknowledgement of an event is enough.
+        if (lower->known_ms == higher->known_ms && !lower->owes_event) {
+            row.owes_event = false;
+        }
+    }
+    if (has_missed_removal(lower, higher)) {
+        row.state = NAME_FORGOTTEN;
+        row.serial = MIN(row.serial + 1, REGISTER_SERIAL_MAX);
+    }
+    return row;
+}
+
+// Rule R4: an old row does not undo what the publisher has witnessed, whatever clock has dated it.
+static bool contradicts_witness(const struct station_publisher *p,
+                                const struct register_entry *entry, const struct register_row *row)
+{
+    if (!p->publishes || !entry->station.is_witnessed) {
+        return false;
+    }
+    // Any agent may remove a name.
+    if (row->state == NAME_FORGOTTEN && row->owes_event) {
+        return false;
+    }
+    return name_is_joined(row->state) != name_is_joined(entry->row.state);
+}
+
+// The publisher repeats the present state, with a serial above that of `row`.
+static void overrule(struct station_publisher *p, struct register_entry *entry,
+                     const struct register_row *row)
+{
+    struct register_row own = entry->row;
+    own.serial = serial_after(p, row->serial);
+    own.known_ms = row->known_ms;
+    begin_event(p, &own);
+    change_row(p, entry, &own);
+}
+
+struct register_entry *station_publisher_admit(struct station_publisher *p, const char *name,
+                                               const struct register_row *row)
+{
+    struct name_register *names = &p->stations.names;
+    if (row->state == NAME_UNKNOWN) {
+        return NULL;
+    }
+    // The mark of a forgotten name is not worth the room of another name.
+    if (row->state == NAME_FORGOTTEN && register_is_full(names)) {
+        return register_find(names, name);
+    }
+    return register_add(names, name);
+}
+
+void station_publisher_merge(struct station_publisher *p, struct register_entry *entry,
+                             const struct station_header *header, const struct register_row *other,
+                             const struct register_memo *memo)
+{
+    struct name_register *names = &p->stations.names;
+    const struct register_row old = entry->row, row = merged(&old, other);
+    const bool is_old = header->is_old || !header->publishes;
+    if (is_old && contradicts_witness(p, entry, &row)) {
+        overrule(p, entry, &row);
+    } else if (row.serial != old.serial || row.state != old.state) {
+        set_row(p, entry, &row);
+        station_register_follow(&p->stations, entry, memo, is_old);
+        register_owe(names, entry, p->publishes ? DEBT_STATE : DEBT_STATE_AGAIN);
+    } else if (row.is_doubted != old.is_doubted || row.known_ms != old.known_ms ||
+               row.owes_event != old.owes_event) {
+        set_row(p, entry, &row);
+        register_owe(names, entry, DEBT_STATE_AGAIN);
+    }
+    // The sender is behind, and may have written its state while it was alone.
+    if (entry->row.serial > other->serial && entry->row.state != other->state) {
+        register_owe(names, entry, DEBT_STATE_AGAIN);
+        register_owe(names, entry, DEBT_SHARE);
+    }
+}
+
+// --- State topics --------------------------------------------------------------------------------
+
+// Completes a state without a serial. Returns false unless it is a later change of a known station.
+static bool complete_state(const struct register_entry *entry, struct register_row *state)
+{
+    if (entry == NULL || entry->row.state == NAME_UNKNOWN) {
+        return false;
+    }
+    state->serial = MIN(entry->row.serial + 1, REGISTER_SERIAL_MAX);
+    state->for_s = MAX(state->for_s, entry->row.for_s);
+    return state->since_ms > entry->row.since_ms;
+}
+
+// Rule R6.
+void station_publisher_read(struct station_publisher *p, const char *name,
+                            const struct register_row *state)
+{
+    static const struct register_memo no_memo;
+    struct name_register *names = &p->stations.names;
+    struct register_entry *entry = register_find(names, name);
+    struct register_row row = *state;
+    if (p->progress != STATIONS_READ_STATES) {
+        return;
+    }
+    p->progress_ns = now_of(p);
+    if (row.serial == 0 && !complete_state(entry, &row)) {
+        return;
+    }
+    if (entry != NULL && row.serial <= entry->row.serial) {
+        bool is_current = row.serial == entry->row.serial && row.state == entry->row.state;
+        (is_current ? register_acquit : register_owe)(names, entry, DEBT_STATE_AGAIN);
+        return;
+    }
+    // A running publisher sends the row itself, with more than the state topic has.
+    if (p->follows || (entry == NULL && register_is_full(names))) {
+        return;
+    }
+    entry = register_add(names, name);
+    row.known_ms = MAX(row.since_ms, MIN(entry->row.known_ms + 1, REGISTER_TIME_MAX_MS));
+    set_row(p, entry, &row);
+    station_register_follow(&p->stations, entry, &no_memo, true);
+    register_owe(names, entry, DEBT_SHARE);
+    if (state->serial != 0) {
+        register_acquit(names, entry, DEBT_STATE_AGAIN);
+    }
+}
