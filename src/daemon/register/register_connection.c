@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: MIT
+// What the broker makes of the messages on the register's own connection (rule R12), and the state
+// topics of members, which use it.
+#include "group_register.h"
+
+#include "daemon/output/events_link.h"
+#include "presence/state_topics.h"
+
+#include <jansson.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum { OVERDUE_MIN_S = 5 };
+
+const char *register_subtopic(const struct group_register *self, const char *topic,
+                              const char *start)
+{
+    const size_t len = strlen(self->topic);
+    if (strncmp(topic, self->topic, len) != 0 || topic[len] != '/') {
+        return NULL;
+    }
+    topic += len + 1;
+    return strncmp(topic, start, strlen(start)) == 0 ? topic + strlen(start) : NULL;
+}
+
+int register_send(struct group_register *self, const char *topic, const char *text, size_t len,
+                  unsigned flags)
+{
+    int error = actor_client_publish(self->client, topic, text, len, flags | ACTOR_PUBLISH_ACKED);
+    if (error == ACTOR_EINVAL) {
+        snprintf(self->failure, sizeof self->failure,
+                 "a message of %zu bytes to %.160s is too large for the broker", len, topic);
+    }
+    return error;
+}
+
+// --- Refusals ------------------------------------------------------------------------------------
+
+static struct register_entry *find_station(const struct group_register *self, const char *name)
+{
+    return self->has_stations ? register_find(&self->stations.stations.names, name) : NULL;
+}
+
+static void on_refused_event(struct group_register *self, const struct actor_client_event *event)
+{
+    json_t *object = json_loadb(event->payload, event->len, 0, NULL);
+    const char *name = json_string_value(json_object_get(object, "member"));
+    const struct register_entry *entry = name != NULL ? find_station(self, name) : NULL;
+    if (entry != NULL) {
+        station_publisher_refuse_event(&self->stations, entry);
+    }
+    json_decref(object);
+}
+
+static void on_refused_state(struct group_register *self, const char *name)
+{
+    struct name_register *members = &self->members.publisher.names;
+    struct register_entry *member = register_find(members, name),
+                          *station = find_station(self, name);
+    if (member != NULL) {
+        state_topics_refuse(members, member, clock_boottime_ns());
+    }
+    if (station != NULL) {
+        state_topics_refuse(&self->stations.stations.names, station, clock_boottime_ns());
+    }
+}
+
+static void on_refused(struct group_register *self, const struct actor_client_event *event)
+{
+    const char *name = register_subtopic(self, event->topic, "state/");
+    log_failure_warn(&self->refusal,
+                     "group %s: %s -> trying again (check the broker's ACL and limits)",
+                     self->group->settings->name, event->reason);
+    if (name != NULL) {
+        on_refused_state(self, name);
+    } else if (register_subtopic(self, event->topic, "event") != NULL) {
+        on_refused_event(self, event);
+    } else if (register_subtopic(self, event->topic, "register") != NULL) {
+        station_publisher_refuse_rows(&self->stations);
+    } else {
+        return;
+    }
+    snprintf(self->failure, sizeof self->failure, "%s", event->reason);
+}
+
+void register_connection_event(struct group_register *self, const struct actor_client_event *event)
+{
+    struct name_register *members = &self->members.publisher.names;
+    if (event->type == ACTOR_CLIENT_UP) {
+        const int64_t stall_ns = REGISTER_STALL_GAPS * self->group->state.gap_ns;
+        actor_client_set_timeout(self->client, MAX(stall_ns, OVERDUE_MIN_S * NS_PER_S));
+        state_topics_owe_all(members, clock_boottime_ns());
+        self->is_connected = true;
+    } else if (event->type == ACTOR_CLIENT_DOWN) {
+        snprintf(self->failure, sizeof self->failure, "%s", event->reason);
+        log_printf(ACTOR_LOG_INFO, "group %s: the register's connection is down: %s",
+                   self->group->settings->name, event->reason);
+        pace_lose(&members->states.pace, clock_boottime_ns());
+        self->is_connected = false;
+    } else if (event->type == ACTOR_CLIENT_REFUSED && !event->is_subscription) {
+        on_refused(self, event);
+    }
+}
+
+// --- The state topics of members -----------------------------------------------------------------
+
+// Rule R6: only a file says that the member is online, and the topic may know better.
+static bool is_only_stored(const struct register_entry *entry)
+{
+    return entry->row.state == NAME_ONLINE && !entry->member.has_joined &&
+           !entry->member.is_confirmed;
+}
+
+static void hold_stored_states(struct name_register *names)
+{
+    FOR_ENTRIES (entry, names) {
+        if (is_only_stored(entry)) {
+            register_acquit(names, entry, DEBT_STATE_AGAIN);
+        } else if (entry->member.is_state_held) {
+            register_owe(names, entry, DEBT_STATE_AGAIN);
+        }
+        entry->member.is_state_held = is_only_stored(entry);
+    }
+}
+
+int64_t register_write_member_states(struct group_register *self)
+{
+    struct publisher *publisher = &self->members.publisher;
+    struct name_register *names = &publisher->names;
+    const int64_t now_ns = clock_boottime_ns();
+    if (self->client == NULL) {
+        return REGISTER_NEVER;
+    }
+    // The members' publisher may lack `states` in a group where only some agents keep stations.
+    names->is_writer = self->has_stations ? self->stations.publishes : publisher->is_publisher;
+    bool follows = self->has_stations ? self->stations.follows : !publisher->is_publisher;
+    if (follows || !events_link_brokers(self->link).is_up) {
+        state_topics_hand_over(names);
+    } else if (!self->is_connected && state_topics_deadline(names) != REGISTER_NEVER) {
+        pace_wait(&names->states.pace, now_ns);
+    }
+    if (!self->is_connected) {
+        return REGISTER_NEVER;
+    }
+    // A stopping agent cannot wait for the last batch.
+    if (self->has_left) {
+        state_topics_settle(names, now_ns);
+    }
+    // Rule R13: a broker that disconnects for a state topic gets the stations' events first.
+    bool is_suspect = self->has_stations && names->states.pace.slowness > 0;
+    if (names->states.pace.sent > 0 ||
+        (is_suspect && station_publisher_has_news(&self->stations))) {
+        return now_ns + PACE_PAUSE_MS * NS_PER_MS;
+    }
+    hold_stored_states(names);
+    state_topics_write(names, now_ns);
+    return state_topics_deadline(names);
+}
