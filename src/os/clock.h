@@ -7,6 +7,7 @@
 
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 
 static inline int64_t clock_read_ns(clockid_t id)
@@ -54,6 +55,16 @@ static inline struct utc_text utc_text(int64_t time_ms)
     size_t len = strftime(utc.text, sizeof utc.text, "%Y-%m-%dT%H:%M:%S", &parts);
     snprintf(utc.text + len, sizeof utc.text - len, ".%03dZ", (int)(time_ms % MS_PER_S));
     return utc;
+}
+
+// The inverse of utc_text(). Returns 0 for NULL or invalid text.
+static inline int64_t utc_parse(const char *text)
+{
+    struct tm parts = {0};
+    const char *rest = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%S", &parts) : NULL;
+    int64_t part_ms = rest != NULL && *rest == '.' ? strtol(rest + 1, NULL, 10) % MS_PER_S : 0;
+    int64_t time_ms = rest != NULL ? timegm(&parts) * MS_PER_S + part_ms : 0;
+    return time_ms > 0 ? time_ms : 0;
 }
 
 #endif

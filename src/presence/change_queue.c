@@ -16,7 +16,9 @@ void publisher_set_row(struct publisher *p, struct register_entry *entry, struct
     bool is_new_state = row.state != entry->row.state;
     row.serial = MAX(entry->row.serial, p->names.first_serial) + 1;
     register_set_row(&p->names, entry, &row, p->facts.now);
-    register_owe_state(&p->names, entry, entry->owes_state || is_new_state);
+    if (is_new_state) {
+        register_owe(&p->names, entry, DEBT_STATE);
+    }
 }
 
 void row_note_doubt(struct publisher *p, uint64_t key)

@@ -6,7 +6,17 @@
 
 #include <sys/param.h>
 
-enum { SLACK_SHARE = 4, SLACK_MAX_S = 30 };
+// The promise or sleep that would time the name after a crash.
+static uint32_t silence_s(const struct register_entry *entry)
+{
+    const struct observation *observed = &entry->observed;
+    return observed->for_s != 0 ? MAX(observed->for_s, observed->slept_s) : entry->row.for_s;
+}
+
+static bool lacks_grace(const struct register_entry *entry)
+{
+    return entry->observed.graces == REGISTER_GRACES_MAX;
+}
 
 struct flush_mark flush_mark(const struct register_entry *entry)
 {
@@ -27,7 +37,9 @@ struct flush_mark flush_mark(const struct register_entry *entry)
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {
         digest = splitmix_mix(digest + (uint64_t)facts[i] + 1);
     }
-    return (struct flush_mark){.digest = (uint32_t)digest | 1, .for_s = row->for_s};
+    return (struct flush_mark){.digest = (uint32_t)digest | 1,
+                               .for_s = silence_s(entry),
+                               .lacks_grace = lacks_grace(entry)};
 }
 
 bool flush_is_due(const struct flush_mark *mark, const struct register_entry *entry)
@@ -39,14 +51,17 @@ bool flush_is_due(const struct flush_mark *mark, const struct register_entry *en
     if (present.digest != mark->digest) {
         return true;
     }
-    // After a crash, the stored promise or sleep times the name. The time that it gets for
-    // reconnecting covers a small difference.
-    return present.for_s > mark->for_s + MIN(mark->for_s / SLACK_SHARE, SLACK_MAX_S);
+    // A name that has shown itself has earned another grace.
+    if (mark->lacks_grace && !present.lacks_grace) {
+        return true;
+    }
+    return present.for_s > mark->for_s + mark->for_s / REGISTER_SLACK_PARTS;
 }
 
 void flush_note_snapshot(struct flush_mark *mark, const struct register_entry *entry)
 {
-    mark->for_s = MIN(mark->for_s, flush_mark(entry).for_s);
+    mark->for_s = MIN(mark->for_s, silence_s(entry));
+    mark->lacks_grace |= lacks_grace(entry);
 }
 
 bool flush_has_budget(const struct flush_budget *budget, int64_t now_ns)

@@ -10,6 +10,7 @@
 struct flush_mark {
     uint32_t digest;
     uint32_t for_s;
+    bool lacks_grace;
 };
 
 struct flush_mark flush_mark(const struct register_entry *entry);

@@ -107,7 +107,7 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
         row.reason = entry->observed.reason;
         row.seen_ms = entry->observed.seen_ms;
         publisher_set_row(&m->publisher, entry, row);
-        register_owe_state(&m->publisher.names, entry, true);
+        register_owe(&m->publisher.names, entry, DEBT_STATE);
     }
     announce(m, entry);
     submit(m, entry, is_reported(entry->observed.reason) && !entry->member.is_missed);
@@ -243,12 +243,12 @@ static void check_hearing(struct member_register *m)
     m->is_starting |= m->stepped_ns == 0;
     m->stepped_ns = now_ns;
     if (m->is_hearing && pause_ns <= REGISTER_STALL_GAPS * m->publisher.facts.gap_ns) {
-        m->heard_ns = MAX(m->heard_ns, m->facts.proven_ns);
+        m->publisher.names.heard_ns = MAX(m->publisher.names.heard_ns, m->facts.proven_ns);
         return;
     }
     // The outage has begun with the last answer, which may be long before the link went down.
-    const int64_t outage_ns = now_ns - m->heard_ns;
-    m->heard_ns = now_ns;
+    const int64_t outage_ns = now_ns - m->publisher.names.heard_ns;
+    m->publisher.names.heard_ns = now_ns;
     m->is_hearing = true;
     m->settled_ns = now_ns + m->facts.timeout_ns;
     publisher_interrupt(&m->publisher);
@@ -356,6 +356,33 @@ static void review_difference(struct member_register *m, struct register_entry *
     submit(m, entry, false);
 }
 
+static void on_forget(struct member_register *m, struct register_entry *entry)
+{
+    struct register_row row = entry->row;
+    if (row.state == NAME_OFFLINE) {
+        row.state = NAME_FORGOTTEN;
+        row.is_agent = false;
+        publisher_set_row(&m->publisher, entry, row);
+    }
+}
+
+// Rule R9. A caller that keeps no missing names needs no mark either.
+static void drop_old(struct member_register *m)
+{
+    struct name_register *names = &m->publisher.names;
+    FOR_ENTRIES (entry, names) {
+        if (!register_is_outdated(names, entry, now_of(m).ns, m->facts.forget_ns)) {
+            continue;
+        }
+        if (m->facts.forget_ns == 0) {
+            register_remove(names, entry);
+        } else {
+            register_note_dropped(names, entry);
+            on_forget(m, entry);
+        }
+    }
+}
+
 static int64_t on_timer(struct member_register *m)
 {
     const int64_t now_ns = now_of(m).ns;
@@ -378,23 +405,13 @@ static int64_t on_timer(struct member_register *m)
     }
     // Wait until it is known who clears the state topics.
     if (m->is_hearing && now_ns >= m->settled_ns) {
-        register_drop_old(&m->publisher.names, now_ns, m->facts.forget_ns);
+        drop_old(m);
     }
     int64_t at_ns = m->facts.has_topic ? publisher_run(&m->publisher) : REGISTER_NEVER;
     return MIN(next_ns, at_ns);
 }
 
 // --- Inputs --------------------------------------------------------------------------------------
-
-static void on_forget(struct member_register *m, struct register_entry *entry)
-{
-    struct register_row row = entry->row;
-    if (row.state == NAME_OFFLINE) {
-        row.state = NAME_FORGOTTEN;
-        row.is_agent = false;
-        publisher_set_row(&m->publisher, entry, row);
-    }
-}
 
 static void leave_group(struct member_register *m, struct register_entry *own,
                         const struct member_input *in)

@@ -29,7 +29,6 @@ struct member_register {
     const struct member_register_ops *ops;
     struct member_facts facts;
     int64_t stepped_ns;   // the last step with a link; 0: none
-    int64_t heard_ns;     // this agent could hear up to this time
     int64_t requested_ns; // when prove() was last called
     int64_t settled_ns;   // the end of the timeout after the last interruption
     bool is_hearing;

@@ -2,29 +2,22 @@
 #include "register.h"
 
 #include "util/hash.h"
-#include "util/time_units.h"
 
 #include <string.h>
 #include <sys/param.h>
 
-enum {
-    GRACES_MAX = 2,
-    DROPS_MAX = 256, // in one call, which keeps the call short
-    BLOCK_ENTRIES = 256,
-};
+enum { BLOCK_ENTRIES = 256 };
 
 // `oldest` caches an entry's number, from 1, or one of these. A flood of new names would otherwise
 // cost a search of the whole register for each.
 #define OLDEST_UNKNOWN 0
 #define OLDEST_NONE UINT32_MAX
 
-#define AGE_MAX_MS (MS_PER_S * 86400 * 365) // above any `forget`
-
 // --- The table -----------------------------------------------------------------------------------
 
 size_t register_size(uint32_t capacity)
 {
-    return capacity * (sizeof(struct register_entry) + sizeof(uint32_t)) +
+    return capacity * (sizeof(struct register_entry) + sizeof(uint32_t) + sizeof(uint8_t)) +
            (capacity / BLOCK_ENTRIES + 1) * sizeof(uint32_t);
 }
 
@@ -35,6 +28,7 @@ void register_init(struct name_register *names, void *memory, uint32_t capacity,
         .ops = ops, .context = context, .entries = memory, .capacity = capacity, .seed = seed};
     names->buckets = (uint32_t *)(names->entries + capacity);
     names->oldest = names->buckets + capacity;
+    names->debts = (uint8_t *)(names->oldest + capacity / BLOCK_ENTRIES + 1);
 }
 
 uint64_t register_key(const char *name)
@@ -87,7 +81,7 @@ struct register_entry *register_next(const struct name_register *names,
     return NULL;
 }
 
-static void note_change(struct name_register *names, struct register_entry *entry)
+void register_touch(struct name_register *names, struct register_entry *entry)
 {
     entry->version = ++names->version;
     names->oldest[position_of(names, entry) / BLOCK_ENTRIES] = OLDEST_UNKNOWN;
@@ -103,8 +97,10 @@ void register_remove(struct name_register *names, struct register_entry *entry)
     names->ops->drop(names->context, entry);
     names->counts[entry->row.state]--;
     names->first_serial = MAX(names->first_serial, entry->row.serial);
-    register_owe_state(names, entry, false);
-    note_change(names, entry);
+    for (int debt = 0; debt < REGISTER_DEBTS; debt++) {
+        register_acquit(names, entry, (enum register_debt)debt);
+    }
+    register_touch(names, entry);
     *entry = (struct register_entry){.next = names->first_unused};
     names->first_unused = position_of(names, entry) + 1;
 }
@@ -122,6 +118,33 @@ static bool may_drop(const struct name_register *names, const struct register_en
     return entry->row.state == NAME_OFFLINE || entry->row.state == NAME_FORGOTTEN;
 }
 
+bool register_is_outdated(const struct name_register *names, const struct register_entry *entry,
+                          int64_t now_ns, int64_t forget_ns)
+{
+    if (entry->row.state != NAME_OFFLINE || now_ns - entry->ended_ns < forget_ns) {
+        return false;
+    }
+    return may_drop(names, entry);
+}
+
+void register_note_dropped(struct name_register *names, const struct register_entry *entry)
+{
+    names->dropped.count++;
+    memcpy(names->dropped.last, entry->name, sizeof entry->name);
+}
+
+static bool is_dropped_before(const struct register_entry *entry,
+                              const struct register_entry *other)
+{
+    if (other == NULL) {
+        return true;
+    }
+    if (entry->row.state != other->row.state) {
+        return entry->row.state == NAME_FORGOTTEN;
+    }
+    return entry->ended_ns < other->ended_ns;
+}
+
 static struct register_entry *oldest_in_block(const struct name_register *names, uint32_t block)
 {
     uint32_t *cached = &names->oldest[block];
@@ -135,7 +158,7 @@ static struct register_entry *oldest_in_block(const struct name_register *names,
     uint32_t end = MIN((block + 1) * BLOCK_ENTRIES, names->used);
     for (uint32_t at = block * BLOCK_ENTRIES; at < end; at++) {
         struct register_entry *entry = &names->entries[at];
-        if (may_drop(names, entry) && (oldest == NULL || entry->ended_ns < oldest->ended_ns)) {
+        if (may_drop(names, entry) && is_dropped_before(entry, oldest)) {
             oldest = entry;
         }
     }
@@ -143,37 +166,38 @@ static struct register_entry *oldest_in_block(const struct name_register *names,
     return oldest;
 }
 
-// Drops the oldest offline name with its state topic, if it has ended by `ended_ns`.
-static bool drop_oldest(struct name_register *names, int64_t ended_ns)
+// Drops a name with its state topic. Returns false if none may go.
+static bool make_room(struct name_register *names)
 {
     struct register_entry *oldest = NULL;
     for (uint32_t block = 0; block * BLOCK_ENTRIES < names->used; block++) {
         struct register_entry *entry = oldest_in_block(names, block);
-        if (entry != NULL && entry->ended_ns <= ended_ns) {
+        if (entry != NULL && is_dropped_before(entry, oldest)) {
             oldest = entry;
-            ended_ns = entry->ended_ns;
         }
     }
     if (oldest == NULL) {
+        // A name may become free to go without a change of its row, so each refusal checks a block.
+        names->oldest[names->refusals++ % (names->used / BLOCK_ENTRIES + 1)] = OLDEST_UNKNOWN;
         return false;
     }
     struct register_entry cleared = *oldest;
     cleared.row.state = NAME_FORGOTTEN;
-    if (names->is_writer && !names->ops->write_state(names->context, &cleared)) {
+    bool may_have_topic =
+        oldest->row.state == NAME_OFFLINE || names->debts[position_of(names, oldest)] != 0;
+    if (names->is_writer && may_have_topic && !names->ops->write_state(names->context, &cleared)) {
         return false;
+    }
+    if (oldest->row.state == NAME_OFFLINE) {
+        register_note_dropped(names, oldest);
     }
     register_remove(names, oldest);
     return true;
 }
 
-void register_drop_old(struct name_register *names, int64_t now_ns, int64_t forget_ns)
+bool register_is_full(const struct name_register *names)
 {
-    // An observation may have ended since a block was searched.
-    memset(names->oldest, OLDEST_UNKNOWN, (names->used / BLOCK_ENTRIES + 1) * sizeof(uint32_t));
-    int count = 0;
-    while (count < DROPS_MAX && drop_oldest(names, now_ns - forget_ns)) {
-        count++;
-    }
+    return names->first_unused == 0 && names->used == names->capacity;
 }
 
 struct register_entry *register_add(struct name_register *names, const char *name)
@@ -183,8 +207,7 @@ struct register_entry *register_add(struct name_register *names, const char *nam
     if (entry != NULL) {
         return entry;
     }
-    bool is_full = names->first_unused == 0 && names->used == names->capacity;
-    if (is_full && !drop_oldest(names, REGISTER_NEVER)) {
+    if (register_is_full(names) && !make_room(names)) {
         return NULL;
     }
     uint32_t number = names->first_unused != 0 ? names->first_unused : ++names->used;
@@ -204,16 +227,15 @@ struct register_entry *register_add(struct name_register *names, const char *nam
 void register_set_row(struct name_register *names, struct register_entry *entry,
                       const struct register_row *row, struct register_time now)
 {
-    // Only the wall clock knows the age of a row that is older than this process.
-    if (entry->row.state == NAME_UNKNOWN) {
-        entry->ended_ns = now.ns - MIN(MAX(now.ms - row->since_ms, 0), AGE_MAX_MS) * NS_PER_MS;
-    } else if (entry->row.since_ms != row->since_ms) {
+    // Rule R9: an age does not come from `since_ms`, because the wall clock may have jumped.
+    if (entry->row.state != row->state || entry->row.since_ms != row->since_ms) {
         entry->ended_ns = now.ns;
     }
     names->counts[entry->row.state]--;
     names->counts[row->state]++;
     entry->row = *row;
-    note_change(names, entry);
+    (row->owes_event ? register_owe : register_acquit)(names, entry, DEBT_EVENT);
+    register_touch(names, entry);
 }
 
 struct register_entry *register_restore(struct name_register *names, const char *name,
@@ -226,56 +248,73 @@ struct register_entry *register_restore(struct name_register *names, const char 
     register_set_row(names, entry, row, now);
     entry->observed = (struct observation){.deadline_ns = REGISTER_NEVER,
                                            .seen_ms = row->seen_ms,
-                                           .session = row->session,
                                            .for_s = row->for_s,
                                            .state = row->state,
                                            .reason = NAME_EXPIRED};
     if (!name_is_joined(row->state)) {
         entry->observed.state = NAME_OFFLINE;
+        entry->observed.reason = row->reason;
     }
+    names->heard_ns = now.ns;
     return entry;
 }
 
 void register_excuse(struct observation *observed, int64_t full_ns, int64_t outage_ns)
 {
     // The limit lets an agent with an unsteady connection still report the dead.
-    if (observed->graces < GRACES_MAX) {
-        observed->graces++;
+    bool has_grace = observed->graces < REGISTER_GRACES_MAX;
+    if (observed->deadline_ns == REGISTER_NEVER) {
         observed->deadline_ns = full_ns;
-    } else if (observed->deadline_ns != REGISTER_NEVER) {
+    } else if (has_grace) {
+        observed->deadline_ns = MAX(observed->deadline_ns, full_ns);
+    } else {
         observed->deadline_ns += outage_ns;
     }
-}
-
-// --- State topics --------------------------------------------------------------------------------
-
-void register_owe_state(struct name_register *names, struct register_entry *entry, bool owes)
-{
-    names->owed_states -= entry->owes_state;
-    entry->owes_state = owes && entry->row.state != NAME_UNKNOWN;
-    names->owed_states += entry->owes_state;
-}
-
-void register_owe_all_states(struct name_register *names)
-{
-    FOR_ENTRIES (entry, names) {
-        register_owe_state(names, entry, true);
+    if (has_grace) {
+        observed->graces++;
     }
 }
 
-void register_write_states(struct name_register *names, int limit)
+bool observation_has_due_time(const struct observation *observed)
 {
-    while (names->is_writer && names->owed_states > 0 && limit > 0) {
-        struct register_entry *entry = &names->entries[names->state_cursor];
-        if (entry->owes_state) {
-            if (!names->ops->write_state(names->context, entry)) {
-                return;
-            }
-            register_owe_state(names, entry, false);
-            limit--;
-        }
-        names->state_cursor = (names->state_cursor + 1) % names->used;
+    if (observed->state != NAME_ASLEEP || observed->deadline_ns == REGISTER_NEVER) {
+        return false;
     }
+    return observed->graces == 0 && observed->reason == NAME_EXPIRED;
+}
+
+// --- Debts ---------------------------------------------------------------------------------------
+
+bool register_owes(const struct name_register *names, const struct register_entry *entry,
+                   enum register_debt debt)
+{
+    return (names->debts[position_of(names, entry)] & 1U << debt) != 0;
+}
+
+void register_owe(struct name_register *names, const struct register_entry *entry,
+                  enum register_debt debt)
+{
+    if (entry->row.state != NAME_UNKNOWN || debt == DEBT_REVIEW) {
+        names->owed[debt] += !register_owes(names, entry, debt);
+        names->debts[position_of(names, entry)] |= (uint8_t)(1U << debt);
+    }
+}
+
+void register_acquit(struct name_register *names, const struct register_entry *entry,
+                     enum register_debt debt)
+{
+    names->owed[debt] -= register_owes(names, entry, debt);
+    names->debts[position_of(names, entry)] &= (uint8_t) ~(1U << debt);
+}
+
+struct register_entry *register_next_owed(struct name_register *names, enum register_debt debt)
+{
+    uint32_t at = names->cursors[debt];
+    while (at == names->used || (names->debts[at] & 1U << debt) == 0) {
+        at = at == names->used ? 0 : at + 1;
+    }
+    names->cursors[debt] = at + 1;
+    return &names->entries[at];
 }
 
 // --- Words ---------------------------------------------------------------------------------------

@@ -6,6 +6,8 @@
 #ifndef PRESENCE_REGISTER_H
 #define PRESENCE_REGISTER_H
 
+#include "pace.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,6 +20,8 @@ enum {
     REGISTER_NAME_BYTES = 65,
     REGISTER_KEY_FLAGS = 15, // the bits of a key that are zero, and free for flags
     REGISTER_STALL_GAPS = 4, // an agent that has not run or heard for this long was interrupted
+    REGISTER_GRACES_MAX = 2,
+    REGISTER_SLACK_PARTS = 8, // a grace covers a sleep that is longer than the last by this part
 };
 
 enum name_state { NAME_UNKNOWN, NAME_ONLINE, NAME_ASLEEP, NAME_OFFLINE, NAME_FORGOTTEN };
@@ -39,7 +43,7 @@ struct register_row {
     int64_t serial;   // grows with each change
     int64_t known_ms; // the time of the last event, which orders two agents' knowledge
     int64_t since_ms, seen_ms;
-    uint32_t session; // a hash of the station's session; 0: none
+    uint32_t session; // random for each event of a station, as a part of its identifier
     uint32_t for_s;   // the time from `seen_ms` to the next report or the return; 0: no limit
     enum name_state state;
     enum name_reason reason;
@@ -56,16 +60,31 @@ struct observation {
     int64_t deadline_ns; // when a name that is online or asleep leaves
     int64_t seen_ms;
     uint32_t session, for_s;
+    uint32_t slept_s; // the length of a station's last sleep
     enum name_state state;
     enum name_reason reason; // of the last change, or of the leave at `deadline_ns`
-    uint8_t graces;          // full timeouts since the name last showed itself
-    bool is_present;         // a member of the engine, or a station heard since the interruption
+    enum name_state word;    // what a station has last said of itself; unknown: as `state`
+    uint16_t source; // the subscription whose messages keep its timeout from ending; 0: unknown
+    uint8_t graces;  // full timeouts since the name last showed itself
+    bool is_present; // a member of the engine, or a station heard since the interruption
 };
 
+// What an agent has yet to do about a name.
+enum register_debt {
+    DEBT_STATE,       // write the state topic, since the row has changed
+    DEBT_STATE_AGAIN, // write it, since the broker may lack it
+    DEBT_REVIEW,      // compare a station's row with the observation
+    DEBT_ROW,         // send its changed row to the other agents
+    DEBT_SHARE,       // send its row to an agent that catches up
+    DEBT_EVENT,       // publish its event; follows `owes_event` of the row
+};
+enum { REGISTER_DEBTS = DEBT_EVENT + 1 };
+
 struct register_entry {
-    uint64_t key;     // 0: the entry is unused
-    uint64_t version; // the register's `version` at the last change of `row`
-    int64_t ended_ns; // when `row` became offline or forgotten
+    uint64_t key;      // 0: the entry is unused
+    uint64_t version;  // the register's `version` at the last change of `row`
+    int64_t ended_ns;  // when `row` became offline or forgotten
+    int64_t stated_ns; // when this agent last changed or wrote the state topic; 0: never
     struct register_row row;
     struct observation observed;
     union {
@@ -75,20 +94,24 @@ struct register_entry {
             int64_t heard_ns;
             uint64_t claimed_id; // of another agent's claim of a change that is not yet observed
             int64_t claimed_ns;
-            bool is_confirmed; // `row` comes from a receipt since the last interruption
-            bool is_announced; // this agent's last local event was a join
-            bool has_joined;   // the engine of this process
-            bool is_missed;    // it has not been heard since the last interruption
+            bool is_confirmed;  // `row` comes from a receipt since the last interruption
+            bool is_announced;  // this agent's last local event was a join
+            bool has_joined;    // the engine of this process
+            bool is_missed;     // it has not been heard since the last interruption
+            bool owes_forget;   // an agent has missed that the name was forgotten
+            bool is_state_held; // its state topic waits until it has shown itself
         } member;
         struct {
             int64_t replaced_ns;  // when `old_session` last gave way to another
             int64_t duplicate_ns; // two devices count as using the name until this time
+            int64_t replay_ns;    // until then, a bridge may be repeating its retained messages
             uint32_t old_session;
+            enum name_state retained; // its retained word, unless a message has followed that
+            bool is_witnessed;        // this agent has published its event since taking over
         } station;
     };
-    char *details;   // for the caller
-    uint32_t next;   // the next entry of the bucket or of the unused ones, from 1
-    bool owes_state; // the state topic may differ from `row`
+    char *details; // for the caller
+    uint32_t next; // the next entry of the bucket or of the unused ones, from 1
     char name[REGISTER_NAME_BYTES];
 };
 
@@ -108,8 +131,20 @@ struct name_register {
     uint32_t *buckets;
     uint32_t *oldest; // for each block of entries, the one to drop first; see register.c
     uint32_t capacity, used, first_unused;
+    uint32_t refusals;            // of new names, for lack of room
     uint32_t counts[NAME_STATES]; // of the rows
-    uint32_t owed_states, state_cursor;
+    uint8_t *debts;               // for each entry, a bit for each debt
+    uint32_t owed[REGISTER_DEBTS], cursors[REGISTER_DEBTS];
+    int64_t heard_ns; // this agent has received everything up to this time
+    struct {
+        struct pace pace;
+        const struct register_entry *refused; // a topic that is owed since its refusal, or NULL
+        int64_t refused_ns;
+    } states; // for state_topics.c
+    struct {
+        uint32_t count; // the caller resets it
+        char last[REGISTER_NAME_BYTES];
+    } dropped; // missing names that were dropped, for the log
     uint64_t seed;
     uint64_t version;     // grows with each change that must be stored
     int64_t first_serial; // a new name's serial exceeds this, and so those of dropped rows
@@ -138,8 +173,10 @@ struct register_entry *register_next(const struct name_register *names,
     for (struct register_entry * (entry) = register_next(names, NULL); (entry) != NULL; \
          (entry) = register_next(names, entry))
 
-// Returns the name's entry, which may be new. A full register drops the name that has been offline
-// for the longest time. Returns NULL if it cannot.
+bool register_is_full(const struct name_register *names);
+
+// Returns the name's entry, which may be new. A full register drops its oldest forgotten name, or
+// else the one that has been offline for the longest time. Returns NULL if it cannot.
 struct register_entry *register_add(struct name_register *names, const char *name);
 
 // Removes an entry, and leaves its state topic alone.
@@ -149,24 +186,36 @@ void register_remove(struct name_register *names, struct register_entry *entry);
 void register_set_row(struct name_register *names, struct register_entry *entry,
                       const struct register_row *row, struct register_time now);
 
+// Notes a change of the observation that should be stored.
+void register_touch(struct name_register *names, struct register_entry *entry);
+
 // Adds a stored row, unless the register has a later one. The name is presumed to be as the row
-// says. Returns the entry if the row was taken.
+// says. Returns the entry if the row was taken; memo.h completes it.
 struct register_entry *register_restore(struct name_register *names, const char *name,
                                         const struct register_row *row, struct register_time now);
 
-// Drops some of the names that have been offline or forgotten for `forget_ns`.
-void register_drop_old(struct name_register *names, int64_t now_ns, int64_t forget_ns);
+// Whether the name has been offline for `forget_ns`, and should be forgotten.
+bool register_is_outdated(const struct name_register *names, const struct register_entry *entry,
+                          int64_t now_ns, int64_t forget_ns);
+void register_note_dropped(struct name_register *names, const struct register_entry *entry);
 
 // Gives a name a full timeout, which ends at `full_ns`, after this agent could not hear for
 // `outage_ns`. A name that has had two without showing itself only gets the outage back.
 void register_excuse(struct observation *observed, int64_t full_ns, int64_t outage_ns);
 
-// Marks one state topic, or all of them, for register_write_states().
-void register_owe_state(struct name_register *names, struct register_entry *entry, bool owes);
-void register_owe_all_states(struct name_register *names);
+// Whether a sleeper's deadline still follows from its own announcement.
+bool observation_has_due_time(const struct observation *observed);
 
-// Writes up to `limit` marked state topics, if this agent is the writer.
-void register_write_states(struct name_register *names, int limit);
+// A name without a row can owe only DEBT_REVIEW.
+void register_owe(struct name_register *names, const struct register_entry *entry,
+                  enum register_debt debt);
+void register_acquit(struct name_register *names, const struct register_entry *entry,
+                     enum register_debt debt);
+bool register_owes(const struct name_register *names, const struct register_entry *entry,
+                   enum register_debt debt);
+
+// Returns the entries with the debt in turn. There must be one.
+struct register_entry *register_next_owed(struct name_register *names, enum register_debt debt);
 
 // Whether the name's last event is a join. Sleeping is no event.
 static inline bool name_is_joined(enum name_state state)

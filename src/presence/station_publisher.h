@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Decides which agent publishes the joins and leaves of stations, and keeps the agents' rows alike
 // (doc/protocol/presence.md, "Stations"). All its messages use one connection, which keeps their
-// order.
+// order. station_rows.c changes the rows, and station_outbox.c sends them and their events.
 #ifndef PRESENCE_STATION_PUBLISHER_H
 #define PRESENCE_STATION_PUBLISHER_H
 
 #include "station_register.h"
 
-enum { STATION_BATCH_MAX = 100 };
+enum {
+    STATION_BATCH_MAX = 100,
+    STATION_ROWS_MAX = 2 * STATION_BATCH_MAX, // an event has a row before and after it
+    STATION_PEERS_MAX = 8,                    // other agents whose lost messages are noticed
+};
 
 // What an agent says of itself in each message to the other agents.
 struct station_header {
@@ -17,52 +21,77 @@ struct station_header {
     bool publishes;
     bool asks;   // for all rows
     bool shares; // more rows follow
+    bool is_old; // the rows are for catching up, and have memos
+    // Hashes of settings that all agents need alike, for the caller; 0: not given.
+    uint32_t watches, leave_after;
 };
 
-// They get the context of the register. Those with a result return false if they could not send.
+// They get the context of the register.
 struct station_publisher_ops {
-    bool (*send)(void *context, const struct station_header *header,
-                 struct register_entry *const *entries, int count);
-    // Publishes the row's join or leave on the event topic.
+    // Sends one message. Returns how many of the rows it has, at least one if any; -1: it failed.
+    int (*send)(void *context, const struct station_header *header,
+                struct register_entry *const *entries, int count);
+    // Publishes the row's join or leave on the event topic. Returns false if it could not.
     bool (*publish)(void *context, const struct register_entry *entry);
-    // Reports the row's join or leave to this agent's own hooks and readers.
-    void (*announce)(void *context, const struct register_entry *entry);
+    // Reports the row's join or leave to this agent's own hooks and readers. `is_initial`: nothing
+    // has happened, but a new agent learns the fleet.
+    void (*announce)(void *context, const struct register_entry *entry, bool is_initial);
     // Sends the time through the subscription to the reports, for station_publisher_echo().
     void (*probe)(void *context, int64_t now_ns);
+    // Begins or ends the subscription to the state topics, for station_publisher_read().
+    void (*read_states)(void *context, bool begins);
 };
 
-// Initialize with zeros, `stations`, `ops` and `self`.
+// The steps after an interruption.
+enum station_progress { STATIONS_AWAIT_ROWS, STATIONS_READ_STATES, STATIONS_CAUGHT_UP };
+
+// Initialize with zeros, `stations`, `ops`, `self`, `is_new` and a random `seed`.
 struct station_publisher {
     struct station_register stations;
     const struct station_publisher_ops *ops;
     const char *self;
+    uint64_t seed;
+    bool is_new; // no row was restored
     // The caller keeps these current:
     int64_t gap_ns, forget_ns;
-    bool is_acked; // the broker has acknowledged everything
+    bool is_acked;          // the broker has answered everything
+    bool has_missed;        // messages were dropped since the last echo
+    bool is_reading_denied; // the broker has refused the subscription to the state topics
 
     bool is_connected;
-    int64_t connected_ns, probed_ns;
-    int64_t heard_ns; // all reports up to this time have been read
-    bool is_hearing;  // probes return, and have done so without a long pause
-    bool has_missed;  // messages were dropped since `heard_ns`
+    int64_t connected_ns, lost_ns, probed_ns;
+    bool is_hearing; // probes return, and have done so without a long pause
+    enum station_progress progress;
+    int64_t progress_ns; // when the last message of that step came
 
     bool publishes;
-    int64_t vacant_ns;  // when this agent takes over
-    int64_t pause_ns;   // it sends no rows before this time
+    bool follows;       // another agent has published since the last interruption
+    int64_t vacant_ns;  // when this agent takes over, or has done so
+    int64_t pause_ns;   // it changes and sends no rows before this time
     int64_t sent_ns;    // when it last sent a message
     int64_t cleaned_ns; // when it last dropped old names
     int64_t number;     // of its last message
-    uint64_t other_key; // the publisher, and the number of its last message
-    int64_t other_number;
+    unsigned peers_met;
+    struct {
+        uint64_t key;
+        int64_t number; // of the agent's last message
+    } peers[STATION_PEERS_MAX];
 
     bool owes_question;
-    uint32_t unshared, share_cursor; // the entries that other agents still wait for
-    uint32_t cursor;                 // where the search for differences continues
-    int batch_count;                 // events that await their acknowledgement
     struct {
-        struct register_entry *entry;
-        int64_t serial;
-    } batch[STATION_BATCH_MAX];
+        struct pace pace;
+        enum register_debt debt; // of the open batch
+        bool asks;
+        int count;
+        struct register_entry *entries[STATION_ROWS_MAX];
+    } rows;
+    struct {
+        struct pace pace;
+        struct {
+            struct register_entry *entry; // NULL: refused
+            int64_t serial;
+        } batch[STATION_BATCH_MAX];
+    } events;
 };
 
 // The connection has come up, or was lost.
@@ -71,14 +100,37 @@ void station_publisher_connect(struct station_publisher *publisher, bool is_up);
 // A probe has returned.
 void station_publisher_echo(struct station_publisher *publisher, int64_t sent_ns);
 
-// Handle a message of another agent: first its header, then each row. The latter returns the entry
-// if it now has that row.
+// Exchanges all rows again, because this agent may have missed those of others.
+void station_publisher_catch_up(struct station_publisher *publisher);
+
+// Handle a message of another agent: first its header, and then each row. A row is merged into the
+// entry that station_publisher_admit() returns, unless that is NULL.
 void station_publisher_receive(struct station_publisher *publisher,
                                const struct station_header *header);
-struct register_entry *station_publisher_merge(struct station_publisher *publisher,
+struct register_entry *station_publisher_admit(struct station_publisher *publisher,
                                                const char *name, const struct register_row *row);
+void station_publisher_merge(struct station_publisher *publisher, struct register_entry *entry,
+                             const struct station_header *header, const struct register_row *row,
+                             const struct register_memo *memo);
 
-// Makes all agents forget an offline station.
+// Handles a retained state topic. One of release 0.6.0 has the serial 0, and no `for_s`.
+void station_publisher_read(struct station_publisher *publisher, const char *name,
+                            const struct register_row *state);
+
+// The broker has refused a message to the other agents, or the entry's event. For state topics, see
+// state_topics_refuse().
+void station_publisher_refuse_rows(struct station_publisher *publisher);
+void station_publisher_refuse_event(struct station_publisher *publisher,
+                                    const struct register_entry *entry);
+
+// Whether the broker has accepted none of this agent's events, or of its rows, for PACE_STUCK_S.
+bool station_publisher_is_stuck(const struct station_publisher *publisher);
+
+// Whether events are about to be published, and so go before state topics (rule R13).
+bool station_publisher_has_news(const struct station_publisher *publisher);
+
+// Makes all agents forget a station: one that is offline, or that no timeout would end.
+bool station_may_be_forgotten(const struct register_entry *entry);
 void station_publisher_forget(struct station_publisher *publisher, struct register_entry *entry);
 
 // Does what is due. Call it at station_publisher_deadline(), which any other call may change.

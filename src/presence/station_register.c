@@ -5,6 +5,16 @@
 
 #include <sys/param.h>
 
+enum {
+    QUIET_S = 2,      // between two changes of a name's state topic that are no events
+    REPLAY_MS = 1000, // a bridge repeats the retained messages of one device within this time
+    OLD_WILL_DELAYS =
+        5,           // times `leave-after`, in which a device can reconnect to a restarted broker
+    EARLY_PARTS = 4, // a sleeper may wake by this part of its sleep before its time
+};
+
+// --- Timeouts ------------------------------------------------------------------------------------
+
 // A station expires after 2.2 times its promise, so that one report may be lost.
 static int64_t silence_ns(uint32_t for_s)
 {
@@ -32,7 +42,7 @@ static int64_t expiry_ns(const struct station_register *s, const struct observat
                          int64_t from_ns)
 {
     if (observed->for_s == 0) {
-        return has_will(observed) ? from_ns + s->leave_after_ns : REGISTER_NEVER;
+        return REGISTER_NEVER;
     }
     if (observed->state == NAME_ASLEEP) {
         return from_ns + observed->for_s * NS_PER_S + s->leave_after_ns;
@@ -40,36 +50,125 @@ static int64_t expiry_ns(const struct station_register *s, const struct observat
     return from_ns + silence_ns(observed->for_s) + s->leave_after_ns;
 }
 
-static void note_observation(struct station_register *s, const struct register_entry *entry)
+// Returns the deadline of a station that has fallen asleep unheard, for about as long as before.
+static int64_t unheard_sleep_ns(const struct station_register *s,
+                                const struct observation *observed)
 {
-    s->earliest_ns = MIN(s->earliest_ns, entry->observed.deadline_ns);
-    s->may_differ |= station_differs(entry);
+    const int64_t sleep_ns = observed->slept_s * NS_PER_S;
+    return s->now.ns + sleep_ns + MAX(retry_ns(observed), sleep_ns / REGISTER_SLACK_PARTS) +
+           s->leave_after_ns;
 }
 
-bool station_differs(const struct register_entry *entry)
+// Returns the end of a full timeout that begins now.
+static int64_t grace_ns(const struct station_register *s, const struct observation *observed)
+{
+    const int64_t connected_ns = s->now.ns + retry_ns(observed);
+    if (observed->for_s == 0) {
+        return MAX(connected_ns + s->leave_after_ns,
+                   s->now.ns + OLD_WILL_DELAYS * s->leave_after_ns);
+    }
+    return MAX(expiry_ns(s, observed, connected_ns), unheard_sleep_ns(s, observed));
+}
+
+// Rule R7: a sleeper that cannot have woken yet has sent nothing that this agent could miss.
+static bool is_sound_asleep(const struct station_register *s, const struct observation *observed)
+{
+    if (!observation_has_due_time(observed)) {
+        return false;
+    }
+    const int64_t due_ns = observed->deadline_ns - s->leave_after_ns;
+    return s->now.ns < due_ns - observed->for_s * NS_PER_S / EARLY_PARTS;
+}
+
+static void excuse(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
+{
+    struct observation *observed = &entry->observed;
+    observed->is_present = false;
+    // A device without regular reports does not repeat itself, so its last word stands.
+    if (observed->for_s == 0 && !has_will(observed)) {
+        return;
+    }
+    if (is_sound_asleep(s, observed)) {
+        return;
+    }
+    // A stopping broker sends the wills of living stations.
+    if (observed->for_s != 0 && observed->reason == NAME_LOST) {
+        observed->reason = NAME_EXPIRED;
+    }
+    register_excuse(observed, grace_ns(s, observed), outage_ns);
+    register_touch(&s->names, entry);
+}
+
+static void end_observation(struct observation *observed)
+{
+    observed->state = NAME_OFFLINE;
+    observed->deadline_ns = REGISTER_NEVER;
+}
+
+// --- Differences ---------------------------------------------------------------------------------
+
+static bool needs_event(const struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
     const struct register_row *row = &entry->row;
     if (!name_is_joined(observed->state)) {
         return row->is_doubted || (row->state != NAME_OFFLINE && row->state != NAME_FORGOTTEN);
     }
-    // A name that is merely presumed to be there has no news, unless an interruption has come
-    // between its first report and its join.
-    if (!observed->is_present) {
-        return row->state == NAME_UNKNOWN && observed->seen_ms != 0;
+    // Retained telemetry starts a timeout, but is too weak for a join.
+    if (!name_is_joined(row->state)) {
+        return observed->seen_ms != 0 || name_is_joined(observed->word);
     }
-    if (row->is_doubted || observed->state != row->state) {
+    // A name that is merely presumed to be there settles a doubt by its report or its silence.
+    return row->is_doubted && !has_will(observed) &&
+           (observed->is_present || observed->deadline_ns == REGISTER_NEVER);
+}
+
+static bool needs_update(const struct observation *observed, const struct register_row *row)
+{
+    if (!name_is_joined(observed->state) || !name_is_joined(row->state) || row->is_doubted) {
+        return false;
+    }
+    if (observed->state != row->state) {
         return true;
     }
     // A sleeper that has reported again has a new time of return.
     if (observed->state == NAME_ASLEEP) {
-        return observed->seen_ms != row->seen_ms;
+        return observed->is_present && observed->seen_ms != row->seen_ms;
     }
-    // The stored promise times the name after a restart, so it must be about right.
+    // The row's promise times the name on an agent that has not heard it, so it must be about
+    // right.
     return observed->for_s > row->for_s || 2 * observed->for_s < row->for_s;
 }
 
-// --- Messages ------------------------------------------------------------------------------------
+int64_t station_change_ns(const struct register_entry *entry)
+{
+    // An event that may be missing comes before the name's next change.
+    if (entry->row.owes_event) {
+        return REGISTER_NEVER;
+    }
+    if (entry->observed.state == NAME_FORGOTTEN && entry->row.state != NAME_FORGOTTEN) {
+        return 0;
+    }
+    if (needs_event(entry)) {
+        return name_is_joined(entry->observed.state) ? entry->station.replay_ns : 0;
+    }
+    if (needs_update(&entry->observed, &entry->row)) {
+        return entry->stated_ns + QUIET_S * NS_PER_S; // rule R10
+    }
+    return REGISTER_NEVER;
+}
+
+void station_register_note(struct station_register *s, struct register_entry *entry)
+{
+    const int64_t change_ns = station_change_ns(entry);
+    s->earliest_ns = MIN(s->earliest_ns, entry->observed.deadline_ns);
+    if (change_ns != REGISTER_NEVER) {
+        register_owe(&s->names, entry, DEBT_REVIEW);
+        s->review_ns = MIN(s->review_ns, change_ns);
+    }
+}
+
+// --- Fresh messages ------------------------------------------------------------------------------
 
 // A session that reports again after another has replaced it belongs to a second device. One old
 // session is enough to find any number of them, if it is kept until it would have expired.
@@ -95,14 +194,41 @@ static void check_session(struct station_register *s, struct register_entry *ent
 static void on_report(struct station_register *s, struct register_entry *entry,
                       const struct station_message *report)
 {
+    struct observation *observed = &entry->observed;
+    const struct observation old = *observed;
     check_session(s, entry, report);
-    entry->observed = (struct observation){.seen_ms = s->now.ms,
-                                           .session = report->session,
-                                           .for_s = report->for_s,
-                                           .state = report->state,
-                                           .reason = NAME_EXPIRED,
-                                           .is_present = true};
-    entry->observed.deadline_ns = expiry_ns(s, &entry->observed, s->now.ns);
+    *observed = (struct observation){.seen_ms = s->now.ms,
+                                     .session = report->session,
+                                     .for_s = report->for_s,
+                                     .slept_s = old.slept_s,
+                                     .state = report->state,
+                                     .reason = NAME_EXPIRED,
+                                     .word = old.word,
+                                     .source = report->source,
+                                     .is_present = true};
+    if (report->keeps_timeout && report->for_s == 0 && report->source != old.source) {
+        observed->for_s = old.for_s;
+        observed->source = old.source;
+    }
+    if (report->state == NAME_ASLEEP) {
+        observed->slept_s = observed->for_s;
+    }
+    if (!report->is_telemetry) {
+        observed->word = report->state;
+        entry->station.replay_ns = 0;
+    }
+    observed->deadline_ns = expiry_ns(s, observed, s->now.ns);
+    // The store must learn that the name has shown itself, or may be silent for longer.
+    if (old.graces > 0 || observed->for_s > old.for_s || observed->slept_s != old.slept_s) {
+        register_touch(&s->names, entry);
+    }
+}
+
+// Without both sessions, nothing shows that a will is of another connection.
+static bool is_of_other_session(const struct observation *observed,
+                                const struct station_message *will)
+{
+    return observed->session != 0 && will->session != 0 && will->session != observed->session;
 }
 
 static bool accepts_will(const struct station_register *s, const struct register_entry *entry,
@@ -120,32 +246,207 @@ static bool accepts_will(const struct station_register *s, const struct register
     if (s->now.ns < entry->station.duplicate_ns) {
         return false;
     }
-    // Without both sessions, nothing shows that the will is an old one.
-    if (!observed->is_present || observed->session == 0 || will->session == 0) {
-        return true;
-    }
-    return will->session == observed->session;
+    return !observed->is_present || !is_of_other_session(observed, will);
 }
 
 static void on_will(const struct station_register *s, struct observation *observed,
-                    enum name_reason reason)
+                    const struct station_message *will)
 {
+    int64_t deadline_ns = s->now.ns + s->leave_after_ns;
+    // The will is that of an earlier connection, or of a later one that began during this agent's
+    // interruption. In the first case, the station keeps its promise.
+    if (will->reason == NAME_LOST && is_of_other_session(observed, will)) {
+        deadline_ns = unheard_sleep_ns(s, observed);
+    } else {
+        observed->is_present = true;
+    }
     // The will may follow the station's own word, which is the better reason.
     if (!has_will(observed)) {
-        observed->reason = reason;
+        observed->reason = will->reason;
     }
-    if (reason != NAME_LOST) {
+    if (will->reason != NAME_LOST) {
         observed->seen_ms = s->now.ms;
     }
+    observed->word = NAME_OFFLINE;
     observed->graces = 0; // the station has been connected
-    observed->deadline_ns = MIN(observed->deadline_ns, s->now.ns + s->leave_after_ns);
+    observed->deadline_ns = MIN(observed->deadline_ns, deadline_ns);
+}
+
+// Rule R5: a bridge repeats retained messages as live ones, in any order. Returns true if the
+// message is part of such a replay. Otherwise, telemetry delays the join until that is certain.
+static bool absorbs_replay(const struct station_register *s, struct register_entry *entry,
+                           const struct station_message *message)
+{
+    struct observation *observed = &entry->observed;
+    const bool is_near = s->now.ns < entry->station.replay_ns;
+    const bool is_will = message->state == NAME_OFFLINE;
+    if (!is_will && !message->is_telemetry) {
+        return false;
+    }
+    if (observed->reason == NAME_LOST) {
+        if (!is_will && is_near) {
+            return true;
+        }
+        entry->station.replay_ns = s->now.ns + REPLAY_MS * NS_PER_MS;
+        return false;
+    }
+    if (!is_will || !is_near || name_is_joined(entry->row.state)) {
+        return false;
+    }
+    end_observation(observed);
+    observed->reason = NAME_LOST;
+    observed->seen_ms = entry->row.seen_ms;
+    return true;
+}
+
+static bool take_fresh(struct station_register *s, struct register_entry *entry,
+                       const struct station_message *message)
+{
+    struct observation *observed = &entry->observed;
+    entry->station.retained = NAME_UNKNOWN;
+    if (message->state == NAME_FORGOTTEN) {
+        *observed = (struct observation){
+            .deadline_ns = REGISTER_NEVER,
+            .seen_ms = observed->seen_ms,
+            .state = NAME_FORGOTTEN,
+            .reason = name_is_joined(entry->row.state) ? NAME_LEFT : observed->reason};
+        return true;
+    }
+    if (observed->state == NAME_UNKNOWN) {
+        observed->state = NAME_ONLINE; // presumed, so that a will takes its usual course
+        observed->reason = NAME_EXPIRED;
+        observed->for_s = message->for_s;
+    }
+    if (absorbs_replay(s, entry, message)) {
+        return false;
+    }
+    if (message->state != NAME_OFFLINE) {
+        on_report(s, entry, message);
+        return true;
+    }
+    if (!accepts_will(s, entry, message)) {
+        // A row may yet show that the name was online, and the will is then its last word.
+        entry->station.retained = message->is_last_word ? NAME_OFFLINE : NAME_UNKNOWN;
+        return false;
+    }
+    on_will(s, observed, message);
+    register_touch(&s->names, entry);
+    return true;
+}
+
+// --- Retained messages (rule R5) -----------------------------------------------------------------
+
+static void start_timeout(struct station_register *s, struct register_entry *entry,
+                          const struct station_message *message)
+{
+    struct observation *observed = &entry->observed;
+    observed->for_s = message->for_s;
+    observed->source = message->source;
+    if (name_is_joined(observed->state) && !has_will(observed)) {
+        observed->deadline_ns = REGISTER_NEVER;
+        excuse(s, entry, 0);
+    }
+}
+
+// Whether a retained word is all that can be known of the name, and differs from its last one.
+static bool is_new_word(const struct register_entry *entry, enum name_state word)
+{
+    const struct observation *observed = &entry->observed;
+    if (word == NAME_UNKNOWN || observed->for_s != 0) {
+        return false;
+    }
+    if (entry->row.state == NAME_FORGOTTEN || observed->state == NAME_FORGOTTEN) {
+        return false;
+    }
+    if (observed->state == NAME_OFFLINE) {
+        return has_will(observed) && name_is_joined(word);
+    }
+    if (observed->state == NAME_ASLEEP && word == NAME_OFFLINE) {
+        return false;
+    }
+    return word != (observed->word != NAME_UNKNOWN ? observed->word : observed->state);
+}
+
+static void weigh_word(struct station_register *s, struct register_entry *entry)
+{
+    struct observation *observed = &entry->observed;
+    const enum name_state word = entry->station.retained;
+    if (!is_new_word(entry, word)) {
+        return;
+    }
+    observed->word = word;
+    observed->graces = 0;
+    if (word == NAME_OFFLINE) {
+        // A broker may have stored the will while it was stopping.
+        observed->reason = NAME_LOST;
+        observed->deadline_ns = s->now.ns + OLD_WILL_DELAYS * s->leave_after_ns;
+    } else {
+        observed->state = word;
+        observed->reason = NAME_EXPIRED;
+        observed->deadline_ns = REGISTER_NEVER;
+    }
+    register_touch(&s->names, entry);
+}
+
+// Adds to what retained messages say of a name of which nothing else is known.
+static void introduce(struct register_entry *entry, const struct station_message *message)
+{
+    struct observation *observed = &entry->observed;
+    if (message->state == NAME_OFFLINE) {
+        end_observation(observed);
+        observed->reason = message->reason;
+    } else if (!message->is_telemetry && observed->state != NAME_OFFLINE) {
+        observed->state = observed->word = message->state;
+    }
+}
+
+static bool take_old(struct station_register *s, struct register_entry *entry,
+                     const struct station_message *message)
+{
+    struct observation *observed = &entry->observed;
+    // Rule R4: old evidence never overrides fresh evidence.
+    if (observed->is_present || message->state == NAME_FORGOTTEN) {
+        return false;
+    }
+    if (observed->state == NAME_UNKNOWN) {
+        observed->state = NAME_ONLINE;
+        observed->reason = NAME_EXPIRED;
+        observed->source = message->source;
+    }
+    // It may start a timeout. It ends only one that the same watch no longer has.
+    bool is_same_source = message->source != 0 && message->source == observed->source;
+    if (observed->for_s == 0 && message->for_s != 0) {
+        start_timeout(s, entry, message);
+    } else if (is_same_source && message->for_s == 0 && !has_will(observed)) {
+        observed->for_s = 0;
+        observed->deadline_ns = REGISTER_NEVER;
+    }
+    if (!message->is_telemetry) {
+        entry->station.retained = message->state;
+    }
+    if (entry->row.state == NAME_UNKNOWN && observed->seen_ms == 0) {
+        introduce(entry, message);
+    }
+    weigh_word(s, entry);
+    return entry->row.state != NAME_FORGOTTEN;
+}
+
+static bool may_introduce(const struct station_message *message)
+{
+    if (message->state == NAME_OFFLINE) {
+        return message->is_last_word;
+    }
+    // Neither a join nor a leave could follow from this.
+    if (message->is_old && message->is_telemetry && message->for_s == 0) {
+        return false;
+    }
+    return message->state != NAME_FORGOTTEN;
 }
 
 struct register_entry *station_register_receive(struct station_register *s, const char *name,
                                                 const struct station_message *message)
 {
-    bool is_will = message->state == NAME_OFFLINE;
-    bool may_add = !is_will || message->is_last_word;
+    bool may_add = may_introduce(message);
     struct register_entry *entry =
         may_add ? register_add(&s->names, name) : register_find(&s->names, name);
     if (entry == NULL) {
@@ -154,40 +455,109 @@ struct register_entry *station_register_receive(struct station_register *s, cons
         }
         return NULL;
     }
-    if (entry->observed.state == NAME_UNKNOWN) {
-        entry->observed.state = NAME_ONLINE; // presumed, so that a will takes its usual course
-        entry->observed.reason = NAME_EXPIRED;
+    bool is_taken = message->is_old ? take_old(s, entry, message) : take_fresh(s, entry, message);
+    station_register_note(s, entry);
+    return is_taken ? entry : NULL;
+}
+
+// --- Rows ----------------------------------------------------------------------------------------
+
+// Rule R4: whether this agent's own evidence stands against the row that the entry has received.
+static bool outweighs_row(const struct register_entry *entry, bool is_old)
+{
+    const struct observation *observed = &entry->observed;
+    const bool is_alive = observed->is_present && name_is_joined(observed->state);
+    // The user has removed a name that nothing else could end.
+    if (entry->row.state == NAME_FORGOTTEN && entry->row.owes_event && observed->for_s == 0) {
+        return false;
     }
-    if (!is_will) {
-        on_report(s, entry, message);
-    } else if (accepts_will(s, entry, message)) {
-        on_will(s, &entry->observed, message->reason);
+    // Accept a leave, unless a report contradicts it.
+    if (!name_is_joined(entry->row.state)) {
+        return is_alive && !has_will(observed);
+    }
+    if (is_old) {
+        return observed->is_present;
+    }
+    // A device without a timeout does not repeat a will that has crossed its join.
+    return is_alive || (observed->for_s == 0 && observed->reason == NAME_LOST);
+}
+
+// Continues the other agent's timeout, or starts a full one. Neither shortens this agent's own.
+static void presume(struct station_register *s, struct register_entry *entry,
+                    const struct register_memo *memo)
+{
+    struct observation *observed = &entry->observed;
+    const struct observation own = *observed;
+    const struct register_row *row = &entry->row;
+    if (name_is_joined(memo->observed.state)) {
+        *observed = memo_resume(memo, s->now.ns);
     } else {
-        return NULL;
+        *observed = (struct observation){.deadline_ns = REGISTER_NEVER,
+                                         .for_s = row->for_s,
+                                         .slept_s = own.slept_s,
+                                         .state = row->state,
+                                         .reason = NAME_EXPIRED,
+                                         .source = own.source};
+        // The row of a name that is online has the time of its join, and not of its last report.
+        if (row->state == NAME_ASLEEP) {
+            observed->seen_ms = row->seen_ms;
+            observed->slept_s = row->for_s;
+        }
+        excuse(s, entry, 0);
     }
-    note_observation(s, entry);
-    return entry;
+    if (own.deadline_ns != REGISTER_NEVER) {
+        observed->deadline_ns = MAX(observed->deadline_ns, own.deadline_ns);
+    }
+}
+
+void station_register_follow(struct station_register *s, struct register_entry *entry,
+                             const struct register_memo *memo, bool is_old)
+{
+    struct observation *observed = &entry->observed;
+    entry->ended_ns = s->now.ns - memo->age_ms * NS_PER_MS;
+    if (outweighs_row(entry, is_old)) {
+        return;
+    }
+    if (name_is_joined(entry->row.state)) {
+        presume(s, entry, memo);
+    } else {
+        end_observation(observed);
+        observed->reason = entry->row.reason;
+        observed->seen_ms = entry->row.seen_ms;
+        observed->for_s = entry->row.for_s;
+    }
+    // Retained messages arrive before the rows with which they must be compared.
+    if (is_old) {
+        weigh_word(s, entry);
+    }
+    station_register_note(s, entry);
 }
 
 // --- Silence -------------------------------------------------------------------------------------
 
-static void end_observation(struct observation *observed)
+static void expire(const struct station_register *s, struct observation *observed)
 {
-    observed->state = NAME_OFFLINE;
-    observed->deadline_ns = REGISTER_NEVER;
+    if (has_will(observed) || s->hears == NULL || s->hears(s->names.context, observed->source)) {
+        end_observation(observed);
+        return;
+    }
+    // Rule R15: silence does not count without the subscription, whose return gives a grace.
+    observed->graces = REGISTER_GRACES_MAX - 1;
+    observed->deadline_ns = grace_ns(s, observed);
 }
 
-void station_register_expire(struct station_register *s, int64_t heard_ns)
+void station_register_expire(struct station_register *s)
 {
-    if (heard_ns < s->earliest_ns) {
+    if (s->names.heard_ns < s->earliest_ns) {
         return;
     }
     s->earliest_ns = REGISTER_NEVER;
     FOR_ENTRIES (entry, &s->names) {
-        if (entry->observed.deadline_ns <= heard_ns) {
-            end_observation(&entry->observed);
+        if (entry->observed.deadline_ns <= s->names.heard_ns) {
+            expire(s, &entry->observed);
+            station_register_note(s, entry);
         }
-        note_observation(s, entry);
+        s->earliest_ns = MIN(s->earliest_ns, entry->observed.deadline_ns);
         // A name that a full publisher has refused never gets a row, and must not fill this table.
         bool is_unpublished = entry->row.state == NAME_UNKNOWN && !s->names.is_writer;
         bool was_full = s->names.used == s->names.capacity;
@@ -197,61 +567,37 @@ void station_register_expire(struct station_register *s, int64_t heard_ns)
     }
 }
 
-static void excuse(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
+static void interrupt(struct station_register *s, struct register_entry *entry, int64_t outage_ns)
 {
     struct observation *observed = &entry->observed;
-    // A device without regular reports does not repeat itself, so its last word stands.
-    if (observed->for_s != 0) {
-        observed->is_present = false;
-        observed->reason = observed->reason == NAME_LOST ? NAME_EXPIRED : observed->reason;
+    // Cancel a leave that is not on the topic yet, since the station may have returned.
+    if (observed->state == NAME_OFFLINE && name_is_joined(entry->row.state)) {
+        observed->state = entry->row.state;
+        observed->deadline_ns = s->now.ns - outage_ns;
     }
-    register_excuse(observed, expiry_ns(s, observed, s->now.ns + retry_ns(observed)), outage_ns);
-    note_observation(s, entry);
-}
-
-static void presume(struct station_register *s, struct register_entry *entry)
-{
-    entry->observed = (struct observation){.seen_ms = entry->row.seen_ms,
-                                           .session = entry->row.session,
-                                           .for_s = entry->row.for_s,
-                                           .state = entry->row.state,
-                                           .reason = NAME_EXPIRED};
-    excuse(s, entry, 0);
+    if (name_is_joined(observed->state)) {
+        excuse(s, entry, outage_ns);
+    }
+    observed->is_present = false;
+    entry->station.retained = NAME_UNKNOWN;
+    station_register_note(s, entry);
 }
 
 void station_register_excuse(struct station_register *s, int64_t outage_ns, bool doubts_wills)
 {
     FOR_ENTRIES (entry, &s->names) {
-        struct observation *observed = &entry->observed;
-        if (has_will(observed) && !doubts_wills) {
-            continue;
-        }
-        // Cancel a leave that is not on the topic yet, since the station may have returned.
-        if (!name_is_joined(observed->state) && name_is_joined(entry->row.state)) {
-            observed->state = entry->row.state;
-            observed->deadline_ns = s->now.ns - outage_ns;
-        }
-        if (name_is_joined(observed->state)) {
-            excuse(s, entry, outage_ns);
+        if (doubts_wills || !has_will(&entry->observed)) {
+            interrupt(s, entry, outage_ns);
         }
     }
 }
 
-void station_register_follow(struct station_register *s, struct register_entry *entry)
+void station_register_resume(struct station_register *s, uint16_t source, int64_t outage_ns)
 {
-    struct observation *observed = &entry->observed;
-    bool is_heard = observed->is_present && name_is_joined(observed->state);
-    bool has_last_word = observed->for_s == 0 && observed->reason == NAME_LOST;
-    if (name_is_joined(entry->row.state)) {
-        // A name that this agent has not heard gets a full timeout.
-        if (!is_heard && !has_last_word) {
-            presume(s, entry);
+    FOR_ENTRIES (entry, &s->names) {
+        bool may_be_affected = entry->observed.source == source || entry->observed.source == 0;
+        if (may_be_affected && !entry->observed.is_present) {
+            interrupt(s, entry, outage_ns);
         }
-    } else if (!is_heard || has_will(observed)) {
-        // Accept a leave, unless this agent has a report that contradicts it.
-        end_observation(observed);
-        observed->reason = entry->row.reason;
-        observed->seen_ms = entry->row.seen_ms;
     }
-    note_observation(s, entry);
 }

@@ -141,6 +141,11 @@ static const struct cause_kind kinds[CAUSE_COUNT] = {
     [CAUSE_STATIONS_UNHEARD] = {"stations-unheard", LEVEL_DEGRADED, false,
                                 "let the broker accept a second connection of this agent, with the "
                                 "topics of doc/acl/stations.acl"},
+    [CAUSE_CHANGES_STUCK] =
+        {"changes-stuck", LEVEL_DEGRADED, true,
+         "allow the topic in the broker's ACL, or raise its limits; the agent keeps trying"},
+    [CAUSE_AGENTS_DIFFER] = {"agents-differ", LEVEL_DEGRADED, false,
+                             "give all agents with `stations` the same `watch` and `leave-after`"},
     [CAUSE_REGISTER_FULL] =
         {"register-full", LEVEL_DEGRADED, true,
          "raise `stations-max` on all agents, or stop the client that invents names"},

@@ -16,15 +16,17 @@ static bool check_entry(void *context, const struct register_entry *entry)
 {
     char line[ROW_MAX_BYTES];
     struct parsed_row parsed;
+    const struct register_memo memo = {.observed = entry->observed};
     (void)context;
-    bool is_read = register_parse_row(line, register_write_row(entry, line), &parsed);
+    bool is_read = register_parse_row(line, register_write_row(entry, &memo, line), &parsed);
     assert(is_read && strcmp(parsed.name, entry->name) == 0);
     assert(parsed.row.serial == entry->row.serial && parsed.row.state == entry->row.state);
     return true;
 }
 
-static void announce(void *context, const struct register_entry *entry)
+static void announce(void *context, const struct register_entry *entry, bool is_initial)
 {
+    (void)is_initial;
     check_entry(context, entry);
 }
 
@@ -34,14 +36,20 @@ static void drop(void *context, struct register_entry *entry)
     assert(!name_is_joined(entry->row.state));
 }
 
-static bool send_rows(void *context, const struct station_header *header,
-                      struct register_entry *const *entries, int count)
+static int send_rows(void *context, const struct station_header *header,
+                     struct register_entry *const *entries, int count)
 {
     assert(register_is_serial(header->first_serial));
     for (int i = 0; i < count; i++) {
         check_entry(context, entries[i]);
     }
-    return true;
+    return count;
+}
+
+static void read_states(void *context, bool begins)
+{
+    (void)context;
+    (void)begins;
 }
 
 static void probe(void *context, int64_t now_ns)
@@ -68,14 +76,22 @@ static void feed(struct station_publisher *publisher, const char *line, size_t l
         station_publisher_receive(publisher, &header);
     }
     if (register_parse_row(line, len, &parsed)) {
-        station_publisher_merge(publisher, parsed.name, &parsed.row);
+        struct register_entry *entry = station_publisher_admit(publisher, parsed.name, &parsed.row);
+        header = (struct station_header){.publishes = len % 2 == 0};
+        if (entry != NULL) {
+            station_publisher_merge(publisher, entry, &header, &parsed.row, &parsed.memo);
+        }
+    }
+    if (register_parse_state(line, len, &parsed.row)) {
+        station_publisher_read(publisher, "a", &parsed.row);
     }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct register_ops register_ops = {check_entry, drop};
-    static const struct station_publisher_ops ops = {send_rows, check_entry, announce, probe};
+    static const struct station_publisher_ops ops = {send_rows, check_entry, announce, probe,
+                                                     read_states};
     struct register_entry memory[CAPACITY + 1] = {0};
     struct station_publisher publisher = {
         .ops = &ops, .self = "m", .gap_ns = NS_PER_S, .forget_ns = 9 * NS_PER_S, .is_acked = true};

@@ -38,6 +38,7 @@ struct packet {
     struct {
         int name;
         struct register_row row;
+        struct register_memo memo;
     } rows[NAMES];
 };
 
@@ -128,19 +129,23 @@ static bool transmits(struct agent *agent, bool is_news)
     return !agent->is_cut;
 }
 
-static bool send_rows(void *agent, const struct station_header *header,
-                      struct register_entry *const *entries, int count)
+static int send_rows(void *agent, const struct station_header *header,
+                     struct register_entry *const *entries, int count)
 {
     struct packet packet = {
         .type = ROWS, .source = header->node[0] - 'a', .header = *header, .count = count};
     for (int i = 0; i < count; i++) {
         packet.rows[i].name = entries[i]->name[0] - '0';
         packet.rows[i].row = entries[i]->row;
+        if (header->is_old) {
+            const struct station_register *stations = &((struct agent *)agent)->publisher.stations;
+            packet.rows[i].memo = memo_of(&stations->names, entries[i], stations->now);
+        }
     }
     if (transmits(agent, count > 0)) {
         broadcast(&packet);
     }
-    return true;
+    return count;
 }
 
 static bool publish(void *context, const struct register_entry *entry)
@@ -183,10 +188,11 @@ static void probe(void *context, int64_t now_ns)
     }
 }
 
-static void announce(void *agent, const struct register_entry *entry)
+static void announce(void *agent, const struct register_entry *entry, bool is_initial)
 {
     (void)agent;
     (void)entry;
+    (void)is_initial;
 }
 
 // --- Agents --------------------------------------------------------------------------------------
@@ -210,7 +216,7 @@ static void disconnect_agent(struct agent *agent)
 static void start_agent(struct agent *agent, bool has_rows)
 {
     static const struct register_ops register_ops = {.write_state = write_state};
-    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe};
+    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe, NULL};
     struct name_register *table = &agent->publisher.stations.names;
     const int64_t first_serial = table->first_serial;
     struct register_entry stored[NAMES];
@@ -220,6 +226,8 @@ static void start_agent(struct agent *agent, bool has_rows)
     agent->publisher = (struct station_publisher){.ops = &ops,
                                                   .self = agent_names[agent - agents],
                                                   .gap_ns = GAP_NS,
+                                                  .seed = (uint64_t)draw(INT64_MAX),
+                                                  .is_reading_denied = true,
                                                   .forget_ns = 604800 * NS_PER_S,
                                                   .stations.leave_after_ns = trial.leave_after_ns};
     register_init(table, agent->memory, NAMES + 1, 0, &register_ops, agent);
@@ -245,7 +253,10 @@ static void read_packet(struct agent *agent)
     case ROWS:
         station_publisher_receive(publisher, &packet->header);
         for (int i = 0; i < packet->count; i++) {
-            station_publisher_merge(publisher, names[packet->rows[i].name], &packet->rows[i].row);
+            const struct register_row *row = &packet->rows[i].row;
+            struct register_entry *entry =
+                station_publisher_admit(publisher, names[packet->rows[i].name], row);
+            station_publisher_merge(publisher, entry, &packet->header, row, &packet->rows[i].memo);
         }
         break;
     }

@@ -13,6 +13,7 @@
 #include "presence/member_register.h"
 #include "presence/station_publisher.h"
 #include "register_store.h"
+#include "subscriptions.h"
 
 #include <uv.h>
 
@@ -21,13 +22,17 @@ struct group_register {
     struct actor_link *link; // of the topics
     char topic[TOPIC_MAX];   // PREFIX/GROUP
     uv_timer_t timer;
-    int64_t timer_ns; // when it expires
+    int64_t timer_ns;   // when it expires
+    int64_t dropped_ns; // when dropped names were last logged
     bool has_left;
     struct register_time noted; // when the journal last learned whether this agent hears
 
     // A second connection carries the state topics and everything about stations, so that neither a
     // flood nor a denied topic disturbs the group's own. NULL without `states`.
     struct actor_client *client;
+    struct subscriptions subscriptions;
+    bool is_connected;
+    char failure[256]; // why a message or the connection has last failed; "": none has
     struct log_failure refusal;
 
     struct register_store member_store;
@@ -53,7 +58,15 @@ struct group_register {
     struct register_store station_store;
     struct station_publisher stations;
     uint64_t invalid_reports;
-    int64_t echoed_ns; // when this agent last received its own message to the other agents
+    int64_t echoed_ns;     // when this agent last received its own message to the other agents
+    size_t rows_max_bytes; // of such a message
+    uint16_t reports_source;
+    struct {
+        const char *setting; // in which another agent differs from this one; NULL: none
+        char node[REGISTER_NAME_BYTES];
+        int64_t heard_ns;
+        struct log_failure log;
+    } difference;
     struct log_failure invalid, overrun, details;
 
     struct member_register members; // last, since most of its memory stays untouched
@@ -93,7 +106,41 @@ int64_t station_driver_run(struct group_register *self); // returns when to call
 const char *station_driver_receive(struct group_register *self, const char *name,
                                    const struct station_message *message, const char *details);
 
+// Replaces the entry's details, unless they are "".
+void station_driver_describe(struct group_register *self, struct register_entry *entry,
+                             const char *details);
+
+// Whether this agent receives the reports, and the messages of each watch that is not optional.
+bool station_driver_hears_all(const struct group_register *self);
+
+// --- station_exchange.c ---
+
+// Implements send() of struct station_publisher_ops.
+int station_exchange_send(void *context, const struct station_header *header,
+                          struct register_entry *const *entries, int count);
+
+// Returns NULL, or what is wrong with the message.
+const char *station_exchange_receive(struct group_register *self, const char *text, size_t len);
+
+// --- register_connection.c ---
+
+// Returns what follows PREFIX/GROUP/ and `start` in the topic, or NULL if it begins otherwise.
+const char *register_subtopic(const struct group_register *self, const char *topic,
+                              const char *start);
+
+// Like actor_client_publish(), with an acknowledgement.
+int register_send(struct group_register *self, const char *topic, const char *text, size_t len,
+                  unsigned flags);
+
+void register_connection_event(struct group_register *self, const struct actor_client_event *event);
+int64_t register_write_member_states(struct group_register *self); // returns when to call it again
+
 // --- watch_driver.c ---
+
+bool watch_driver_open(struct group_register *self); // false: out of memory
+
+// A hash of the watches in any order, by which agents compare their settings.
+uint32_t watch_driver_digest(const struct group_register *self);
 
 // Handles a message on a topic that is not the group's. Returns NULL, or what is wrong with it.
 const char *watch_driver_message(struct group_register *self,
@@ -133,13 +180,14 @@ struct register_topic register_topic(const struct group_register *self, const ch
 struct actor_event register_event(const struct group_register *self, const struct change *change);
 
 // Publishes on the event topic. Returns false if the connection has not taken the event.
-bool register_publish(const struct group_register *self, const struct actor_event *event,
-                      uint64_t id, bool is_station);
+bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
+                      bool is_station);
 
 // Returns `state`, `since`, `seen`, `reason` and `until`, as on the state topic.
 struct json_t *register_describe(const struct register_entry *entry);
 
-// Implements write_state() of struct register_ops.
-bool register_write_state(void *context, const struct register_entry *entry);
+// Like write_state() of struct register_ops.
+bool register_write_state(struct group_register *self, const struct register_entry *entry,
+                          bool is_station);
 
 #endif

@@ -25,6 +25,9 @@ const char *register_blindness(const struct agent_group *group)
     if (self->has_stations && !self->stations.is_hearing) {
         return "this agent does not receive the stations' reports";
     }
+    if (self->has_stations && !station_driver_hears_all(self)) {
+        return "the broker has not granted all of this agent's subscriptions";
+    }
     return NULL;
 }
 
@@ -34,8 +37,7 @@ bool register_is_caught_up(const struct agent_group *group)
     if (register_blindness(group) != NULL || self->hearing.began_ns == 0) {
         return false;
     }
-    // Agents exchange their rows at the same pace, so the others have about as many left.
-    if (self->has_stations && !self->stations.publishes && self->stations.unshared > 0) {
+    if (self->has_stations && self->stations.progress != STATIONS_CAUGHT_UP) {
         return false;
     }
     return clock_boottime_ns() - self->hearing.began_ns >= CATCH_UP_GAPS * group->state.gap_ns;

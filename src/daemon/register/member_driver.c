@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { MEMBER_NAMES_MAX = 4096, STATES_AT_ONCE = 100, ABOUT_MAX_BYTES = 4200 };
+enum { MEMBER_NAMES_MAX = 4096, ABOUT_MAX_BYTES = 4200 };
 
 static const char forget_prefix[] = "forget:";
 
@@ -85,6 +85,11 @@ static void prove(void *context)
 {
     const struct group_register *self = context;
     actor_link_prove(self->group->agent->link);
+}
+
+static bool write_state(void *context, const struct register_entry *entry)
+{
+    return register_write_state(context, entry, false);
 }
 
 static void drop(void *context, struct register_entry *entry)
@@ -379,17 +384,6 @@ void member_driver_forget(struct group_register *self, const char *name)
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
-static void write_states(struct group_register *self)
-{
-    struct publisher *publisher = &self->members.publisher;
-    // The members' publisher may lack `states` in a group where only some agents keep stations.
-    bool publishes = self->has_stations ? self->stations.publishes : publisher->is_publisher;
-    publisher->names.is_writer = self->client != NULL && publishes;
-    if (publisher->names.is_writer && actor_client_unacked(self->client) < STATES_AT_ONCE) {
-        register_write_states(&publisher->names, STATES_AT_ONCE);
-    }
-}
-
 int64_t member_driver_run(struct group_register *self)
 {
     struct publisher *publisher = &self->members.publisher;
@@ -417,7 +411,6 @@ int64_t member_driver_run(struct group_register *self)
                    "topic -> dropping events (check the connection to the broker)",
                    self->group->settings->name, MEMBER_NAMES_MAX, CHANGES_MAX);
     }
-    write_states(self);
     return self->members_ns;
 }
 
@@ -429,18 +422,19 @@ void member_driver_stop(struct group_register *self)
     }
     update_facts(self);
     step(self, input);
-    write_states(self);
+    register_write_member_states(self);
     // The agent that keeps the state topics may be stopping too.
     const struct register_entry *own =
         register_find(&self->members.publisher.names, actor_link_name(self->link));
-    if (self->client != NULL && own != NULL && own->owes_state) {
-        register_write_state(self, own);
+    if (self->client != NULL && own != NULL &&
+        register_owes(&self->members.publisher.names, own, DEBT_STATE)) {
+        write_state(self, own);
     }
 }
 
 bool member_driver_open(struct group_register *self)
 {
-    static const struct register_ops register_ops = {register_write_state, drop};
+    static const struct register_ops register_ops = {write_state, drop};
     static const struct publisher_ops publisher_ops = {tell, publish, list_members};
     static const struct member_register_ops ops = {announce, prove};
     struct publisher *publisher = &self->members.publisher;

@@ -6,6 +6,7 @@
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/output/events_link.h"
+#include "presence/state_topics.h"
 #include "util/hash.h"
 
 #include <inttypes.h>
@@ -25,6 +26,24 @@ static void wake_by(struct group_register *self, int64_t at_ns)
     }
 }
 
+static void log_dropped(struct group_register *self, struct name_register *names)
+{
+    // A flood of new names drops others all the time.
+    if (names->dropped.count == 0 || clock_boottime_ns() - self->dropped_ns < NS_PER_S) {
+        return;
+    }
+    char more[32] = "";
+    if (names->dropped.count > 1) {
+        snprintf(more, sizeof more, " and %" PRIu32 " more", names->dropped.count - 1);
+    }
+    log_printf(ACTOR_LOG_NOTICE,
+               "group %s: dropped the missing name %s%s, after the time `forget` or for lack of "
+               "room (`expected` keeps a name)",
+               self->group->settings->name, names->dropped.last, more);
+    names->dropped.count = 0;
+    self->dropped_ns = clock_boottime_ns();
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct group_register *self = timer->data;
@@ -33,10 +52,17 @@ static void on_timer(uv_timer_t *timer)
         wake_by(self, clock_boottime_ns() + FILE_WAIT_POLL_MS * NS_PER_MS); // for is_busy()
         return;
     }
+    // The stations' next batch would hide that the members' last one is complete.
+    if (self->is_connected && actor_client_unacked(self->client) == 0) {
+        state_topics_settle(&self->members.publisher.names, clock_boottime_ns());
+    }
     if (self->has_stations) {
         wake_by(self, station_driver_run(self));
     }
     wake_by(self, member_driver_run(self));
+    wake_by(self, register_write_member_states(self));
+    log_dropped(self, &self->members.publisher.names);
+    log_dropped(self, &self->stations.stations.names);
     hearing_update(self);
     wake_by(self, register_journal_run(self));
 }
@@ -46,15 +72,7 @@ static void on_timer(uv_timer_t *timer)
 static void on_client(void *context, const struct actor_client_event *event)
 {
     struct group_register *self = context;
-    if (event->type == ACTOR_CLIENT_UP) {
-        register_owe_all_states(&self->members.publisher.names); // the broker may have lost them
-    } else if (event->type == ACTOR_CLIENT_REFUSED) {
-        log_failure_warn(&self->refusal,
-                         "group %s: the broker denies %s: %s -> states or stations are not "
-                         "published (allow the topic in the broker's ACL)",
-                         self->group->settings->name,
-                         event->topic != NULL ? event->topic : "a topic", event->reason);
-    }
+    register_connection_event(self, event);
     if (self->has_stations) {
         station_driver_event(self, event);
         wake_by(self, station_publisher_deadline(&self->stations));
@@ -68,18 +86,8 @@ static void on_client(void *context, const struct actor_client_event *event)
 static bool open_client(struct group_register *self)
 {
     const struct group_settings *settings = self->group->settings;
-    const struct register_topic reports = register_topic(self, "station", "+");
-    const struct register_topic agents = register_topic(self, "register", NULL);
-    const char *filters[WATCHES_MAX + 3] = {0};
+    const char *const filters[] = {NULL}; // subscriptions.c adds them
     char suffix[16];
-    int count = 0;
-    if (self->has_stations) {
-        filters[count++] = reports.text;
-        filters[count++] = agents.text;
-    }
-    for (int i = 0; i < settings->watch_count; i++) {
-        filters[count++] = settings->watches[i].topic;
-    }
     snprintf(suffix, sizeof suffix, "r%08" PRIx32, fnv1a32_text(settings->name));
     return actor_client_new(&self->client, self->link, suffix, filters, on_client, self) ==
            ACTOR_OK;
@@ -209,6 +217,7 @@ static void on_part(void *module, struct agent_group *group)
     (void)module;
     if (self != NULL) {
         close_client(self);
+        subscriptions_free(&self->subscriptions);
         register_journal_close(self);
         stored_record_close(&self->hearing.record);
         uv_close((uv_handle_t *)&self->timer, free_handle_data);

@@ -6,7 +6,6 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 enum { EXTRA_BYTES = 64 };
 
@@ -45,8 +44,8 @@ static bool encode(const struct actor_event *event, bool is_station, const char 
     return len > 0;
 }
 
-bool register_publish(const struct group_register *self, const struct actor_event *event,
-                      uint64_t id, bool is_station)
+bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
+                      bool is_station)
 {
     const struct register_topic topic = register_topic(self, "event", NULL);
     char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES], more[EXTRA_BYTES / 2];
@@ -55,8 +54,7 @@ bool register_publish(const struct group_register *self, const struct actor_even
         return false;
     }
     if (is_station) {
-        return actor_client_publish(self->client, topic.text, json, strlen(json),
-                                    ACTOR_PUBLISH_ACKED) == ACTOR_OK;
+        return register_send(self, topic.text, json, strlen(json), 0) == ACTOR_OK;
     }
     return actor_link_publish(self->link, topic.text, json, strlen(json), false) == ACTOR_OK;
 }
@@ -66,34 +64,39 @@ json_t *register_describe(const struct register_entry *entry)
     const struct register_row *row = &entry->row;
     int64_t seen_ms = row->seen_ms;
     if (row->state == NAME_ONLINE) {
-        seen_ms = MAX(seen_ms, entry->observed.seen_ms);
+        seen_ms = entry->observed.seen_ms;
     }
     json_t *seen = seen_ms != 0 ? json_string(utc_text(seen_ms).text) : json_null();
     json_t *object = json_pack("{s:s, s:s, s:o}", "state", name_state_text(row->state), "since",
                                utc_text(row->since_ms).text, "seen", seen);
     if (row->state == NAME_OFFLINE) {
         json_object_set_new(object, "reason", json_string(name_reason_text(row->reason)));
-    } else if (row->state == NAME_ASLEEP) {
+    } else if (row->state == NAME_ASLEEP && row->for_s != 0) {
         int64_t until_ms = row->seen_ms + row->for_s * MS_PER_S;
         json_object_set_new(object, "until", json_string(utc_text(until_ms).text));
     }
     return object;
 }
 
-bool register_write_state(void *context, const struct register_entry *entry)
+bool register_write_state(struct group_register *self, const struct register_entry *entry,
+                          bool is_station)
 {
-    const struct group_register *self = context;
     char text[512];
     size_t len = 0;
     if (entry->row.state != NAME_FORGOTTEN) {
         json_t *state = register_describe(entry);
         json_object_set_new(state, "node", json_string(actor_link_name(self->link)));
+        if (is_station) {
+            json_object_update_new(state, json_pack("{s:b, s:I, s:I}", "station", true, "serial",
+                                                    (json_int_t)entry->row.serial, "for",
+                                                    (json_int_t)entry->row.for_s));
+        }
         len = json_dumpb(state, text, sizeof text, 0);
         json_decref(state);
         if (len == 0) {
             return false;
         }
     }
-    return actor_client_publish(self->client, register_topic(self, "state", entry->name).text, text,
-                                len, ACTOR_PUBLISH_RETAINED | ACTOR_PUBLISH_ACKED) == ACTOR_OK;
+    return register_send(self, register_topic(self, "state", entry->name).text, text, len,
+                         ACTOR_PUBLISH_RETAINED) == ACTOR_OK;
 }

@@ -123,14 +123,15 @@ enum forget_result register_forget(struct agent_group *group, const char *name)
     const struct register_entry *member = register_find(&self->members.publisher.names, name);
     struct register_entry *station =
         self->has_stations ? register_find(&self->stations.stations.names, name) : NULL;
-    if (!is_offline(member) && !is_offline(station)) {
+    bool is_station = station != NULL && station_may_be_forgotten(station);
+    if (!is_offline(member) && !is_station) {
         bool is_member = member != NULL && name_is_joined(member->observed.state);
         return is_member || is_known(station) ? FORGET_NOT_OFFLINE : FORGET_UNKNOWN;
     }
     if (self->has_left || !actor_link_is_up(group->agent->link)) {
         return FORGET_DISCONNECTED;
     }
-    if (is_offline(station)) {
+    if (is_station) {
         station_driver_forget(self, station);
     }
     if (is_offline(member)) {

@@ -23,9 +23,12 @@ enum {
 
 _Static_assert(ROW_MAX_BYTES + 32 <= JOURNAL_LINE_MAX_BYTES, "a row must fit into a line");
 
-static size_t write_row(const struct register_entry *entry, char line[ROW_MAX_BYTES])
+static size_t write_row(const struct register_store *store, const struct register_entry *entry,
+                        char line[ROW_MAX_BYTES])
 {
-    return register_write_row(entry, line);
+    const struct register_time now = {clock_boottime_ns(), clock_realtime_ms()};
+    const struct register_memo memo = memo_of(store->names, entry, now);
+    return register_write_row(entry, &memo, line);
 }
 
 // --- Memory --------------------------------------------------------------------------------------
@@ -186,7 +189,7 @@ static void add_lines(struct register_store *store, const struct register_entry 
     }
     if (has_stored_journal(store)) {
         char row[ROW_MAX_BYTES];
-        size_t len = write_row(entry, row);
+        size_t len = write_row(store, entry, row);
         journal_add_row(store->journal, store->source, (struct journal_text){row, len});
     } else {
         store->snapshot.is_outdated = true;
@@ -298,7 +301,7 @@ static void continue_draft(struct register_store *store)
         if (entry->row.serial != 0) {
             // The snapshot must not have a row whose event is in no journal.
             add_held(store, slot_of(store, entry), snapshot->taken_ns);
-            size_t len = write_row(entry, line);
+            size_t len = write_row(store, entry, line);
             fwrite(line, 1, len, snapshot->draft);
             flush_note_snapshot(&slot_of(store, entry)->mark, entry);
         }

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: MIT
 #include "register_text.h"
 
+#include "os/clock.h"
+#include "util/time_units.h"
 #include "util/utf8.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { ROW_DOUBTED = 1, ROW_OWES_EVENT = 2, ROW_AGENT = 4, ROW_REPEAT = 8 };
+enum { EXTRAS_INDEX = 11, STATE_MAX_BYTES = 1024 };
 enum { ROW_SILENT = 1024, ROW_ACTORD = 2048 };
 
 // Brokers close the connection of a client that has these characters in a topic.
@@ -39,9 +43,103 @@ bool register_parse_name(const char *text, size_t len, char name[REGISTER_NAME_B
     return strpbrk(name, "/+#") == NULL;
 }
 
+static bool is_within(json_int_t number, json_int_t max)
+{
+    return number >= 0 && number <= max;
+}
+
+// --- The twelfth element -------------------------------------------------------------------------
+
+// Release 0.6.0 ignores this object. A key that is absent has its default, and so has one with an
+// unknown value, so that later releases can add both.
+struct extras {
+    size_t len;
+    char text[512]; // each key follows a comma
+};
+
+static void add_number(struct extras *extras, const char *key, int64_t number, int64_t otherwise)
+{
+    if (number != otherwise) {
+        extras->len +=
+            (size_t)snprintf(extras->text + extras->len, sizeof extras->text - extras->len,
+                             ",\"%s\":%" PRId64, key, number);
+    }
+}
+
+static void add_word(struct extras *extras, const char *key, const char *word,
+                     const char *otherwise)
+{
+    if (strcmp(word, otherwise) != 0) {
+        extras->len +=
+            (size_t)snprintf(extras->text + extras->len, sizeof extras->text - extras->len,
+                             ",\"%s\":\"%s\"", key, word);
+    }
+}
+
+static int64_t get_number(const json_t *object, const char *key, int64_t max, int64_t otherwise)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_integer(value) && is_within(json_integer_value(value), max)
+               ? json_integer_value(value)
+               : otherwise;
+}
+
+static int get_word(const json_t *object, const char *key, int (*parse)(const char *),
+                    int otherwise)
+{
+    const char *word = json_string_value(json_object_get(object, key));
+    const int parsed = word != NULL ? parse(word) : -1;
+    return parsed >= 0 ? parsed : otherwise;
+}
+
+static void add_memo(struct extras *extras, const struct register_row *row,
+                     const struct register_memo *memo)
+{
+    const struct observation *observed = &memo->observed;
+    add_number(extras, "age", memo->age_ms, 0);
+    if (!name_is_joined(observed->state)) {
+        return;
+    }
+    add_number(extras, "seen", observed->seen_ms, -1); // shows that there is an observation
+    add_word(extras, "state", name_state_text(observed->state), name_state_text(row->state));
+    add_word(extras, "word", name_state_text(observed->word), name_state_text(observed->state));
+    add_word(extras, "reason", name_reason_text(observed->reason), name_reason_text(NAME_EXPIRED));
+    add_number(extras, "for", observed->for_s, row->for_s);
+    add_number(extras, "slept", observed->slept_s, 0);
+    add_number(extras, "session", observed->session, 0);
+    add_number(extras, "source", observed->source, 0);
+    add_number(extras, "graces", observed->graces, 0);
+    add_number(extras, "at", memo->heard_ms, 0);
+    add_number(extras, "left", memo->left_ms, 0);
+}
+
+static struct register_memo get_memo(const json_t *extras, const struct register_row *row)
+{
+    struct register_memo memo = {.age_ms = get_number(extras, "age", MEMO_SPAN_MAX_MS, 0)};
+    struct observation *observed = &memo.observed;
+    if (json_object_get(extras, "seen") == NULL) {
+        return memo;
+    }
+    observed->seen_ms = get_number(extras, "seen", REGISTER_TIME_MAX_MS, 0);
+    observed->state = (enum name_state)get_word(extras, "state", name_state_parse, (int)row->state);
+    observed->word =
+        (enum name_state)get_word(extras, "word", name_state_parse, (int)observed->state);
+    observed->reason =
+        (enum name_reason)get_word(extras, "reason", name_reason_parse, NAME_EXPIRED);
+    observed->for_s = (uint32_t)get_number(extras, "for", STATION_FOR_MAX_S, row->for_s);
+    observed->slept_s = (uint32_t)get_number(extras, "slept", STATION_FOR_MAX_S, 0);
+    observed->session = (uint32_t)get_number(extras, "session", UINT32_MAX, 0);
+    observed->source = (uint16_t)get_number(extras, "source", UINT16_MAX, 0);
+    observed->graces = (uint8_t)get_number(extras, "graces", REGISTER_GRACES_MAX, 0);
+    memo.heard_ms = get_number(extras, "at", REGISTER_TIME_MAX_MS, 0);
+    memo.left_ms = get_number(extras, "left", MEMO_SPAN_MAX_MS, 0);
+    return memo;
+}
+
 // --- Rows ----------------------------------------------------------------------------------------
 
-size_t register_write_row(const struct register_entry *entry, char line[ROW_MAX_BYTES])
+size_t register_write_row(const struct register_entry *entry, const struct register_memo *memo,
+                          char line[ROW_MAX_BYTES])
 {
     const struct register_row *row = &entry->row;
     char quoted[2 * REGISTER_NAME_BYTES + 2] = "";
@@ -51,19 +149,18 @@ size_t register_write_row(const struct register_entry *entry, char line[ROW_MAX_
     int flags = row->is_doubted * ROW_DOUBTED + row->owes_event * ROW_OWES_EVENT +
                 row->is_agent * ROW_AGENT + row->is_repeat * ROW_REPEAT +
                 row->is_silent * ROW_SILENT + row->is_actord * ROW_ACTORD;
+    struct extras extras = {0};
+    if (memo != NULL) {
+        add_memo(&extras, row, memo);
+    }
     int len =
         snprintf(line, ROW_MAX_BYTES,
                  "[%s,%" PRId64 ",\"%s\",\"%s\",%" PRIu32 ",%" PRIu32 ",%" PRId64 ",%" PRId64
-                 ",%" PRId64 ",%d,%s]\n",
+                 ",%" PRId64 ",%d,%s,{%s}]\n",
                  quoted, row->serial, name_state_text(row->state), name_reason_text(row->reason),
                  row->session, row->for_s, row->since_ms, row->seen_ms, row->known_ms, flags,
-                 entry->details != NULL ? entry->details : "{}");
+                 entry->details != NULL ? entry->details : "{}", extras.text + 1);
     return name_len > 0 ? (size_t)len : 0;
-}
-
-static bool is_within(json_int_t number, json_int_t max)
-{
-    return number >= 0 && number <= max;
 }
 
 static bool unpack_row(json_t *array, struct parsed_row *parsed)
@@ -104,6 +201,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
                                         .is_silent = (flags & ROW_SILENT) != 0,
                                         .is_actord = (flags & ROW_ACTORD) != 0,
                                         .is_agent = (flags & ROW_AGENT) != 0};
+    parsed->memo = get_memo(json_array_get(array, EXTRAS_INDEX), &parsed->row);
     return register_parse_details(details, parsed->details) == NULL;
 }
 
@@ -117,10 +215,11 @@ bool register_parse_row(const char *line, size_t len, struct parsed_row *parsed)
 
 size_t register_write_header(const struct station_header *header, char line[HEADER_MAX_BYTES])
 {
-    json_t *object =
-        json_pack("{s:s, s:I, s:I, s:b, s:b, s:b}", "node", header->node, "number",
-                  (json_int_t)header->number, "serial", (json_int_t)header->first_serial,
-                  "publishes", header->publishes, "asks", header->asks, "shares", header->shares);
+    json_t *object = json_pack(
+        "{s:s, s:I, s:I, s:b, s:b, s:b, s:b, s:I, s:I}", "node", header->node, "number",
+        (json_int_t)header->number, "serial", (json_int_t)header->first_serial, "publishes",
+        header->publishes, "asks", header->asks, "shares", header->shares, "old", header->is_old,
+        "watch", (json_int_t)header->watches, "delay", (json_int_t)header->leave_after);
     size_t len = json_dumpb(object, line, HEADER_MAX_BYTES - 1, JSON_COMPACT);
     json_decref(object);
     if (len > 0) {
@@ -140,7 +239,41 @@ bool register_parse_header(const char *line, size_t len, struct station_header *
         json_unpack(object, "{ss sI sI sb sb sb}", "node", &name, "number", &number, "serial",
                     &serial, "publishes", &publishes, "asks", &asks, "shares", &shares) == 0;
     is_valid = is_valid && register_parse_name(name, strlen(name), node);
+    *header = (struct station_header){
+        .node = node,
+        .number = number,
+        .first_serial = serial,
+        .publishes = publishes,
+        .asks = asks,
+        .shares = shares,
+        .is_old = shares || json_is_true(json_object_get(object, "old")),
+        .watches = (uint32_t)get_number(object, "watch", UINT32_MAX, 0),
+        .leave_after = (uint32_t)get_number(object, "delay", UINT32_MAX, 0)};
     json_decref(object);
-    *header = (struct station_header){node, number, serial, publishes, asks, shares};
     return is_valid && register_is_serial(number) && register_is_serial(serial);
+}
+
+// --- State topics --------------------------------------------------------------------------------
+
+static int64_t get_time(const json_t *object, const char *key)
+{
+    int64_t time_ms = utc_parse(json_string_value(json_object_get(object, key)));
+    return is_within(time_ms, REGISTER_TIME_MAX_MS) ? time_ms : 0;
+}
+
+bool register_parse_state(const void *payload, size_t len, struct register_row *state)
+{
+    json_t *object =
+        payload != NULL && len <= STATE_MAX_BYTES ? json_loadb(payload, len, 0, NULL) : NULL;
+    *state = (struct register_row){
+        .serial = get_number(object, "serial", REGISTER_SERIAL_MAX, 0),
+        .since_ms = get_time(object, "since"),
+        .seen_ms = get_time(object, "seen"),
+        .state = (enum name_state)get_word(object, "state", name_state_parse, NAME_UNKNOWN),
+        .reason = (enum name_reason)get_word(object, "reason", name_reason_parse, NAME_RETURNED)};
+    const int64_t sleep_s = (get_time(object, "until") - state->seen_ms) / MS_PER_S;
+    state->for_s = (uint32_t)get_number(object, "for", STATION_FOR_MAX_S,
+                                        MIN(MAX(sleep_s, 0), STATION_FOR_MAX_S));
+    json_decref(object);
+    return name_is_joined(state->state) || state->state == NAME_OFFLINE;
 }

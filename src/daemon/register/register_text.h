@@ -18,16 +18,22 @@ bool register_parse_name(const char *text, size_t len, char name[REGISTER_NAME_B
 struct parsed_row {
     char name[REGISTER_NAME_BYTES];
     struct register_row row;
+    struct register_memo memo;
     char details[REPORT_MAX_BYTES + 1];
 };
 
 // A row and a header are one line each. The writers add the newline and no NUL, and return the
 // length, or 0 if out of memory. `node` receives the text to which the header points.
-size_t register_write_row(const struct register_entry *entry, char line[ROW_MAX_BYTES]);
+// `memo` may be NULL.
+size_t register_write_row(const struct register_entry *entry, const struct register_memo *memo,
+                          char line[ROW_MAX_BYTES]);
 bool register_parse_row(const char *line, size_t len, struct parsed_row *parsed);
 size_t register_write_header(const struct station_header *header, char line[HEADER_MAX_BYTES]);
 bool register_parse_header(const char *line, size_t len, struct station_header *header,
                            char node[REGISTER_NAME_BYTES]);
+
+// Reads a state topic, for station_publisher_read(). `payload` may be NULL.
+bool register_parse_state(const void *payload, size_t len, struct register_row *state);
 
 static inline bool register_is_serial(int64_t number)
 {

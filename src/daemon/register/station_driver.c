@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Runs topic/station_publisher.c on the register's own connection.
+// Runs presence/station_publisher.c on the register's own connection.
 #include "group_register.h"
 
 #include "register_text.h"
@@ -11,27 +11,6 @@
 enum { LEAVE_AFTER_DEFAULT_S = 30 };
 
 // --- Effects -------------------------------------------------------------------------------------
-
-// Rows that do not fit into one message follow in further ones, under the same header.
-static bool send_rows(void *context, const struct station_header *header,
-                      struct register_entry *const *entries, int count)
-{
-    const struct group_register *self = context;
-    const struct register_topic topic = register_topic(self, "register", NULL);
-    char text[ACTOR_CLIENT_PAYLOAD_MAX];
-    const size_t header_len = register_write_header(header, text);
-    int next = 0;
-    do {
-        size_t len = header_len;
-        while (next < count && len + ROW_MAX_BYTES <= sizeof text) {
-            len += register_write_row(entries[next++], text + len);
-        }
-        if (actor_client_publish(self->client, topic.text, text, len, ACTOR_PUBLISH_ACKED) != 0) {
-            return false;
-        }
-    } while (next < count);
-    return true;
-}
 
 static struct change change_of(const struct group_register *self,
                                const struct register_entry *entry)
@@ -50,11 +29,13 @@ static bool publish(void *context, const struct register_entry *entry)
     return register_publish(context, &event, station_event_id(entry), true);
 }
 
-static void announce(void *context, const struct register_entry *entry)
+static void announce(void *context, const struct register_entry *entry, bool is_initial)
 {
     const struct change change = change_of(context, entry);
-    const struct register_news news = {
-        .change = &change, .id = station_event_id(entry), .is_station = true};
+    const struct register_news news = {.change = &change,
+                                       .id = station_event_id(entry),
+                                       .is_station = true,
+                                       .is_initial = is_initial};
     register_record(context, entry, &news);
 }
 
@@ -67,6 +48,24 @@ static void probe(void *context, int64_t now_ns)
                          text, (size_t)len, 0);
 }
 
+static void read_states(void *context, bool begins)
+{
+    const struct group_register *self = context;
+    const struct register_topic filter = register_topic(self, "state", "+");
+    (begins ? actor_client_subscribe : actor_client_unsubscribe)(self->client, filter.text);
+}
+
+static bool hears(void *context, uint16_t source)
+{
+    const struct group_register *self = context;
+    return subscriptions_missing(&self->subscriptions, source) == NULL;
+}
+
+bool station_driver_hears_all(const struct group_register *self)
+{
+    return self->stations.is_hearing && subscriptions_missing(&self->subscriptions, 0) == NULL;
+}
+
 // The state topic of a station that has become a member belongs to the member.
 static bool write_state(void *context, const struct register_entry *entry)
 {
@@ -76,7 +75,7 @@ static bool write_state(void *context, const struct register_entry *entry)
     if (member != NULL && !name_is_joined(entry->row.state)) {
         return true;
     }
-    return register_write_state(context, entry);
+    return register_write_state(context, entry, true);
 }
 
 static void drop(void *context, struct register_entry *entry)
@@ -87,8 +86,8 @@ static void drop(void *context, struct register_entry *entry)
 
 // --- Messages ------------------------------------------------------------------------------------
 
-static void set_details(struct group_register *self, struct register_entry *entry,
-                        const char *details)
+void station_driver_describe(struct group_register *self, struct register_entry *entry,
+                             const char *details)
 {
     if (details[0] != '\0' && !register_store_set_details(&self->station_store, entry, details)) {
         log_failure_warn(&self->details,
@@ -118,9 +117,20 @@ const char *station_driver_receive(struct group_register *self, const char *name
     struct register_entry *entry =
         station_register_receive(&self->stations.stations, name, message);
     if (entry != NULL) {
-        set_details(self, entry, details);
+        station_driver_describe(self, entry, details);
     }
     return NULL;
+}
+
+// RabbitMQ turns each dot of a topic into a level.
+static bool parse_levels(const char *levels, char name[REGISTER_NAME_BYTES])
+{
+    char dotted[REGISTER_NAME_BYTES];
+    size_t len = 0;
+    for (; levels[len] != '\0' && len < sizeof dotted; len++) {
+        dotted[len] = (char)(levels[len] == '/' ? '.' : levels[len]);
+    }
+    return len > 0 && register_parse_name(dotted, len, name);
 }
 
 static const char *on_report(struct group_register *self, const char *level,
@@ -128,7 +138,7 @@ static const char *on_report(struct group_register *self, const char *level,
 {
     char name[REGISTER_NAME_BYTES];
     struct parsed_report report;
-    if (!register_parse_name(level, strlen(level), name)) {
+    if (!parse_levels(level, name)) {
         return BAD_STATION_NAME;
     }
     if (event->is_retained) {
@@ -139,11 +149,12 @@ static const char *on_report(struct group_register *self, const char *level,
     const char *error = register_parse_report(event->payload, event->len, details, &report);
     if (error != NULL) {
         if (known != NULL) {
-            set_details(self, known, report.details);
+            station_driver_describe(self, known, report.details);
         }
         return error;
     }
     if (report.probe_ns == 0) {
+        report.message.source = self->reports_source;
         return station_driver_receive(self, name, &report.message, report.details);
     }
     if (strcmp(name, self->stations.self) == 0) {
@@ -152,47 +163,84 @@ static const char *on_report(struct group_register *self, const char *level,
     return NULL;
 }
 
-static const char *on_agent(struct group_register *self, const char *text, size_t len)
+static void on_state(struct group_register *self, const char *level,
+                     const struct actor_client_event *event)
 {
-    static const char error[] = "only agents may publish there";
-    char node[REGISTER_NAME_BYTES];
-    struct station_header header;
-    struct parsed_row parsed;
-    const char *end = text != NULL ? memchr(text, '\n', len) : NULL;
-    if (end == NULL || !register_parse_header(text, (size_t)(end - text), &header, node)) {
-        return error;
+    char name[REGISTER_NAME_BYTES];
+    struct register_row state;
+    if (!event->is_retained || !register_parse_name(level, strlen(level), name)) {
+        return;
     }
-    if (strcmp(node, self->stations.self) == 0) {
-        self->echoed_ns = self->stations.stations.now.ns;
-        return NULL;
+    if (register_find(&self->members.publisher.names, name) != NULL) {
+        return;
     }
-    station_publisher_receive(&self->stations, &header);
-    for (const char *line = end + 1; line < text + len; line = end + 1) {
-        end = memchr(line, '\n', (size_t)(text + len - line));
-        if (end == NULL || !register_parse_row(line, (size_t)(end - line), &parsed)) {
-            return error;
-        }
-        struct register_entry *entry =
-            station_publisher_merge(&self->stations, parsed.name, &parsed.row);
-        if (entry != NULL && (entry->details == NULL || !entry->observed.is_present)) {
-            set_details(self, entry, parsed.details);
-        }
+    if (register_parse_state(event->payload, event->len, &state)) {
+        station_publisher_read(&self->stations, name, &state);
     }
-    return NULL;
+}
+
+static bool is_agents_topic(const struct group_register *self, const char *topic)
+{
+    const char *rest = register_subtopic(self, topic, "register");
+    return rest != NULL && rest[0] == '\0';
 }
 
 static const char *on_message(struct group_register *self, const struct actor_client_event *event)
 {
-    static const char reports[] = "/station/";
-    const size_t len = strlen(self->topic);
-    const char *rest = strncmp(event->topic, self->topic, len) == 0 ? event->topic + len : "";
-    if (strncmp(rest, reports, sizeof reports - 1) == 0) {
-        return on_report(self, rest + sizeof reports - 1, event);
+    const char *name = register_subtopic(self, event->topic, "station/");
+    if (name != NULL) {
+        return on_report(self, name, event);
     }
-    if (strcmp(rest, "/register") == 0) {
-        return on_agent(self, event->payload, event->len);
+    if (is_agents_topic(self, event->topic)) {
+        return station_exchange_receive(self, event->payload, event->len);
+    }
+    name = register_subtopic(self, event->topic, "state/");
+    if (name != NULL) {
+        on_state(self, name, event);
+        return NULL;
     }
     return watch_driver_message(self, event);
+}
+
+// --- Subscriptions -------------------------------------------------------------------------------
+
+static void on_subscription(struct group_register *self, const struct subscription *answered,
+                            const struct actor_client_event *event)
+{
+    struct station_register *stations = &self->stations.stations;
+    const bool is_refused = event->type == ACTOR_CLIENT_REFUSED;
+    if (register_subtopic(self, event->topic, "state/") != NULL) {
+        self->stations.is_reading_denied |= is_refused;
+    }
+    if (answered == NULL) {
+        return;
+    }
+    if (is_refused && !answered->is_optional) {
+        log_failure_warn(&self->refusal,
+                         "group %s: %s -> trying again (check the broker's ACL and limits)",
+                         self->group->settings->name, event->reason);
+    }
+    if (is_refused || !answered->is_late) {
+        return;
+    }
+    if (is_agents_topic(self, event->topic)) {
+        station_publisher_catch_up(&self->stations);
+    } else {
+        station_register_resume(stations, answered->source,
+                                stations->now.ns - self->stations.connected_ns);
+    }
+}
+
+// The wider filter is for names with dots on RabbitMQ. It is a second one, since an ACL may deny
+// it.
+static bool add_filters(struct group_register *self)
+{
+    struct subscriptions *set = &self->subscriptions;
+    const struct register_topic reports = register_topic(self, "station", "+");
+    self->reports_source = subscription_source(reports.text);
+    return subscriptions_add(set, reports.text, false) &&
+           subscriptions_add(set, register_topic(self, "register", NULL).text, false) &&
+           subscriptions_add(set, register_topic(self, "station", "+/+/#").text, true);
 }
 
 // --- Life cycle ----------------------------------------------------------------------------------
@@ -215,16 +263,15 @@ void station_driver_event(struct group_register *self, const struct actor_client
 {
     const char *group = self->group->settings->name, *error = NULL;
     update_facts(self);
-    // Retained messages precede ACTOR_CLIENT_UP, and must not be doubted like those before an
-    // outage.
-    bool is_up = event->type == ACTOR_CLIENT_MESSAGE || event->type == ACTOR_CLIENT_UP;
-    if (is_up && !self->stations.is_connected) {
-        station_publisher_connect(&self->stations, true);
-    }
+    const struct subscription *answered =
+        subscriptions_event(&self->subscriptions, event, self->stations.stations.now.ns);
     if (event->type == ACTOR_CLIENT_MESSAGE) {
         error = on_message(self, event);
-    } else if (event->type == ACTOR_CLIENT_DOWN) {
-        station_publisher_connect(&self->stations, false);
+    } else if (event->is_subscription) {
+        on_subscription(self, answered, event);
+    } else if (event->type == ACTOR_CLIENT_UP || event->type == ACTOR_CLIENT_DOWN) {
+        station_publisher_connect(&self->stations, event->type == ACTOR_CLIENT_UP);
+        subscriptions_run(&self->subscriptions, self->client, self->stations.stations.now.ns);
     } else if (event->type == ACTOR_CLIENT_OVERRUN) {
         self->stations.has_missed = true;
         log_failure_warn(&self->overrun,
@@ -249,18 +296,31 @@ void station_driver_forget(struct group_register *self, struct register_entry *e
 int64_t station_driver_run(struct group_register *self)
 {
     update_facts(self);
+    const int64_t filters_ns =
+        subscriptions_run(&self->subscriptions, self->client, self->stations.stations.now.ns);
     station_publisher_run(&self->stations);
     self->stations.is_acked = actor_client_unacked(self->client) == 0;
-    return station_publisher_deadline(&self->stations);
+    const int64_t at_ns = station_publisher_deadline(&self->stations);
+    return MIN(at_ns, filters_ns);
 }
 
 bool station_driver_open(struct group_register *self)
 {
     static const struct register_ops register_ops = {write_state, drop};
-    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe};
+    static const struct station_publisher_ops ops = {station_exchange_send, publish, announce,
+                                                     probe, read_states};
     self->stations.ops = &ops;
     self->stations.self = actor_link_name(self->link);
-    return register_store_init(&self->station_store, &self->stations.stations.names,
-                               self->group->settings->stations_max, &register_ops, self) &&
-           register_journal_load(self, JOURNAL_STATIONS);
+    self->stations.stations.hears = hears;
+    self->rows_max_bytes = ACTOR_CLIENT_PAYLOAD_MAX;
+    uv_random(NULL, NULL, &self->stations.seed, sizeof self->stations.seed, 0, NULL);
+    if (!register_store_init(&self->station_store, &self->stations.stations.names,
+                             self->group->settings->stations_max, &register_ops, self)) {
+        return false;
+    }
+    if (!register_journal_load(self, JOURNAL_STATIONS)) {
+        return false;
+    }
+    self->stations.is_new = register_next(&self->stations.stations.names, NULL) == NULL;
+    return add_filters(self) && watch_driver_open(self);
 }

@@ -3,14 +3,23 @@
 #include "group_register.h"
 
 #include "register_text.h"
+#include "util/hash.h"
 
 #include <string.h>
+
+static bool is_birth(const struct actor_client_event *event)
+{
+    return event->len == strlen("online") && strncasecmp(event->payload, "online", event->len) == 0;
+}
 
 static const char *on_watched(struct group_register *self, const struct watch *watch,
                               const char *level, const struct actor_client_event *event)
 {
     char name[REGISTER_NAME_BYTES];
-    struct station_message message = {.state = NAME_ONLINE, .for_s = watch->every_s};
+    struct station_message message = {.state = NAME_ONLINE,
+                                      .for_s = watch->every_s,
+                                      .source = subscription_source(watch->topic),
+                                      .is_old = event->is_retained};
     if (!register_parse_name(level, strcspn(level, "/"), name)) {
         return BAD_STATION_NAME;
     }
@@ -21,8 +30,8 @@ static const char *on_watched(struct group_register *self, const struct watch *w
         message.state = NAME_OFFLINE;
         message.reason = NAME_LOST;
         message.is_last_word = true;
-    } else if (event->is_retained && watch->every_s != 0) {
-        return NULL; // it may be of any age
+    } else if (watch->every_s != 0) {
+        message.is_telemetry = !is_birth(event);
     }
     return station_driver_receive(self, name, &message, "");
 }
@@ -38,4 +47,25 @@ const char *watch_driver_message(struct group_register *self,
         }
     }
     return NULL;
+}
+
+uint32_t watch_driver_digest(const struct group_register *self)
+{
+    const struct group_settings *settings = self->group->settings;
+    uint64_t sum = 0;
+    for (int i = 0; i < settings->watch_count; i++) {
+        sum += splitmix_mix(fnv1a_text(settings->watches[i].topic) ^ settings->watches[i].every_s);
+    }
+    return (uint32_t)sum;
+}
+
+bool watch_driver_open(struct group_register *self)
+{
+    const struct group_settings *settings = self->group->settings;
+    for (int i = 0; i < settings->watch_count; i++) {
+        if (!subscriptions_add(&self->subscriptions, settings->watches[i].topic, false)) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 #include "register_causes.h"
 
+#include "daemon/output/events_link.h"
 #include "daemon/register/group_register.h"
+#include "presence/state_topics.h"
 
 #include <inttypes.h>
 
@@ -21,11 +23,57 @@ static void add_duplicates(const struct name_register *names, int64_t now_ns, st
     }
 }
 
+static const char *failure_of(const struct group_register *self)
+{
+    return self->failure[0] != '\0' ? self->failure : "the broker does not answer";
+}
+
+// Rule R14. An outage of the broker has a cause of its own.
+static void add_stuck(const struct group_register *self, int64_t now_ns, struct causes *causes)
+{
+    const struct station_publisher *stations = &self->stations;
+    const char *subject = NULL;
+    if (self->has_left || !events_link_brokers(self->link).is_up) {
+        return;
+    }
+    if (self->has_stations && !self->is_connected) {
+        return; // see add_blindness()
+    }
+    if (pace_is_stuck(&stations->events.pace, now_ns)) {
+        subject = "the stations' events";
+    } else if (pace_is_stuck(&stations->rows.pace, now_ns)) {
+        subject = "the rows for other agents";
+    } else if (state_topics_are_stuck(&stations->stations.names, now_ns) ||
+               state_topics_are_stuck(&self->members.publisher.names, now_ns)) {
+        subject = "state topics";
+    }
+    if (subject != NULL) {
+        causes_add(causes, CAUSE_CHANGES_STUCK, "%s wait: %s", subject, failure_of(self));
+    }
+}
+
+// Only the publisher sends regularly, so the agents that differ from it have the cause.
+static void add_difference(const struct group_register *self, int64_t now_ns, struct causes *causes)
+{
+    bool is_recent =
+        now_ns - self->difference.heard_ns < REGISTER_STALL_GAPS * self->stations.gap_ns;
+    if (self->difference.setting != NULL && is_recent) {
+        causes_add(causes, CAUSE_AGENTS_DIFFER, "the agent %s has another `%s`",
+                   self->difference.node, self->difference.setting);
+    }
+}
+
 static void add_blindness(const struct group_register *self, struct causes *causes)
 {
     const struct station_publisher *publisher = &self->stations;
+    const struct subscription *missing = subscriptions_missing(&self->subscriptions, 0);
     if (!publisher->is_connected) {
-        causes_add(causes, CAUSE_STATIONS_UNHEARD, "the connection for the stations is down");
+        causes_add(causes, CAUSE_STATIONS_UNHEARD, "the connection for the stations is down: %s",
+                   failure_of(self));
+    } else if (missing != NULL) {
+        causes_add(causes, CAUSE_STATIONS_UNHEARD,
+                   "the broker does not grant the subscription to %s %s", missing->filter,
+                   missing->reason);
     } else if (!publisher->is_hearing) {
         causes_add(causes, CAUSE_STATIONS_UNHEARD,
                    "this agent's test message on %s/station/%s does not return", self->topic,
@@ -38,7 +86,11 @@ static void add_blindness(const struct group_register *self, struct causes *caus
 
 void register_add_causes(const struct agent_group *group, struct causes *causes)
 {
-    if (group->names == NULL || !group->names->has_stations) {
+    if (group->names == NULL) {
+        return;
+    }
+    add_stuck(group->names, clock_boottime_ns(), causes);
+    if (!group->names->has_stations) {
         return;
     }
     const struct station_register *stations = &group->names->stations.stations;
@@ -46,6 +98,7 @@ void register_add_causes(const struct agent_group *group, struct causes *causes)
     if (actor_link_is_up(group->agent->link)) {
         add_blindness(group->names, causes);
     }
+    add_difference(group->names, now_ns, causes);
     if (now_ns < stations->duplicate_ns) {
         add_duplicates(&stations->names, now_ns, causes);
     }
