@@ -30,17 +30,42 @@ static int64_t shortly_before_ns(int64_t span_ns)
     return span_ns * 11 / 12;
 }
 
-static bool may_report(const struct station_rules *rules)
+static int64_t promise_s(const struct station_rules *rules, int64_t keepalive_ns)
 {
-    return rules->is_up && !rules->is_unhealthy;
+    if (rules->report_every_ns > 0) {
+        return rules->report_every_ns / NS_PER_S;
+    }
+    return MAX(shortly_before_ns(keepalive_ns) / NS_PER_S, 1);
 }
 
-static void report_here(struct station_rules *rules, int64_t now_ns,
+bool station_rules_is_healthy(const struct station_rules *rules)
+{
+    return !rules->is_unhealthy && !rules->is_hung;
+}
+
+bool station_rules_is_sleep_unacked(const struct station_rules *rules, int64_t now_ns)
+{
+    return now_ns < rules->back_by_ns && !rules->is_sleep_acked;
+}
+
+static bool may_report(const struct station_rules *rules)
+{
+    return rules->is_up && station_rules_is_healthy(rules);
+}
+
+static void report_here(struct station_rules *rules, const struct station_input *input,
                         struct station_actions *actions)
 {
+    int64_t delay_ms = rules->for_s * MS_PER_S;
+    // A connection's second report comes at a random time, because a fleet that has connected
+    // together would otherwise report together for ever.
+    if (rules->said == REPORT_NONE) {
+        delay_ms -= (delay_ms * input->random) >> 32;
+    }
     actions->report = rules->said = REPORT_HERE;
     actions->for_s = rules->for_s;
-    rules->report_ns = now_ns + rules->for_s * NS_PER_S;
+    rules->report_ns = input->now_ns + delay_ms * NS_PER_MS;
+    rules->owes_sleep = rules->is_sleep_acked = false;
 }
 
 // A station that has not gone after all reports again before it would expire.
@@ -50,26 +75,67 @@ static void report_asleep(struct station_rules *rules, int64_t now_ns,
     actions->report = rules->said = REPORT_ASLEEP;
     actions->for_s = (rules->back_by_ns - now_ns + NS_PER_S - 1) / NS_PER_S;
     rules->report_ns = now_ns + shortly_before_ns(actions->for_s * NS_PER_S);
+    rules->asleep_ns = now_ns;
 }
 
-static void on_health(struct station_rules *rules, const struct station_input *input,
-                      struct station_actions *actions)
+static void report_unhealthy(struct station_rules *rules, int64_t now_ns,
+                             struct station_actions *actions)
 {
-    if (may_report(rules) && !input->is_set) {
-        actions->report = rules->said = REPORT_UNHEALTHY;
-        rules->report_ns = input->now_ns; // due as soon as it has recovered
+    actions->report = rules->said = REPORT_UNHEALTHY;
+    rules->report_ns = now_ns; // due as soon as it has recovered
+    rules->is_sleep_acked = false;
+}
+
+static void report_if_due(struct station_rules *rules, const struct station_input *input,
+                          struct station_actions *actions)
+{
+    bool owes_sleep = rules->owes_sleep && input->now_ns < rules->back_by_ns;
+    if (owes_sleep && rules->said != REPORT_ASLEEP) {
+        report_asleep(rules, input->now_ns, actions);
+    } else if (input->now_ns >= rules->report_ns) {
+        report_here(rules, input, actions);
     }
-    rules->is_unhealthy = !input->is_set;
 }
 
 static void on_away(struct station_rules *rules, const struct station_input *input,
                     struct station_actions *actions)
 {
     rules->back_by_ns = input->now_ns + input->span_ns;
+    rules->owes_sleep = input->span_ns > 0;
+    rules->is_sleep_acked = false;
     if (input->span_ns > 0 && may_report(rules)) {
         report_asleep(rules, input->now_ns, actions);
     } else if (rules->said == REPORT_ASLEEP) {
         rules->report_ns = input->now_ns;
+    }
+}
+
+static void confirm_sleep(struct station_rules *rules, int64_t sent_ns)
+{
+    if (rules->said == REPORT_ASLEEP && sent_ns >= rules->asleep_ns) {
+        rules->is_sleep_acked = true;
+        rules->owes_sleep = false;
+    }
+}
+
+// A program needs no heartbeats during its planned absence.
+static int64_t hang_due_ns(const struct station_rules *rules)
+{
+    if (rules->alive_within_ns == 0 || rules->is_hung) {
+        return NOT_DUE;
+    }
+    return MAX(rules->alive_ns, rules->back_by_ns) + rules->alive_within_ns;
+}
+
+static void check_heartbeat(struct station_rules *rules, const struct station_input *input,
+                            struct station_actions *actions)
+{
+    if (input->alive_ns > rules->alive_ns) {
+        rules->alive_ns = input->alive_ns;
+        rules->is_hung = false;
+    }
+    if (input->type == STATION_TIMER && input->now_ns >= hang_due_ns(rules)) {
+        actions->hang_began = rules->is_hung = true;
     }
 }
 
@@ -128,7 +194,7 @@ static bool has_stand_in(const struct station_rules *rules)
 
 static bool may_step_in(const struct station_rules *rules)
 {
-    return rules->is_willing && !rules->is_unhealthy;
+    return rules->is_willing && station_rules_is_healthy(rules);
 }
 
 static void listen_again(struct station_rules *rules, const char *reason, int64_t now_ns,
@@ -159,6 +225,9 @@ static void on_beacon(struct station_rules *rules, int64_t now_ns, struct statio
 
 static int64_t resort_due_ns(const struct station_rules *rules)
 {
+    if (rules->is_quiet) {
+        return NOT_DUE;
+    }
     switch (rules->phase) {
     case RESORT_LISTENING:
         return rules->is_up ? rules->phase_ns + silence_ns(rules) : NOT_DUE;
@@ -200,7 +269,10 @@ static void advance_resort(struct station_rules *rules, int64_t now_ns,
 
 static int64_t loss_due_ns(const struct station_rules *rules)
 {
-    return rules->misses_beacons ? NOT_DUE : rules->beacon_ns + silence_ns(rules);
+    if (rules->is_quiet || rules->misses_beacons) {
+        return NOT_DUE;
+    }
+    return rules->beacon_ns + silence_ns(rules);
 }
 
 // Only a timer acts on silence, because it fires after all pending packets have been read.
@@ -231,15 +303,17 @@ static void handle(struct station_rules *rules, const struct station_input *inpu
     case STATION_UP:
         rules->is_up = true;
         rules->said = REPORT_NONE;
-        rules->for_s = MAX(shortly_before_ns(input->span_ns) / NS_PER_S, 1);
+        rules->for_s = promise_s(rules, input->span_ns);
         rules->report_ns = now_ns;
         listen_again(rules, "link", now_ns, actions);
         break;
     case STATION_DOWN:
         rules->is_up = false;
+        rules->said = REPORT_NONE;
         listen_again(rules, "link", now_ns, actions);
         break;
     case STATION_ACK:
+        confirm_sleep(rules, input->sent_ns);
         if (rules->phase == RESORT_TESTING && input->sent_ns >= rules->phase_ns) {
             rules->delay_ns = draw_delay_ns(rules, input->random);
             enter(rules, RESORT_WAITING, now_ns);
@@ -252,13 +326,18 @@ static void handle(struct station_rules *rules, const struct station_input *inpu
         rules->packet_ns = now_ns;
         break;
     case STATION_HEALTHY:
-        on_health(rules, input, actions);
+        rules->is_unhealthy = !input->is_set;
         break;
     case STATION_WILLING:
         rules->is_willing = input->is_set;
         break;
     case STATION_AWAY:
         on_away(rules, input, actions);
+        break;
+    case STATION_STOPPING:
+        rules->owes_sleep = true;
+        rules->is_willing = false;
+        listen_again(rules, "stop", now_ns, actions);
         break;
     case STATION_STOP:
         report_stop(rules, now_ns, actions);
@@ -286,6 +365,8 @@ struct station_actions station_rules_step(struct station_rules *rules,
         return actions;
     }
     bool could_step_in = may_step_in(rules);
+    bool could_report = may_report(rules);
+    check_heartbeat(rules, input, &actions);
     handle(rules, input, &actions);
     if (has_stand_in(rules) && !may_step_in(rules)) {
         listen_again(rules, "disabled", input->now_ns, &actions);
@@ -294,8 +375,10 @@ struct station_actions station_rules_step(struct station_rules *rules,
     if (rules->phase == RESORT_WAITING && !could_step_in) {
         rules->phase_ns = input->now_ns;
     }
-    if (may_report(rules) && input->now_ns >= rules->report_ns) {
-        report_here(rules, input->now_ns, &actions);
+    if (may_report(rules)) {
+        report_if_due(rules, input, &actions);
+    } else if (could_report && rules->is_up) {
+        report_unhealthy(rules, input->now_ns, &actions);
     }
     return actions;
 }
@@ -306,5 +389,6 @@ int64_t station_rules_deadline_ns(const struct station_rules *rules)
         return NOT_DUE;
     }
     int64_t due_ns = MIN(loss_due_ns(rules), resort_due_ns(rules));
+    due_ns = MIN(due_ns, hang_due_ns(rules));
     return may_report(rules) ? MIN(due_ns, rules->report_ns) : due_ns;
 }
