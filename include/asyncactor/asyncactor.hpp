@@ -109,6 +109,11 @@ class link_config
         actor_link_config_set_station(get(), is_station);
         return *this;
     }
+    link_config &quiet(bool is_quiet = true)
+    {
+        actor_link_config_set_quiet(get(), is_quiet);
+        return *this;
+    }
     link_config &keepalive(nanoseconds time)
     {
         actor_link_config_set_keepalive(get(), time.count());

@@ -5,6 +5,7 @@
 #define ASYNCACTOR_MEMBER_H
 
 #include <asyncactor/actor.h>
+#include <asyncactor/station.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -36,10 +37,17 @@ struct actor_callbacks {
     void (*beacons)(void *context, bool arrive);
     // Makes this node a station (station.h), which gets no call of `leader`, `join` or `leave`.
     bool station;
-    // The group's cycle in seconds, which every station must be given. 0: the default of 10 s.
+    // The group's cycle in seconds, which a station must be given unless it is quiet. 0: 10 s.
     double cycle;
     // Delays `leave` by this many seconds. A return within that time causes no call.
     double leave_after;
+    // Makes this node a station that only reports, and gets no call of `turn` or `beacons` either.
+    bool quiet;
+    // The seconds between a station's reports. 0: the default of 110 s.
+    double report_every;
+    // A station is unhealthy while actor_alive() has not been called for this many seconds. 0:
+    // never.
+    double alive_within;
 };
 
 // actor_join(url, group, name, callbacks) joins a group in a new thread. NULL selects a default:
@@ -53,9 +61,19 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
 
 // Gives up all roles, tells the group, and frees an actor from actor_join(), within 2 s. Stop the
 // leader's work first. No callback runs afterwards. NULL is allowed. Returns ACTOR_EINVAL for
-// another actor, and ACTOR_EIO if the transport had failed permanently. In a callback, it only
-// starts to leave and returns ACTOR_ESTATE: call it again from another thread.
+// another actor, and ACTOR_EIO if the transport had failed permanently, or the broker has not
+// acknowledged a station's actor_away() in that time. In a callback, it only starts to leave and
+// returns ACTOR_ESTATE: call it again from another thread.
 int actor_leave(struct actor *actor);
+
+// For a battery device, in place of actor_join(): connects to the broker, reports this station as
+// asleep, and disconnects. The next report is due within `sleep_s` seconds, at most a week. `group`
+// and `name` may be NULL, as above. Blocks and retries until the broker has acknowledged the
+// report, or for `timeout_s` seconds, and takes up to 0.5 s more to close. Returns ACTOR_OK,
+// ACTOR_EINVAL, or ACTOR_EIO without an acknowledgement. The cause of an error goes to standard
+// error.
+int actor_report_asleep(const char *url, const char *group, const char *name, double sleep_s,
+                        double timeout_s);
 
 #ifdef __cplusplus
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
-// actor_join() and actor_leave(): a link with one group and its own thread.
+// actor_join() and actor_leave(): a link with one group and its own thread. Also the short form of
+// a battery device's report.
 #include "asyncactor/member.h"
 
 #include "asyncactor/presence.h"
@@ -118,6 +119,9 @@ struct actor *actor_join_sized(const char *url, const char *group, const char *n
         actor_link_config_set_minimal(node, known.minimal);
         actor_config_set_never(config, known.minimal && known.leader == NULL);
         actor_link_config_set_station(node, known.station);
+        actor_link_config_set_quiet(node, known.quiet);
+        actor_link_config_set_report_every(node, nanoseconds(known.report_every));
+        actor_link_config_set_alive_within(node, nanoseconds(known.alive_within));
         actor_config_set_confirmed(config, known.join != NULL || known.leave != NULL);
         actor_config_set_leave_after(config, nanoseconds(known.leave_after));
         if (known.cycle != 0) {
@@ -147,10 +151,35 @@ int actor_leave(struct actor *actor)
     struct actor_link *link = actor_get_link(actor);
     actor_link_shutdown(link);
     int error = actor_link_run(link);
+    if (error == ACTOR_OK && actor->station != NULL &&
+        link->config.station->has_lost_sleep(actor)) {
+        error = ACTOR_EIO;
+    }
     if (error != ACTOR_ESTATE) {
         actor_free(actor);
         actor_link_free(link);
         free(membership);
     }
+    return error;
+}
+
+int actor_report_asleep(const char *url, const char *group, const char *name, double sleep_s,
+                        double timeout_s)
+{
+    struct actor_link_config *node = actor_link_config_new();
+    if (node == NULL) {
+        return ACTOR_ENOMEM;
+    }
+    actor_link_config_set_log(node, ACTOR_LOG_WARNING, log_to_stderr, NULL);
+    actor_link_config_set_url(node, url);
+    if (name != NULL) {
+        actor_link_config_set_name(node, name);
+    }
+    int error = actor_report_asleep_with(node, group != NULL ? group : "default",
+                                         nanoseconds(sleep_s), nanoseconds(timeout_s));
+    if (error != ACTOR_OK) {
+        log_to_stderr(NULL, ACTOR_LOG_ERROR, actor_link_config_why(node));
+    }
+    actor_link_config_free(node);
     return error;
 }

@@ -13,7 +13,9 @@
 
 struct station {
     struct station_rules rules;
-    bool is_locked; // it keeps its own parameters
+    bool is_locked;   // it keeps its own parameters
+    int64_t alive_ns; // the last call of actor_alive(), or the start
+    bool has_lost_sleep;
     struct ratelimit timing_log;
     struct stand_in *stand_in; // NULL: none
     // What the stand-in's events have shown while its link ran.
@@ -114,11 +116,18 @@ static void apply(struct actor *actor, struct station_input input)
     struct actor_link *link = actor->link;
     struct station *station = actor->station;
     input.now_ns = clock_boottime_ns();
+    input.alive_ns = station->alive_ns;
     input.random = link_random(link);
     const struct station_actions actions = station_rules_step(&station->rules, &input);
     bool was_busy = link_begin_callback(link);
     if (actions.report != REPORT_NONE) {
         uplink_report(link->transport, actions.report, actions.for_s);
+    }
+    if (actions.hang_began) {
+        link_log(link, ACTOR_LOG_WARNING,
+                 "%s: the program has not called actor_alive() for %g s, so this station is "
+                 "unhealthy until the next call",
+                 actor->group, (double)station->rules.alive_within_ns / NS_PER_S);
     }
     if (actions.step_back != NULL && station->stand_in != NULL) {
         step_back(actor, actions.step_back);
@@ -132,6 +141,8 @@ static void apply(struct actor *actor, struct station_input input)
     }
     if (actions.request_ack) {
         link->ops->prove(link->transport);
+    }
+    if (actions.request_ack || actions.report == REPORT_ASLEEP) {
         actor->last_send_ns = input.now_ns;
         link_await_ack(link, &actor->handle, input.now_ns);
     }
@@ -232,6 +243,49 @@ static void on_message(struct actor *actor, const struct message *message)
     }
 }
 
+static bool delays_shutdown(const struct actor *actor)
+{
+    const struct station_rules *rules = &actor->station->rules;
+    return station_rules_is_healthy(rules) &&
+           station_rules_is_sleep_unacked(rules, clock_boottime_ns());
+}
+
+static bool has_lost_sleep(const struct actor *actor)
+{
+    return actor->station->has_lost_sleep;
+}
+
+// Returns why a planned absence has not reached the broker at the stop, or NULL.
+static const char *why_sleep_is_lost(const struct actor *actor)
+{
+    const struct station_rules *rules = &actor->station->rules;
+    if (rules->is_stopped || !station_rules_is_sleep_unacked(rules, clock_boottime_ns())) {
+        return NULL;
+    }
+    if (!station_rules_is_healthy(rules)) {
+        return "this station is unhealthy";
+    }
+    if (!rules->is_up) {
+        return actor->link->down_reason;
+    }
+    // Only a shutdown has waited. After actor_free(), the closing connection delivers the report.
+    return actor->link->shutdown ? "the broker has not answered in time" : NULL;
+}
+
+static void on_stop(struct actor *actor)
+{
+    const char *why = why_sleep_is_lost(actor);
+    if (why != NULL) {
+        actor->station->has_lost_sleep = true;
+        uplink_give_up(actor->link->transport);
+        link_log(actor->link, ACTOR_LOG_WARNING,
+                 "%s: the planned absence is not confirmed, so the agents may report this station "
+                 "as missing: %s",
+                 actor->group, why);
+    }
+    apply(actor, (struct station_input){.type = STATION_STOP});
+}
+
 static void step(struct actor *actor, const struct input *input)
 {
     enum input_type type = input->type;
@@ -250,7 +304,9 @@ static void step(struct actor *actor, const struct input *input)
     } else if (type == INPUT_AWAY) {
         apply(actor, (struct station_input){.type = STATION_AWAY, .span_ns = input->span_ns});
     } else if (type == INPUT_STOP) {
-        apply(actor, (struct station_input){.type = STATION_STOP});
+        on_stop(actor);
+    } else if (type == INPUT_DISABLE && actor->link->shutdown) {
+        apply(actor, (struct station_input){.type = STATION_STOPPING});
     } else if (type == INPUT_PARAMS) {
         update_timing(actor);
     } else if (type == INPUT_VALUE || type == INPUT_ENABLE || type == INPUT_DISABLE) {
@@ -260,7 +316,28 @@ static void step(struct actor *actor, const struct input *input)
 
 static int64_t deadline_ns(const struct actor *actor)
 {
-    return station_rules_deadline_ns(&actor->station->rules);
+    const struct station *station = actor->station;
+    const struct station_rules *rules = &station->rules;
+    bool has_recovered = rules->is_hung && station->alive_ns > rules->alive_ns;
+    return has_recovered && !rules->is_stopped ? station->alive_ns
+                                               : station_rules_deadline_ns(rules);
+}
+
+// The rules get the time with their next input, so that frequent calls do not wake the loop.
+int actor_alive(struct actor *actor)
+{
+    if (actor == NULL) {
+        return ACTOR_EINVAL;
+    }
+    LINK_LOCK_SCOPE(actor->link);
+    if (actor->station == NULL) {
+        return ACTOR_ESTATE;
+    }
+    actor->station->alive_ns = clock_boottime_ns();
+    if (actor->station->rules.is_hung) {
+        link_schedule_requests(actor->link, &actor->handle);
+    }
+    return ACTOR_OK;
 }
 
 static int64_t turn_until_ns(const struct actor *actor)
@@ -306,6 +383,11 @@ static bool open_station(struct actor *actor, const struct actor_config *config)
     if (actor->station == NULL) {
         return false;
     }
+    const struct actor_link_config *settings = &actor->link->config;
+    actor->station->rules = (struct station_rules){.is_quiet = settings->is_quiet,
+                                                   .report_every_ns = settings->report_every_ns,
+                                                   .alive_within_ns = settings->alive_within_ns};
+    actor->station->alive_ns = clock_boottime_ns();
     actor->station->is_locked = config->locked;
     update_timing(actor);
     update_willingness(actor);
@@ -320,13 +402,56 @@ static const struct station_ops station_ops = {
     .step = step,
     .deadline_ns = deadline_ns,
     .turn_until_ns = turn_until_ns,
+    .delays_shutdown = delays_shutdown,
+    .has_lost_sleep = has_lost_sleep,
 };
+
+static int update_kind(struct actor_link_config *config)
+{
+    config->station = config->wants_station || config->is_quiet ? &station_ops : NULL;
+    return actor_link_config_set_minimal(config, config->wants_minimal);
+}
 
 int actor_link_config_set_station(struct actor_link_config *config, bool station)
 {
     if (config == NULL) {
         return config_error_null(NULL, __func__);
     }
-    config->station = station ? &station_ops : NULL;
-    return actor_link_config_set_minimal(config, config->wants_minimal);
+    config->wants_station = station;
+    return update_kind(config);
+}
+
+int actor_link_config_set_quiet(struct actor_link_config *config, bool quiet)
+{
+    if (config == NULL) {
+        return config_error_null(NULL, __func__);
+    }
+    config->is_quiet = quiet;
+    return update_kind(config);
+}
+
+int actor_link_config_set_report_every(struct actor_link_config *config, int64_t every_ns)
+{
+    if (config == NULL) {
+        return config_error_null(NULL, __func__);
+    }
+    if (every_ns != 0 && (every_ns < NS_PER_S || every_ns > REPORT_FOR_MAX_S * NS_PER_S)) {
+        return config_error(&config->errors, __func__, "report-every must be 0, or 1 to %d s",
+                            REPORT_FOR_MAX_S);
+    }
+    config->report_every_ns = every_ns;
+    return config_error_clear(&config->errors, __func__);
+}
+
+int actor_link_config_set_alive_within(struct actor_link_config *config, int64_t within_ns)
+{
+    if (config == NULL) {
+        return config_error_null(NULL, __func__);
+    }
+    if (within_ns < 0 || within_ns > REPORT_FOR_MAX_S * NS_PER_S) {
+        return config_error(&config->errors, __func__, "alive_within must be 0 to %d s",
+                            REPORT_FOR_MAX_S);
+    }
+    config->alive_within_ns = within_ns;
+    return config_error_clear(&config->errors, __func__);
 }

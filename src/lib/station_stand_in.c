@@ -87,6 +87,7 @@ static int open_link(struct stand_in *stand_in)
     }
     *config = *own;
     config->station = NULL;
+    config->report_every_ns = config->alive_within_ns = 0;
     config->ops = NULL;
     config->announced = NULL;
     // Agents publish no join or leave for a member with this tag. The reports carry the other tags.

@@ -2,6 +2,7 @@
 #include "station_uplink.h"
 
 #include "lib/link/context.h"
+#include "os/process_start.h"
 #include "transports/plain.h"
 
 #include <errno.h>
@@ -10,6 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+
+#define ACK_TIMEOUT_MIN_NS (2 * NS_PER_S)
+#define ACK_TIMEOUT_MAX_NS (30 * NS_PER_S)
 
 enum {
     TOPIC_BYTES = PREFIX_MAX + 2 * (NAME_MAX_BYTES + 1) + sizeof "/station",
@@ -27,9 +32,11 @@ struct actor_transport {
     char group[NAME_MAX_BYTES + 1], channel[TOPIC_BYTES], topic[TOPIC_BYTES];
     const char *filters[2];
     char session[sizeof "ffffffff"];
-    json_t *details;       // `ip`, `version` and `tags`
-    bool has_sent_details; // on this connection
-    int64_t here_for_s;    // of this connection's last report, if that was REPORT_HERE; or 0
+    json_t *details; // `ip`, `version` and `tags`
+    bool omits_will, has_given_up;
+    bool has_reported, has_sent_details; // on this connection
+    int64_t here_for_s; // of this connection's last report, if that was REPORT_HERE; or 0
+    int64_t asleep_ns;  // the time of that report, if it was REPORT_ASLEEP; or 0
 };
 
 void uplink_hold(struct actor_transport *uplink)
@@ -49,38 +56,86 @@ void uplink_release(struct actor_transport *uplink)
 
 // --- Reports -------------------------------------------------------------------------------------
 
-// Only the routine report goes without an acknowledgement. The first one needs it so that a refusal
-// shows, and the last one so that a stop waits for it.
-void uplink_report(struct actor_transport *uplink, enum station_report report, int64_t for_s)
+static bool is_quiet(const struct actor_transport *uplink)
 {
-    char text[REPORT_MAX];
-    bool is_routine = report == REPORT_HERE && uplink->has_sent_details;
+    const struct actor_link *link = uplink->config.host;
+    return link->config.is_quiet;
+}
+
+// The times are rounded up, so that a program that has kept running never seems younger than its
+// previous report.
+static void add_ages(json_t *report)
+{
+    int64_t start_ns = process_start_ns(), now_ns = clock_boottime_ns();
+    json_object_set_new(report, "uptime", json_integer(now_ns / NS_PER_S + 1));
+    if (start_ns >= 0) {
+        json_object_set_new(report, "running", json_integer((now_ns - start_ns) / NS_PER_S + 1));
+    }
+    if (json_dumpb(report, NULL, 0, JSON_COMPACT) > REPORT_MAX) {
+        json_object_del(report, "uptime");
+        json_object_del(report, "running");
+    }
+}
+
+static json_t *make_report(const struct actor_transport *uplink, enum station_report report,
+                           int64_t for_s)
+{
     json_t *json = json_pack("{s:s}", "session", uplink->session);
     if (report == REPORT_LEFT || report == REPORT_UNHEALTHY) {
         json_object_set_new(json, "gone",
                             json_string(report == REPORT_LEFT ? "left" : "unhealthy"));
-    } else {
-        json_object_set_new(json, "for", json_integer(for_s));
+        return json;
     }
+    json_object_set_new(json, "for", json_integer(for_s));
     if (report == REPORT_ASLEEP) {
         json_object_set_new(json, "asleep", json_true());
     }
-    if (report == REPORT_HERE && !is_routine) {
+    if (!uplink->has_sent_details) {
         json_object_update(json, uplink->details);
     }
+    if (!uplink->has_reported) {
+        add_ages(json);
+    }
+    return json;
+}
+
+// The first report needs an acknowledgement so that a refusal shows, and the last one so that a
+// stop waits for it. A routine report needs one only if no beacons show that the link works.
+void uplink_report(struct actor_transport *uplink, enum station_report report, int64_t for_s)
+{
+    char text[REPORT_MAX];
+    bool is_routine = report == REPORT_HERE && uplink->has_sent_details;
+    unsigned flags = is_routine && !is_quiet(uplink) ? 0 : ACTOR_PUBLISH_ACKED;
+    json_t *json = make_report(uplink, report, for_s);
     size_t len = json_dumpb(json, text, sizeof text, JSON_COMPACT);
     json_decref(json);
     uplink->here_for_s = report == REPORT_HERE ? for_s : 0;
     uplink->has_sent_details = report == REPORT_HERE;
+    uplink->has_reported = true;
+    uplink->asleep_ns = report == REPORT_ASLEEP ? clock_boottime_ns() : 0;
     int error = ACTOR_ENOMEM;
     if (len > 0 && len <= sizeof text) {
-        error = uplink->mqtt->plain->publish(uplink->connection, uplink->topic, text, len,
-                                             is_routine ? 0 : ACTOR_PUBLISH_ACKED);
+        error = uplink->mqtt->plain->publish(uplink->connection, uplink->topic, text, len, flags);
     }
     if (error != ACTOR_OK) {
         link_log(uplink->config.host, ACTOR_LOG_WARNING, "cannot publish the report on %s: %s",
                  uplink->topic, actor_strerror(error));
     }
+}
+
+bool uplink_has_reported(const struct actor_transport *uplink)
+{
+    return uplink->has_reported;
+}
+
+void uplink_omit_will(struct actor_transport *uplink)
+{
+    uplink->omits_will = true;
+}
+
+void uplink_give_up(struct actor_transport *uplink)
+{
+    uplink->has_given_up = true;
 }
 
 static int announce(struct actor_transport *uplink, const char *about)
@@ -116,9 +171,21 @@ static bool prepare(void *host, char will[PLAIN_WILL_MAX])
     struct actor_transport *uplink = host;
     snprintf(uplink->session, sizeof uplink->session, "%08" PRIx32,
              link_random(uplink->config.host));
-    snprintf(will, PLAIN_WILL_MAX, "{\"session\":\"%s\",\"gone\":\"lost\"}", uplink->session);
-    uplink->has_sent_details = false;
+    if (!uplink->omits_will) {
+        snprintf(will, PLAIN_WILL_MAX, "{\"session\":\"%s\",\"gone\":\"lost\"}", uplink->session);
+    }
+    uplink->has_reported = uplink->has_sent_details = false;
+    uplink->asleep_ns = 0;
     return true;
+}
+
+// A broker without QoS 1 does not acknowledge a sleep, so its answer to a later request must do.
+static void on_all_sent(const struct actor_transport *uplink)
+{
+    const struct actor_link *link = uplink->config.host;
+    if (link->acked_ns < uplink->asleep_ns) {
+        uplink->mqtt->plain->prove(uplink->connection);
+    }
 }
 
 // A retained packet is ignored, because it says nothing about the present.
@@ -128,12 +195,22 @@ static void on_event(void *host, const struct actor_client_event *event)
     if (event->type == ACTOR_CLIENT_MESSAGE && event->payload != NULL && !event->is_retained) {
         uplink->config.host_ops->message(uplink->config.host, uplink->group, event->payload,
                                          event->len);
+    } else if (event->type == ACTOR_CLIENT_ACKED &&
+               uplink->mqtt->plain->unacked(uplink->connection) == 0) {
+        on_all_sent(uplink);
     }
 }
 
 static void on_up(void *host)
 {
     const struct actor_transport *uplink = host;
+    // A dead connection should be replaced before the broker sends its will, which is half a
+    // keepalive after the report that it has missed.
+    if (is_quiet(uplink)) {
+        int64_t timeout_ns = uplink->mqtt->ops->keepalive_ns(uplink->connection) / 3;
+        timeout_ns = MAX(timeout_ns, ACK_TIMEOUT_MIN_NS);
+        uplink->mqtt->plain->set_timeout(uplink->connection, MIN(timeout_ns, ACK_TIMEOUT_MAX_NS));
+    }
     uplink->config.host_ops->up(uplink->config.host);
 }
 
@@ -192,8 +269,8 @@ static int open_uplink(struct actor_transport **opened, const struct actor_trans
         snprintf(why, why_size, "out of memory");
         return -ENOMEM;
     }
-    *uplink = (struct actor_transport){
-        .config = *config, .mqtt = mqtt, .holds = 1, .filters = {uplink->channel}};
+    *uplink = (struct actor_transport){.config = *config, .mqtt = mqtt, .holds = 1};
+    uplink->filters[0] = is_quiet(uplink) ? NULL : uplink->channel;
     uv_idle_init(config->loop, &uplink->handle);
     uplink->handle.data = uplink;
     *opened = uplink;
@@ -205,7 +282,7 @@ static int join(struct actor_transport *uplink, const char *group)
     char why[ERROR_MESSAGE_MAX];
     struct actor_transport_config config = uplink->config;
     const struct plain_config plain = {.filters = uplink->filters,
-                                       .will_topic = uplink->topic,
+                                       .will_topic = uplink->omits_will ? NULL : uplink->topic,
                                        .is_refusal_fatal = true,
                                        .prepare = prepare,
                                        .event = on_event};
@@ -228,8 +305,9 @@ static int join(struct actor_transport *uplink, const char *group)
 static void disconnect(struct actor_transport *uplink)
 {
     if (uplink->connection != NULL) {
-        uplink->mqtt->ops->close(uplink->connection, true);
+        uplink->mqtt->ops->close(uplink->connection, !uplink->has_given_up);
     }
+    uplink->has_given_up = false;
     uplink->connection = NULL;
     uplink->here_for_s = 0;
 }

@@ -550,13 +550,28 @@ static int check_transport(struct actor_link_config *config, unsigned index)
     return ACTOR_OK;
 }
 
+// Returns why the settings do not suit a station, or suit only a station; or NULL.
+static const char *check_station(const struct actor_link_config *config)
+{
+    if (config->station != NULL) {
+        return config->station->check_link(config);
+    }
+    if (config->report_every_ns != 0) {
+        return "only a station sends reports; remove report-every, or use the profile quiet";
+    }
+    if (config->alive_within_ns != 0) {
+        return "only a station has alive_within; remove it, or make this node a station";
+    }
+    return NULL;
+}
+
 int actor_link_config_check(struct actor_link_config *config)
 {
     if (config == NULL) {
         return config_error_null(NULL, __func__);
     }
     int error = config_error_check(&config->errors);
-    const char *problem = config->station != NULL ? config->station->check_link(config) : NULL;
+    const char *problem = check_station(config);
     if (error == ACTOR_OK && problem != NULL) {
         error = config_error(&config->errors, NULL, "%s", problem);
     }

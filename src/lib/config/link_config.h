@@ -59,8 +59,10 @@ struct actor_link_config {
     char uuid[NAME_MAX_BYTES + 1];      // "": the node's name
     int64_t keepalive_ns;
     bool is_keepalive_set, is_minimal, is_metered;
-    bool wants_minimal;                // as set; a station is minimal too
-    const struct station_ops *station; // NULL: the node is a member
+    bool wants_minimal;                       // as set; a station is minimal too
+    const struct station_ops *station;        // NULL: the node is a member
+    bool wants_station, is_quiet;             // as set; either makes the node a station
+    int64_t report_every_ns, alive_within_ns; // of a station; 0: not set
     bool is_agent;
     int tag_count;
     struct tag tags[TAGS_MAX];

@@ -19,6 +19,10 @@ struct station_ops {
     void (*step)(struct actor *actor, const struct input *input);
     int64_t (*deadline_ns)(const struct actor *actor);
     int64_t (*turn_until_ns)(const struct actor *actor);
+    // Whether a shutdown should wait for the broker to acknowledge a planned absence.
+    bool (*delays_shutdown)(const struct actor *actor);
+    // Whether the shutdown has ended without that acknowledgement.
+    bool (*has_lost_sleep)(const struct actor *actor);
 };
 
 #endif

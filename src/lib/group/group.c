@@ -205,6 +205,9 @@ static enum standing standing(const struct link_group *handle, const char *node)
 static bool may_hand_over(const struct link_group *handle)
 {
     const struct actor *actor = (const struct actor *)handle;
+    if (actor->station != NULL) {
+        return actor->link->config.station->delays_shutdown(actor);
+    }
     if (actor->shards == NULL || !actor->shards->has_program ||
         shards_are_released(actor->engine)) {
         return false;

@@ -29,7 +29,7 @@ struct link_group_ops {
     int64_t (*deadline_ns)(const struct link_group *handle);
     // Returns the group's current `gap` parameter, the maximum latency that the protocol assumes.
     int64_t (*gap_ns)(const struct link_group *handle);
-    // Whether the group has shards that another node can take, for which a shutdown waits.
+    // Whether a shutdown waits: for shards that another node can take, or a station's last report.
     bool (*may_hand_over)(const struct link_group *handle);
     // Passes an input to the engine. Acknowledgements arrive only after link_await_ack().
     void (*step)(struct link_group *handle, const struct input *input);

@@ -17,6 +17,7 @@
 
 // A shutdown takes at most 2 s. A move of shards needs one gap of that, by default 1.5 s.
 #define HAND_OVER_NS (1900 * NS_PER_MS)
+#define LAST_REPORT_NS (1450 * NS_PER_MS) // a connection that hangs takes 0.5 s to close
 #define SHUTDOWN_NS (1980 * NS_PER_MS)
 
 static int64_t shutdown_due_ns(const struct actor_link *link)
@@ -24,7 +25,8 @@ static int64_t shutdown_due_ns(const struct actor_link *link)
     if (link->hand_over_ns == 0 || link->is_finished) {
         return NEVER;
     }
-    return link->hand_over_ns + (link_is_open(link) ? HAND_OVER_NS : SHUTDOWN_NS);
+    int64_t wait_ns = link->config.station != NULL ? LAST_REPORT_NS : HAND_OVER_NS;
+    return link->hand_over_ns + (link_is_open(link) ? wait_ns : SHUTDOWN_NS);
 }
 
 static void arm_timer(struct actor_link *link)
