@@ -4,6 +4,7 @@
 #include "asyncactor/client.h"
 #include "modules.h"
 
+#include "check_station.h"
 #include "check_strict.h"
 #include "check_voting.h"
 #include "daemon/base/log.h"
@@ -131,19 +132,6 @@ static void print_retries(const struct settings *settings)
                "certificate\n",
                bound(failed_ns), bound(refused_ns));
     }
-}
-
-static void print_station(const struct group_settings *group)
-{
-    struct actor_times times;
-    actor_config_times(group->config, &times);
-    printf("group %s: a station; cycle %g s and gap %g s must be those of the agents\n",
-           group->name, seconds(times.cycle_ns), seconds(times.gap_ns));
-    printf("  it receives %.0f beacons a day, and sends a report in place of each MQTT ping\n",
-           times.turns_a_day);
-    printf("  beacons count as lost after %g s\n", bound(2 * times.cycle_ns + 5 * times.gap_ns));
-    printf("  %s\n", group->is_disabled ? "it never takes the turn, because it is disabled"
-                                        : "it takes the turn only while no other node does");
 }
 
 // --- Effective settings --------------------------------------------------------------------------
@@ -295,7 +283,7 @@ bool check_run(const struct settings *settings)
     check_voting_warn(settings);
     for (int i = 0; i < settings->group_count; i++) {
         if (settings->is_station) {
-            print_station(&settings->groups[i]);
+            check_station_print(settings, &settings->groups[i]);
         } else if (settings->groups[i].is_strict) {
             print_strict(settings, &settings->groups[i]);
         } else {

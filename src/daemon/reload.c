@@ -52,7 +52,7 @@ static const char *find_restart_cause(const struct settings *old, const struct s
         return changed->name;
     }
     if (old->is_minimal != next->is_minimal || old->is_station != next->is_station ||
-        old->is_metered != next->is_metered) {
+        old->is_quiet != next->is_quiet || old->is_metered != next->is_metered) {
         return "profile";
     }
     if (next->bloc.endpoint != NULL && strcmp(old->groups[0].name, next->groups[0].name) != 0) {

@@ -240,6 +240,10 @@ void verdict_assess(const struct facts *facts, struct causes *causes)
 void verdict_summarize(const struct facts *facts, char sentence[SENTENCE_BYTES])
 {
     sentence[0] = '\0';
+    if (facts->is_quiet) {
+        sentence_add(sentence, "", "this quiet station reports to the broker");
+        return;
+    }
     if (facts->is_station) {
         sentence_add(sentence, "", "this station %s",
                      facts->has_turn_holder ? "receives the beacons" : "waits for a beacon");

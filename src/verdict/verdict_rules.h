@@ -21,7 +21,7 @@ struct facts {
     char waits_for[SENTENCE_BYTES]; // why a strict group cannot elect one; "": unknown
     bool has_turn_holder;
     bool is_minimal;
-    bool is_station;
+    bool is_station, is_quiet;
     bool misses_beacons; // only a station does
     bool stands_in;      // this station holds the turn
     bool leads_by_votes; // this node leads under voting, which needs no link

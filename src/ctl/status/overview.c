@@ -109,7 +109,9 @@ void overview_print(const json_t *group)
     const json_t *incident = json_object_get(group, "last_incident");
     check_print_verdict(rest_text(group, "group"), verdict);
     print_mode(json_object_get(verdict, "mode"));
-    if (json_is_true(json_object_get(group, "station"))) {
+    if (json_is_true(json_object_get(group, "quiet"))) {
+        print_line("  quiet station %s", rest_text(group, "node"));
+    } else if (json_is_true(json_object_get(group, "station"))) {
         const char *holder = rest_text(group, "leader");
         print_line("  station %s; turn holder: %s", rest_text(group, "node"),
                    holder[0] != '\0' ? holder : "none");

@@ -150,8 +150,8 @@ static const struct {
     const char *title, *names;
 } headings[] = {
     {"Common options", "transport group name profile config check"},
-    {"Membership and stations",
-     "stations watch expected leave-after states stations-max forget away tag address uuid"},
+    {"Membership and stations", "stations watch expected leave-after states stations-max forget "
+                                "away report-every tag address uuid"},
     {"Events, hooks and log", "on health events topics events-to homeassistant raw log"},
     {"Connection and security",
      "link user password-file ca cert key key-file prefix client-id keepalive"},

@@ -178,8 +178,7 @@ static const char *bounds_error(const struct option_def *setting, const struct o
 static const char *apply_to_link(const struct option_def *setting, struct actor_link_config *config,
                                  const struct option_value *value)
 {
-    int error = setting->link_text != NULL ? setting->link_text(config, value->text)
-                                           : setting->link_time(config, value->ns);
+    int error = setting->link_text(config, value->text);
     return error == ACTOR_OK ? NULL : actor_link_config_why(config);
 }
 
@@ -227,7 +226,7 @@ const char *option_apply(const struct option_def *setting, struct settings *sett
     if (error != NULL) {
         return error;
     }
-    if (setting->link_text != NULL || setting->link_time != NULL) {
+    if (setting->link_text != NULL) {
         return apply_to_link(setting, settings->link, &value);
     }
     if (setting->group_time != NULL || setting->group_number != NULL ||

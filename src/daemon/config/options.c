@@ -18,7 +18,8 @@ static const char *const topics[] = {[TOPICS_ALL] = "all",
 static const char *const levels[] = {"error", "warning", "notice", "info", "debug", NULL};
 static const char *const leases[] = {"shortest", "longest", NULL};
 static const char *const none[] = {"none", NULL};
-static const char *const profiles[] = {"lan", "metered", "minimal", "station", "none", NULL};
+static const char *const profiles[] = {"lan",   "metered", "minimal", "station",
+                                       "quiet", "none",    NULL};
 
 const struct option_def options_table[] = {
     {.name = "name",
@@ -104,7 +105,7 @@ const struct option_def options_table[] = {
      .words = profiles,
      .help = "defaults for a kind of network: lan for fast failover, metered for few packets, "
              "minimal for only beacons, joins and leaves, station to only receive beacons and "
-             "report to agents",
+             "report to agents, quiet to only report",
      .set_value = option_set_profile},
     {.name = "cycle",
      .type = SECONDS,
@@ -397,7 +398,15 @@ const struct option_def options_table[] = {
      .maximum = 3600,
      .help = "step down after this time without an acknowledgement from the transport",
      .default_value = "5",
-     .link_time = actor_link_config_set_keepalive},
+     .set_value = option_set_keepalive},
+    {.name = "report-every",
+     .type = SECONDS,
+     .argument = "S",
+     .minimum = 0,
+     .maximum = 604800,
+     .help = "time between a station's reports; beyond the keepalive, pings fill it",
+     .default_value = "0: 11/12 of the keepalive",
+     .set_value = option_set_report_every},
     {.name = "key-file",
      .type = TEXT,
      .argument = "FILE",

@@ -125,11 +125,29 @@ const char *option_set_profile(const struct option_value *value)
 {
     value->settings->is_minimal = strcmp(value->text, "minimal") == 0;
     actor_link_config_set_minimal(value->settings->link, value->settings->is_minimal);
-    value->settings->is_station = strcmp(value->text, "station") == 0;
+    value->settings->is_quiet = strcmp(value->text, "quiet") == 0;
+    actor_link_config_set_quiet(value->settings->link, value->settings->is_quiet);
+    value->settings->is_station = value->settings->is_quiet || strcmp(value->text, "station") == 0;
     actor_link_config_set_station(value->settings->link, value->settings->is_station);
     value->settings->is_metered = strcmp(value->text, "lan") != 0;
     actor_link_config_set_metered(value->settings->link, value->settings->is_metered);
     return NULL;
+}
+
+const char *option_set_keepalive(const struct option_value *value)
+{
+    struct actor_link_config *link = value->settings->link;
+    value->settings->keepalive_ns = value->ns;
+    int error = actor_link_config_set_keepalive(link, value->ns);
+    return error == ACTOR_OK ? NULL : actor_link_config_why(link);
+}
+
+const char *option_set_report_every(const struct option_value *value)
+{
+    struct actor_link_config *link = value->settings->link;
+    value->settings->report_every_ns = value->ns;
+    int error = actor_link_config_set_report_every(link, value->ns);
+    return error == ACTOR_OK ? NULL : actor_link_config_why(link);
 }
 
 const char *option_set_never(const struct option_value *value)

@@ -32,6 +32,9 @@ static const struct {
     {"station", "keepalive", "120", NULL},
     {"station", "topics", "none", NULL},
     {"station", "never", "true", NULL},
+    {"quiet", "keepalive", "120", NULL},
+    {"quiet", "topics", "none", NULL},
+    {"quiet", "never", "true", NULL},
 };
 
 static bool is_tcp_url(const char *url)
@@ -87,7 +90,7 @@ static bool expand_profile(struct raw_values *raw_values)
 #define NO_MEMBERS "a station knows no members"
 #define NO_TOPICS "a station publishes only its reports"
 
-// The settings that the profile `station` excludes. The library checks those of the link.
+// The settings that a station cannot have. The library checks those of the link.
 static const struct {
     const char *setting, *reason;
     const char *harmless; // a value that is allowed, or NULL

@@ -102,10 +102,12 @@ struct settings {
     int64_t sync_ns;                // interval for polling nodes without actord; 0: never
     const char *sync_listen;        // listening address for nodes without actord; NULL: none
     bool events;
-    bool is_minimal;            // --profile minimal
-    bool is_metered;            // any profile that saves traffic
-    bool is_station;            // --profile station
-    bool is_encrypted;          // packets are encrypted and authenticated
+    bool is_minimal; // --profile minimal
+    bool is_metered; // any profile that saves traffic
+    bool is_station; // --profile station or quiet
+    bool is_quiet;
+    int64_t keepalive_ns, report_every_ns; // 0: the library's default
+    bool is_encrypted;                     // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died
     enum topics topics;
     bool homeassistant;    // publish Home Assistant discovery topics

@@ -357,6 +357,7 @@ void facts_collect(struct collected_facts *collected, const struct agent_group *
     facts->has_remote_members =
         facts->has_local_broker && has_remote_members(past, findings->own_ip);
     facts->is_station = group->agent->settings->is_station;
+    facts->is_quiet = group->agent->settings->is_quiet;
     facts->misses_beacons = past->misses_beacons;
     facts->stands_in = facts->is_station && agent_group_has_turn(group);
     collect_links(collected, group, past);

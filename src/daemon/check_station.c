@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: MIT
+#include "check_station.h"
+
+#include "daemon/config/raw_values.h"
+#include "util/time_units.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+enum { DAY_S = 86400, MONTH_DAYS = 30, NAT_TIMEOUT_S = 240 };
+
+// Bytes on the wire. Each exchange ends with a bare acknowledgement of TCP.
+enum {
+    HEADERS = 52, // IPv4, and TCP with timestamps
+    PING_BYTES = 3 * HEADERS + 4,
+    REPORT_BYTES = 2 * HEADERS + 37, // without the topic
+    PUBACK_BYTES = HEADERS + 6,
+    BEACON_BYTES = 2 * HEADERS + 66, // among two agents with short names
+};
+
+static double seconds(int64_t ns)
+{
+    return (double)ns / NS_PER_S;
+}
+
+static size_t topic_bytes(const struct settings *settings, const struct group_settings *group)
+{
+    char host[HOST_NAME_MAX + 1] = "";
+    gethostname(host, sizeof host - 1);
+    const char *prefix = raw_values_text(settings->raw_values, "prefix");
+    const char *name = raw_values_text(settings->raw_values, "name");
+    return strlen(prefix != NULL ? prefix : "actor") + strlen(group->name) + strlen("//station/") +
+           (name != NULL ? strlen(name) : strcspn(host, "."));
+}
+
+static void print_beacons(const struct group_settings *group, const struct actor_times *times)
+{
+    printf("group %s: a station; cycle %g s and gap %g s must be those of the agents\n",
+           group->name, seconds(times->cycle_ns), seconds(times->gap_ns));
+    printf("  it receives %.0f beacons a day\n", times->turns_a_day);
+    printf("  beacons count as lost after %g s\n",
+           seconds(2 * times->cycle_ns + 5 * times->gap_ns));
+    printf("  %s\n", group->is_disabled ? "it never takes the turn, because it is disabled"
+                                        : "it takes the turn only while no other node does");
+}
+
+// The broker sends the will after 1.5 keepalives. The other factors are those of the agents, in
+// presence/station_register.c.
+static void print_detection(int keepalive_s, int for_s)
+{
+    double expiry_s = 2.2 * for_s, retry_s = for_s * 12.0 / 11;
+    printf("  a crash is noticed at once\n");
+    printf("  a loss of power or signal is noticed within %.0f s\n",
+           MIN(1.5 * keepalive_s, expiry_s));
+    printf("  a hang of actord is noticed within %.0f s, and one of your program only by a health "
+           "check\n",
+           expiry_s);
+    printf("  a death during the broker's outage is noticed within %.0f s of the broker's return\n",
+           retry_s + expiry_s);
+    printf("  the leave follows after the agents' leave-after, by default 30 s\n");
+}
+
+void check_station_print(const struct settings *settings, const struct group_settings *group)
+{
+    int keepalive_s = (int)howmany(settings->keepalive_ns, NS_PER_S);
+    int for_s = (int)(settings->report_every_ns / NS_PER_S);
+    if (for_s == 0) {
+        for_s = (int)MAX(settings->keepalive_ns * 11 / 12 / NS_PER_S, 1);
+    }
+    int pings = (for_s - 1) / keepalive_s; // between two reports
+    double reports_a_day = (double)DAY_S / for_s;
+    double bytes_a_day =
+        reports_a_day * (REPORT_BYTES + (double)topic_bytes(settings, group) + pings * PING_BYTES);
+    double idle_s = MIN(for_s, keepalive_s);
+    if (settings->is_quiet) {
+        printf("group %s: a quiet station; it receives no beacons, and never takes the turn\n",
+               group->name);
+        bytes_a_day += reports_a_day * PUBACK_BYTES;
+    } else {
+        struct actor_times times;
+        actor_config_times(group->config, &times);
+        print_beacons(group, &times);
+        bytes_a_day += times.turns_a_day * BEACON_BYTES;
+        idle_s = MIN(idle_s, seconds(times.cycle_ns));
+    }
+    printf("  it reports every %d s, %s\n", for_s,
+           pings > 0 ? "with MQTT's pings in between" : "in place of MQTT's ping");
+    printf("  idle traffic: about %.1f MB a month, with TCP and IP headers and without TLS\n",
+           bytes_a_day * MONTH_DAYS / 1e6);
+    if (idle_s >= NAT_TIMEOUT_S) {
+        printf("  the connection is idle for %g s, but a NAT may forget it after %d s; shorten "
+               "keepalive, and set report-every\n",
+               idle_s, NAT_TIMEOUT_S);
+    }
+    print_detection(keepalive_s, for_s);
+}
