@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Actors, leadership and locks in Python."""
+import json
 import re
 import subprocess
 
+import manual
 from cases import case
 from clock import check
 from processes import free_port
@@ -84,6 +86,31 @@ def station(world: World) -> None:
 
 
 @case(seconds=5)
+def quiet_station(world: World) -> None:
+    """A quiet station is unhealthy without alive(). The manual's battery device reports, or gets an error."""
+    broker = world.start_broker()
+    tap = world.tap()
+    one = program(world, "one")
+    one.do("actor = Actor(URL, name='s', profile='quiet', report_every=604800, alive_within=1).start()")
+    one.do("until(lambda: actor.link.is_up); actor.alive()")
+    world.wait("the hang", 5, lambda: tap.heard and b'"unhealthy"' in tap.heard[-1].payload)
+    count = len(tap.heard)
+    one.do("actor.alive()")
+    world.wait("the recovery", 5, lambda: any(b'"for":604800' in heard.payload for heard in tap.heard[count:]))
+    one.do("actor.close()")
+    one.expect_error("Actor(URL, alive_within=1)", "only a station has alive_within")
+
+    one.do(manual.block("fleet-battery").replace("mqtt://broker.example", world.url))
+    (heard,) = world.wait("the sleep", 5, lambda: tap.on("actor/field/station/meter1"))
+    report = json.loads(heard.payload)
+    check(report["asleep"] and report["for"] == 3660 and report["tags"] == {"site": "south"}, report)
+    broker.kill()
+    one.expect_error("report_asleep(URL, sleep=60, timeout=0.5)", "the report is not confirmed")
+    one.expect_error("report_asleep(URL, sleep=0)", "must be above 0")
+    one.expect_error("report_asleep(URL, 'a/#', sleep=60)", "group")
+
+
+@case(seconds=5)
 def profiles(world: World) -> None:
     """A profile sets what `actord --profile` sets, also for the actors of a shared link. Keywords override it."""
     local, broker = world.url, world.start_broker()
@@ -104,7 +131,7 @@ def profiles(world: World) -> None:
         one.do("until(lambda: link.is_up); link.close()")
         check(f"k{keepalive}" in broker.connections(name)[0], f"the keepalive is wrong: {broker.connections(name)}")
     one.expect_error("Actor(URL, profile='wan')",
-                     "ValueError: there is no profile 'wan'; use 'lan', 'metered', 'minimal' or 'station'")
+                     "ValueError: there is no profile 'wan'; use 'lan', 'metered', 'minimal', 'station' or 'quiet'")
     one.expect_error("Actor(Link(URL), profile='lan')", "TypeError: profile is a setting of the shared link")
 
 

@@ -6,6 +6,7 @@ The C library runs in a thread of its own. Programs use it from threads, on asyn
 from . import _native
 from ._binding import lib
 from ._native import Error
+from ._sleeper import report_asleep
 from .actor import Actor, Params, Role
 from .events import (
     BeaconsBackEvent, BeaconsLostEvent,
@@ -25,7 +26,7 @@ __all__ = [
     "SteadyEvent", "SteadyPingEvent", "StoppingEvent", "TagEvent", "TransportDownEvent", "TransportUpEvent",
     "UnsteadyEvent", "UntagEvent", "Value", "version",
     "Shard", "ShardEvent", "ShardsEvent", "UnshardEvent", "shard_of",
-    "BeaconsBackEvent", "BeaconsLostEvent",
+    "BeaconsBackEvent", "BeaconsLostEvent", "report_asleep",
 ]
 
 version: str = _native.text(lib.actor_version())

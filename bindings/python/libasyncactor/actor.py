@@ -60,7 +60,7 @@ class Actor:
     """A node's membership in a group: `with Actor(url, group) as actor`, or `async with`.
 
     link: a URL or a list of URLs for a connection of its own, or a Link that several groups share.
-    name to profile: the settings of that connection; see Link.
+    name to alive_within: the settings of that connection; see Link.
     value to enabled: the settings of actor_config_set_...() in actor.h. A value of None means "not ready".
     voters, witness: the node names and the broker whose majority the steady leader needs; see voting.h.
     confirmed: an outage of the broker or of this node causes no LeaveEvent of a running member; see presence.h.
@@ -76,6 +76,7 @@ class Actor:
                  cert: FilePath | None = None, key: FilePath | None = None, keys: FilePath | None = None,
                  client_id: Text | None = None, address: Text | None = None, keepalive: float | None = None,
                  tags: Mapping[str, str] | None = None, log: logging.Logger | None = None, profile: str | None = None,
+                 report_every: float | None = None, alive_within: float | None = None,
                  value: Value = 0, lease: float | None = None, version: int | None = None,
                  cycle: float | None = None, gap: float | None = None, nodes: int | None = None,
                  splits: int | None = None, n_hosts: int | None = None, settle: float | None = None,
@@ -87,7 +88,8 @@ class Actor:
         connection: dict[str, Any] = {
             "prefix": prefix, "user": user, "password": password, "password_file": password_file, "ca": ca,
             "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
-            "keepalive": keepalive, "tags": tags, "log": log, "profile": profile}
+            "keepalive": keepalive, "tags": tags, "log": log, "profile": profile,
+            "report_every": report_every, "alive_within": alive_within}
         given = [setting for setting, choice in connection.items() if choice is not None]
         if isinstance(link, Link) and given:
             raise TypeError(f"{given[0]} is a setting of the shared link; pass it to Link()")
@@ -330,6 +332,10 @@ class Actor:
 
     def drained(self) -> None:
         self._call(lib.actor_drained)
+
+    def alive(self) -> None:
+        """Notes that a station's program makes progress; see `alive_within`."""
+        self._call(lib.actor_alive)
 
     def away(self, seconds: float) -> None:
         self._call(lib.actor_away, nanoseconds(seconds))

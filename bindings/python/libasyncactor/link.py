@@ -48,7 +48,9 @@ class Link:
         URLs uses them all at once, and needs `keys`; the login and TLS settings then apply to the first.
     name: the node's name. The default is the host name; further processes on the host get HOST-2, HOST-3, ...
     log: a logger for the library's messages. By default, warnings and errors go to the logger "libasyncactor".
-    profile: "lan", "metered", "minimal" or "station", as `actord --profile` for this link and its actors.
+    profile: "lan", "metered", "minimal", "station" or "quiet", as `actord --profile` for this link and its actors.
+    report_every: the time between a station's reports.
+    alive_within: a station is unhealthy while Actor.alive() has not been called for this time.
     The other settings are those of actor_link_config_set_...() in actor.h.
 
     Nothing is opened before start(), `with` or the first use, so the object may be created before a fork.
@@ -59,12 +61,13 @@ class Link:
                  ca: FilePath | None = None, cert: FilePath | None = None, key: FilePath | None = None,
                  keys: FilePath | None = None, client_id: Text | None = None, address: Text | None = None,
                  keepalive: float | None = None, tags: Mapping[str, str] | None = None,
-                 log: logging.Logger | None = None, profile: str | None = None) -> None:
+                 log: logging.Logger | None = None, profile: str | None = None,
+                 report_every: float | None = None, alive_within: float | None = None) -> None:
         self._urls = [encode(one) for one in ([url] if isinstance(url, (str, bytes)) else url)]
         if not self._urls:
             raise ValueError("the list of URLs is empty")
-        if profile not in (None, "lan", "metered", "minimal", "station"):
-            raise ValueError(f"there is no profile {profile!r}; use 'lan', 'metered', 'minimal' or 'station'")
+        if profile not in (None, "lan", "metered", "minimal", "station", "quiet"):
+            raise ValueError(f"there is no profile {profile!r}; use 'lan', 'metered', 'minimal', 'station' or 'quiet'")
         self._profile = profile
         if profile == "metered" and keepalive is None:
             keepalive = 30
@@ -72,7 +75,8 @@ class Link:
         configure("actor_link_config", config, {
             "url": self._urls[0], "name": name, "prefix": prefix, "password_file": password_file, "ca": ca,
             "cert": cert, "key": key, "keys": keys, "client_id": client_id, "address": address,
-            "keepalive": keepalive})
+            "keepalive": keepalive, "quiet": profile == "quiet", "report_every": report_every,
+            "alive_within": alive_within})
         lib.actor_link_config_set_minimal(config, profile == "minimal")
         lib.actor_link_config_set_station(config, profile == "station")
         for added in self._urls[1:]:
@@ -122,13 +126,16 @@ class Link:
             configure("actor_config", config, {"cycle": 5, "gap": 0.3 if has_tcp else 0.12})
             lib.actor_config_set_lease(config, lib.ACTOR_LEASE_SHORTEST)
 
+    def _refuse_inherited_mqtt(self) -> None:
+        if _inherits_mqtt and self._uses_mqtt:
+            raise Error(lib.ACTOR_ESTATE, "MQTT cannot be used after fork() if the parent has an open MQTT link; "
+                        "start actors after the fork")
+
     def _open(self) -> None:
         """Opens the link and joins its groups, without starting the thread."""
         if self._handle:
             return
-        if _inherits_mqtt and self._uses_mqtt:
-            raise Error(lib.ACTOR_ESTATE, "MQTT cannot be used after fork() if the parent has an open MQTT link; "
-                        "start actors after the fork")
+        self._refuse_inherited_mqtt()
         self._is_unused = False
         try:
             if self._name_scope is not None:
