@@ -355,7 +355,7 @@ START_TEST(station_reports_only_while_it_is_healthy)
 {
     struct host *station = make_fleet(1);
     start_engine(&fleet.hosts[AGENT]);
-    run_for(220 * NS_PER_S);
+    run_for(220 * NS_PER_S); // the second report comes within 110 s
     expect_report(station, 3, REPORT_HERE, 110);
     give(station, (struct station_input){.type = STATION_HEALTHY, .is_set = false});
     run_for(_i * KEEPALIVE_NS);
@@ -386,6 +386,97 @@ START_TEST(absence_replaces_left_until_it_ends)
 }
 END_TEST
 
+// Returns a station that has not connected yet, with the settings in `rules`.
+static struct host *make_quiet(struct station_rules rules)
+{
+    struct host *station = make_fleet(1);
+    station->rules = rules;
+    station->rules.is_quiet = true;
+    station->reports = 0;
+    give(station,
+         (struct station_input){.type = STATION_WILLING, .is_set = true, .alive_ns = fleet.now_ns});
+    return station;
+}
+
+static void reconnect(struct host *station)
+{
+    give(station, (struct station_input){.type = STATION_DOWN});
+    give(station, (struct station_input){.type = STATION_UP, .span_ns = KEEPALIVE_NS});
+}
+
+START_TEST(quiet_station_only_reports)
+{
+    struct host *station = make_quiet((struct station_rules){.report_every_ns = 1200 * NS_PER_S});
+    reconnect(station);
+    run_for(3600 * NS_PER_S);
+    expect_report(station, 4, REPORT_HERE, 1200);
+    ck_assert_int_eq(station->losses + station->reconnects + fleet.step_ins, 0);
+}
+END_TEST
+
+START_TEST(fleet_that_connects_together_spreads_its_reports)
+{
+    enum { STATIONS = 220, FOR_S = 110 };
+    make_fleet(STATIONS);
+    start_engine(&fleet.hosts[AGENT]);
+    int total = STATIONS;
+    for (int second = 0; second < 2 * FOR_S; second++) {
+        int before = total;
+        run_for(NS_PER_S);
+        total = 0;
+        for (int i = 0; i < fleet.count; i++) {
+            total += fleet.hosts[i].reports;
+        }
+        ck_assert_int_le(total - before, 5 * STATIONS / FOR_S);
+    }
+    ck_assert_int_eq(total, (intmax_t)3 * STATIONS);
+}
+END_TEST
+
+START_TEST(hung_program_is_unhealthy_until_its_next_heartbeat)
+{
+    struct host *station = make_quiet((struct station_rules){.alive_within_ns = 60 * NS_PER_S});
+    reconnect(station);
+    run_for(60 * NS_PER_S - TICK_NS);
+    ck_assert_int_eq(station->last_report.report, REPORT_HERE);
+    station->reports = 0;
+    run_for(TICK_NS);
+    expect_report(station, 1, REPORT_UNHEALTHY, 0);
+    give(station, (struct station_input){.type = STATION_HEALTHY, .is_set = true});
+    reconnect(station);
+    run_for(600 * NS_PER_S);
+    expect_report(station, 1, REPORT_UNHEALTHY, 0);
+    give(station, (struct station_input){.type = STATION_TIMER, .alive_ns = fleet.now_ns});
+    expect_report(station, 2, REPORT_HERE, 110);
+    give(station, (struct station_input){.type = STATION_AWAY, .span_ns = 600 * NS_PER_S});
+    run_for(500 * NS_PER_S);
+    expect_report(station, 3, REPORT_ASLEEP, 600);
+    run_for(160 * NS_PER_S);
+    ck_assert_int_eq(station->last_report.report, REPORT_UNHEALTHY);
+}
+END_TEST
+
+START_TEST(sleep_is_repeated_until_it_is_acknowledged)
+{
+    struct host *station = make_quiet((struct station_rules){0});
+    give(station, (struct station_input){.type = STATION_AWAY, .span_ns = 600 * NS_PER_S});
+    reconnect(station);
+    expect_report(station, 1, REPORT_ASLEEP, 600);
+    run_for(10 * NS_PER_S);
+    reconnect(station);
+    expect_report(station, 2, REPORT_ASLEEP, 590);
+    give(station, (struct station_input){.type = STATION_ACK, .sent_ns = fleet.now_ns - 1});
+    ck_assert(station_rules_is_sleep_unacked(&station->rules, fleet.now_ns));
+    give(station, (struct station_input){.type = STATION_ACK, .sent_ns = fleet.now_ns});
+    ck_assert(!station_rules_is_sleep_unacked(&station->rules, fleet.now_ns));
+    reconnect(station); // it has woken early
+    expect_report(station, 3, REPORT_HERE, 110);
+    give(station, (struct station_input){.type = STATION_STOPPING});
+    expect_report(station, 4, REPORT_ASLEEP, 590);
+    ck_assert(station_rules_is_sleep_unacked(&station->rules, fleet.now_ns));
+}
+END_TEST
+
 static TCase *add_case(Suite *suite, const char *name)
 {
     TCase *tests = tcase_create(name);
@@ -409,6 +500,10 @@ int main(void)
     tests = add_case(suite, "reports: what a station says");
     tcase_add_loop_test(tests, station_reports_only_while_it_is_healthy, 0, 2);
     tcase_add_test(tests, absence_replaces_left_until_it_ends);
+    tcase_add_test(tests, quiet_station_only_reports);
+    tcase_add_test(tests, fleet_that_connects_together_spreads_its_reports);
+    tcase_add_test(tests, hung_program_is_unhealthy_until_its_next_heartbeat);
+    tcase_add_test(tests, sleep_is_repeated_until_it_is_acknowledged);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -245,6 +245,7 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "strict-changes": strict_plain(
         "true", "perhaps", effect=lambda agent: agent.ctl("call", "counter/c", "add", "1") and emits("change")(agent)
     ),
+    "report-every": plain("0", "60"),  # only a station takes another value
     "keepalive": plain("9", "0"),
     "key-file": lambda world: Row(secret_row(world).changed, file_with(world, "broken", "no key")),
     "client-id": login_row("chosen", "as chosen"),

@@ -15,6 +15,7 @@ class Pair:
     node: socket.socket
     broker: socket.socket
     is_reset: bool = False  # on the broker's side
+    is_forgotten: bool = False
 
     def close(self) -> None:
         for end in (self.node, self.broker):
@@ -58,6 +59,11 @@ class Proxy:
             if not pair.is_reset:
                 pair.reset()
 
+    def forget(self) -> None:
+        """Like a NAT, drops all further packets of the present connections without notice. New connections work."""
+        for pair in self.pairs:
+            pair.is_forgotten = True
+
     def close(self) -> None:
         with contextlib.suppress(OSError):
             self.server.shutdown(socket.SHUT_RDWR)
@@ -93,7 +99,8 @@ class Proxy:
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
                 self.flows.wait()
-                sink.sendall(data)
+                if not pair.is_forgotten:
+                    sink.sendall(data)
         self.flows.wait()
-        if not pair.is_reset:
+        if not pair.is_reset and not pair.is_forgotten:
             pair.close()

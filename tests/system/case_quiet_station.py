@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: MIT
+"""Quiet stations, battery devices and hung programs. With STATIONS=N, the fleet has that size and default settings."""
+
+import os
+import re
+import signal
+import subprocess
+
+import manual
+from case_station import TOPIC, await_report, await_verdict, reports
+from cases import case
+from clock import check, deadline, now
+from ctl import start_agent
+from processes import ACTORD
+from proxy import Proxy
+from station_crowd import COUNT, TIMING
+from subscriber import Subscriber, stored_agent
+from world import TOLERANT, World
+
+QUIET = ("--profile", "quiet")
+DEVICE, BATTERY = str(ACTORD.parent / "tests/system/device"), str(ACTORD.parent / "examples/member/battery")
+KEEPALIVE, LEAVE_AFTER = (120, 30) if "STATIONS" in os.environ else (4, 4)
+
+
+def start_proxy(world):
+    proxy = Proxy(world.broker.port)
+    world.stack.callback(proxy.close)
+    return proxy
+
+
+def run(*command):
+    return subprocess.run(command, capture_output=True, text=True, timeout=deadline(10), check=False)
+
+
+@case(seconds=12, timing=TOLERANT)
+def quiet_station_packets(world: World) -> None:
+    """One line of an ACL suffices. Reports with QoS 1 replace the pings, or have pings between them."""
+    (world.dir / "acl").write_text("topic write actor/g/station/+\n")
+    broker = world.start_broker("allow_anonymous true", f"acl_file {world.dir}/acl", "log_type all")
+    station = start_agent(world, "s", *QUIET, "--client-id", "s")
+    world.node("t", *QUIET, "--client-id", "t", "--keepalive", "4", "--report-every", "604800")
+    world.node("u", *QUIET, "--client-id", "u", "--keepalive", "4")
+
+    def packets(name):
+        return re.findall(rf"Received (\w+) from {name}\b(?: \(d0, (q\d))?", broker.log.read_text())
+
+    await_verdict(world, station, "this quiet station reports")
+    world.wait("pings", 15, lambda: packets("t").count(("PINGREQ", "")) >= 2)
+    world.wait("reports", 15, lambda: len(packets("u")) >= 4)
+    check(set(packets("s")) == {("PUBLISH", "q1")}, packets("s"))
+    world.check_unless_stalled(set(packets("u")) == {("PUBLISH", "q1")}, packets("u"))
+    check(not world.events(("link-down", "beacons-lost", "tag")), station.log)
+
+
+@case(seconds=1)
+def quiet_station_check(world: World) -> None:
+    """--check prints what the manual shows, and warns of a NAT. A member has no report-every."""
+    options = ("--check", "-t", "mqtt://127.0.0.1:1", "-g", "field", "-n", "pump1")
+    done = world.run(*options, *QUIET)
+    check(done.stdout.startswith(manual.block("fleet-check")), done)
+    done = world.run(*options, *QUIET, "--report-every", "1200")
+    check(all(text in done.stdout for text in ("3.6 MB", "within 180 s", "within 2640 s")), done)
+    check("NAT" in world.run(*options, *QUIET, "--keepalive", "600").stdout, "no warning of a NAT")
+    for more, reason in ((("--report-every", "60"), "only a station"), ((*QUIET, "--report-every", "0.5"), "1 to"),
+                         ((*QUIET, "--shards", "4"), "knows no members")):
+        done = world.run(*options, *more)
+        check(done.returncode == 2 and reason in done.stderr, done)
+
+
+@case(seconds=6)
+def battery_device_reports(world: World) -> None:
+    """The example outlasts a failed attempt, and sends one report, also to a broker without QoS 1."""
+    for setting in ("max_qos 1", "max_qos 0"):
+        broker = world.start_broker("allow_anonymous true", setting)
+        broker.kill()
+        device = world.spawn("s", [BATTERY, "s", broker.url])
+        world.await_word(device, "link is down")
+        device.freeze()
+        broker.start()
+        tap = world.tap()
+        device.may_end = True
+        device.thaw()
+        check(device.wait(15) == 0, device.log)
+        tap.subscribe("flush")
+        (report,) = reports(tap, topic="actor/default/station/s")
+        check(report["asleep"] and report["for"] == 3660 and "version" in report, report)
+        broker.kill()
+
+
+@case(seconds=6, timing=TOLERANT)
+def sleep_is_delivered_or_fails(world: World) -> None:
+    """actor_leave() right after actor_join() and actor_away() delivers the report, or returns an error."""
+    (world.dir / "acl").write_text(f"topic readwrite {TOPIC}\n")
+    world.start_broker("allow_anonymous true", f"acl_file {world.dir}/acl")
+    tap, proxy = world.tap(), start_proxy(world)
+    done = run(DEVICE, "s", world.url, "sleep")
+    world.check_unless_stalled(done.returncode == 0, done)
+    await_report(world, tap, 0, "asleep")
+    proxy.cut()
+    for name, url in (("denied", world.url), ("s", proxy.url)):
+        done = run(DEVICE, name, url, "sleep")
+        check(done.returncode == 1 and "absence is not confirmed" in done.stderr, done)
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def hung_program_leaves(world: World) -> None:
+    """A program that stops calling actor_alive() leaves as unhealthy, and joins with its next call."""
+    world.start_broker()
+    subscriber = Subscriber(world, stations=True)
+    stored_agent(world, "a", "--stations", "--leave-after", "0")
+    world.await_turns(1)
+    device = world.spawn("s", [DEVICE, "s", world.url])
+    subscriber.expect("join", ["s"])
+    device.send(signal.SIGUSR1)
+    check(subscriber.expect("leave", ["s"])[0]["reason"] == "unhealthy", device.log)
+    device.send(signal.SIGUSR1)
+    check("cause" not in subscriber.expect("join", ["s"])[0], "a hang has the cause of another failure")
+    device.terminate()
+    check(device.wait(3) == 0 and device.said("has not called actor_alive"), device.log)
+
+
+@case(seconds=55, timing=TIMING, long_lease=True)
+def quiet_fleet_has_only_true_events(world: World) -> None:
+    """A NAT forgets, the broker restarts, and a link is cut. Each time, only the lost stations leave."""
+    world.start_broker()
+    subscriber, tap, proxy = Subscriber(world, stations=True), world.tap("actor/g/station/+"), start_proxy(world)
+    agents = [stored_agent(world, name, "--stations", "--leave-after", str(LEAVE_AFTER)) for name in "ab"]
+    world.await_turns(1)
+    options = (*QUIET, "--listen", "none", "--keepalive", str(KEEPALIVE))
+    stations = {f"s{number}": world.node(f"s{number}", *options, url=proxy.url) for number in range(COUNT)}
+    subscriber.expect("join", stations, 20)
+    limit = 4 * KEEPALIVE + LEAVE_AFTER
+
+    forgotten = now()
+    proxy.forget()
+    world.wait("the wills of the old connections", limit,
+               lambda: sum(b'"lost"' in heard.payload for heard in tap.heard) >= COUNT)
+    world.wait("new connections", limit, lambda: len(world.events("link-up", forgotten)) >= COUNT)
+    stations.pop("s0").kill()  # its leave would follow any false one
+    subscriber.expect("leave", ["s0"], limit)
+
+    with subscriber.broker_restart(agents):
+        stations.pop("s1").kill()
+    subscriber.expect("leave", ["s1"], limit)
+
+    proxy.cut()
+    proxy.forget()
+    subscriber.expect("leave", stations, limit)
+    proxy.heal()
+    subscriber.expect("join", stations, limit)
+    stations.pop("s2").kill()
+    subscriber.expect("leave", ["s2"], limit)
