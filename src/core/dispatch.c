@@ -128,7 +128,7 @@ void dispatch_message(struct engine *e, const struct message *m, struct effects 
     if (CORE_HAS_LEASE && m->type == MESSAGE_SHARDS) {
         return; // it affects no other role (rule N0)
     }
-    index_note_traffic(e);
+    index_note_traffic(e, fx);
     if (m->type == MESSAGE_VIEW) {
         roster_view_received(e, m, fx);
     } else if (m->type == MESSAGE_DRAINED) {

@@ -106,7 +106,7 @@ void index_view_due(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
 }
 
-void index_note_traffic(struct engine *e UNUSED)
+void index_note_traffic(struct engine *e UNUSED, struct effects *fx UNUSED)
 {
 }
 

@@ -1028,12 +1028,30 @@ START_TEST(s2_what_comes_after_a_long_silence_may_have_waited)
     expect_line(s, "settling");
     forget(s);
     hear_view(s, 7, "a", true, "a m b");
+    proof(s, 33.3);
     at(s, 34.7);
     hear_view(s, 7, "a", true, "a m b");
-    expect(s, "");
+    expect(s, _i == 0 ? "" : "33.300 prove\n");
     at(s, 34.9);
     hear_view(s, 7, "a", true, "a m b");
     expect(s, "34.900 settled 2/3 7 by a: a m b\n");
+}
+END_TEST
+
+START_TEST(s2_slow_backlog_gives_no_index_until_acknowledged)
+{
+    script_config(s)->lease_ns = 5 * NS_PER_S;
+    settled();
+    enable(s, false);
+    at(s, 33.3);
+    forget(s);
+    hear_view(s, 7, "a", true, "a m b");
+    at(s, 36);
+    hear_view(s, 7, "a", true, "a m b");
+    expect(s, "33.300 prove\n36.000 prove\n");
+    proof(s, 36);
+    hear_view(s, 7, "a", true, "a m b");
+    expect(s, "36.000 settled 2/3 7 by a: a m b\n");
 }
 END_TEST
 
@@ -1116,6 +1134,7 @@ static void add_index_tests(TCase *s2)
     tcase_add_test(s2, s2_a_beacon_that_has_waited_too_renews_nothing);
     tcase_add_loop_test(s2, s2_what_comes_after_a_long_silence_may_have_waited, 0, 2);
     tcase_add_test(s2, h4_a_member_without_turns_says_now_and_then_that_it_is_there);
+    tcase_add_test(s2, s2_slow_backlog_gives_no_index_until_acknowledged);
     tcase_add_test(s2, s2_nothing_has_waited_in_a_link_that_was_proven_meanwhile);
 }
 

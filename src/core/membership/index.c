@@ -224,14 +224,25 @@ void index_view_due(struct engine *e, struct effects *fx)
 
 // --- Received messages ---------------------------------------------------------------------------
 
+// A backlog may arrive slowly. Only the answer to a request from after the silence marks its end.
+static bool awaits_backlog(const struct engine *e)
+{
+    int64_t silence_end_ns = e->index.stale_until_ns - e->params.gap_ns;
+    return e->config.has_roster && e->config.lease_ns > 0 &&
+           e->turn_lease.acked_ns < silence_end_ns;
+}
+
 // Records that a message has arrived. If it ends a long silence, the following messages are treated
 // as possibly outdated: a stalled connection or an undetected suspend may have delayed them.
-void index_note_traffic(struct engine *e)
+void index_note_traffic(struct engine *e, struct effects *fx)
 {
     int64_t alive_ns = e->config.lease_ns > 0 ? e->turn_lease.acked_ns : e->beacons.last.at_ns;
     if (e->now_ns - alive_ns > index_lifetime_ns(e) &&
         e->now_ns - e->index.heard_ns > index_lifetime_ns(e)) {
         e->index.stale_until_ns = e->now_ns + e->params.gap_ns;
+        if (awaits_backlog(e)) {
+            emit_ack_request(fx);
+        }
     }
     e->index.heard_ns = e->now_ns;
 }
@@ -245,7 +256,8 @@ void index_await_old_indexes(struct engine *e)
 
 bool index_may_be_stale(const struct engine *e)
 {
-    return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns;
+    return e->now_ns < e->suspend.backlog_until_ns || e->now_ns < e->index.stale_until_ns ||
+           awaits_backlog(e);
 }
 
 // Extends this node's right to its shard when the member list that confirms it may have been queued
@@ -266,6 +278,9 @@ void index_acquire(struct engine *e, struct effects *fx)
     if (!view_matches_members(e) || e->now_ns < e->index.usable_ns ||
         index_channel_is_partitioned(e)) {
         return;
+    }
+    if (awaits_backlog(e) && e->now_ns >= e->index.stale_until_ns) {
+        emit_ack_request(fx); // the first request may be lost
     }
     if (index_may_be_stale(e)) {
         renew_after_waking(e);

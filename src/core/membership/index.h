@@ -10,7 +10,7 @@ void index_init(struct engine *e);
 void index_link_up(struct engine *e, struct effects *fx);
 
 // Call for every received message, to detect a backlog after a long silence.
-void index_note_traffic(struct engine *e);
+void index_note_traffic(struct engine *e, struct effects *fx);
 
 // Starts the timeout within which the new turn's leader must publish a member list.
 void index_turn_begins(struct engine *e, struct effects *fx);
