@@ -50,4 +50,7 @@ enum join_own_name {
 };
 enum join_own_name join_own_name(struct engine *e, const struct message *m, struct effects *fx);
 
+// Call before `left`, which is ignored by nodes that know a stopped rival's nonce (rule H1).
+void join_reclaim_name(struct engine *e, struct effects *fx);
+
 #endif

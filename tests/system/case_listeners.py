@@ -4,6 +4,7 @@
 import signal
 
 from case_member import DEFAULTS
+from case_presence import check_said
 from cases import case
 from clock import check, now, wait_until
 from ctl import ctl, start_agent
@@ -53,14 +54,27 @@ def listener_that_left_is_no_lost_standby(world: World) -> None:
     await_verdict(world, agent, "the steady leader is x")
     second = start_listener(world, "a")
     world.await_word(second, "another process already uses the node name a")
-    second.terminate()
-    second.wait(5)
-    # Until the survivor has announced itself again, its departure may count as another process's (rule H1).
-    world.await_event("tag", 2 * DEFAULTS.cycle, after=now())
-    stopped = first.terminate()
-    wait_until(world.await_event("leave", 5, after=stopped).mono + 1.5 * DEFAULTS.cycle)
+    for listener in (first, second):
+        listener.terminate()
+    wait_until(world.await_event("leave", 5).mono + 1.5 * DEFAULTS.cycle)
     done = ctl(agent, "check")
     check(done.returncode == 0, done.stdout)
+
+
+@case(seconds=10, timing=DEFAULTS)
+def listener_without_name_is_no_member(world: World) -> None:
+    """A program that has found its name taken does not keep that name in the group when the owner leaves."""
+    world.start_broker()
+    agent, first = start_agent(world, "x"), start_listener(world, "a")
+    world.await_event("steady", 15)
+    joined = world.await_event("join", 5).mono
+    world.await_word(start_listener(world, "a"), "another process already uses the node name a")
+    tap = world.tap("actor/@/a")
+    first.terminate()
+    first.wait(5)
+    world.wait("restored record", 5, lambda: any(not heard.payload for heard in tap.heard) and tap.heard[-1].payload)
+    check(b'"groups":[]' in tap.heard[-1].payload, "the record still names the group")
+    check_said(world, [agent], "a", joined, "left")
 
 
 @case(seconds=10)

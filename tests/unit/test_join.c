@@ -875,6 +875,20 @@ START_TEST(j5_of_two_that_start_the_older_one_stays)
 }
 END_TEST
 
+// At 1.1 s, the last `vers` is too recent for a response, so the rival lives on.
+START_TEST(h1_vers_precedes_left_only_after_a_rival_was_stopped)
+{
+    listening();
+    at(s, _i == 0 ? 1.1 : 3);
+    hear_init(s, "m");
+    forget(s);
+    stop(s);
+    const char *sent = transcript(s);
+    ck_assert_int_eq(strstr(sent, "> vers\n") != NULL, _i);
+    ck_assert_ptr_nonnull(strstr(sent, "left"));
+}
+END_TEST
+
 START_TEST(j5_only_one_init_can_be_the_echo)
 {
     script_config(s)->echoes = true;
@@ -1194,6 +1208,7 @@ static void add_j5_the_older_one(Suite *suite)
 {
     TCase *tcase = add_case(suite, "J5: the older one");
     tcase_add_test(tcase, j5_of_two_that_start_the_older_one_stays);
+    tcase_add_loop_test(tcase, h1_vers_precedes_left_only_after_a_rival_was_stopped, 0, 2);
     tcase_add_test(tcase, j5_only_one_init_can_be_the_echo);
     tcase_add_test(tcase, j5_the_established_one_answers_at_most_once_a_gap);
     tcase_add_test(tcase, j5_a_disabled_node_says_nothing);

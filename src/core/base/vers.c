@@ -125,6 +125,11 @@ void vers_introduce_to_newcomer(struct engine *e)
     e->vers.introduce = true;
 }
 
+void vers_introduce_to_rival(struct engine *e)
+{
+    e->vers.introduce = true;
+}
+
 static bool may_introduce_again(const struct engine *e)
 {
     return e->self.enabled && e->now_ns - e->vers.last_vers_ns >= 2 * e->params.gap_ns;

@@ -38,6 +38,7 @@ void vers_cancel_params(struct engine *e);
 // is normally sent together with this node's next message about who leads. It is sent after a short
 // random delay if this node has just joined too, or is a recent leader that can no longer lead.
 void vers_introduce_to_newcomer(struct engine *e);
+void vers_introduce_to_rival(struct engine *e); // a newcomer with this node's name
 
 // Schedules a status message that announces this node, after a random delay (rule M5).
 void vers_introduce_soon(struct engine *e);

@@ -114,7 +114,8 @@ static void cache_event(struct actor *actor, const struct event *event)
         }
         break;
     case EVENT_NAME_TAKEN:
-        actor->silent = true;
+        actor->silent = actor->handle.is_name_taken = true;
+        announce_soon(actor->link);
         break;
     case EVENT_SETUP:
         log_params_override(actor, event);

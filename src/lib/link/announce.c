@@ -67,7 +67,9 @@ static json_t *groups_of(const struct actor_link *link)
     json_t *list = json_array();
     for (const struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
-        json_array_append_new(list, json_string(handle->group));
+        if (!handle->is_name_taken) {
+            json_array_append_new(list, json_string(handle->group));
+        }
     }
     return list;
 }

@@ -15,6 +15,7 @@ struct link_group_ops; // defined in context.h
 struct link_group {
     const struct link_group_ops *ops;
     const char *group;
+    bool is_name_taken;                // set by the actor; this node's record then omits the group
     struct link_group *next;           // in insertion order
     struct link_group **at;            // the list pointer that points to this entry
     struct link_group *next_in_bucket; // the next entry in the hash bucket
