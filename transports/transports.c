@@ -40,19 +40,17 @@ const struct actor_transport_info *actor_transport_describe(const char *url)
     return url != NULL ? find(url, strcspn(url, ":")) : NULL;
 }
 
-bool transport_watch_records(const struct actor_transport_ops *ops,
+void transport_watch_records(const struct actor_transport_ops *ops,
                              struct actor_transport *transport,
                              const struct transport_record_ops *record_ops)
 {
 #ifdef HAVE_MQTT
     if (ops == &transport_mqtt) {
         transport_mqtt_watch_records(transport, record_ops);
-        return true;
     }
 #else
     (void)ops;
     (void)transport;
     (void)record_ops;
 #endif
-    return false;
 }

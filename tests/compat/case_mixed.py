@@ -9,7 +9,7 @@ import sys
 import api
 from bridge import reasons, start_site
 from cases import case
-from clock import check, now, wait_until
+from clock import check, now
 from ctl import Runner, ask, ctl, start_agent
 from operated_group import Group
 from processes import ROOT, Node, free_port
@@ -18,8 +18,6 @@ from world import STEADY, World
 
 sys.path.append(str(ROOT / "tests/failover"))
 import builds
-
-QUERIED = 18  # s after connecting: a node of the previous release has queried the retained records
 
 
 def previous_actord() -> pathlib.Path:
@@ -128,11 +126,10 @@ def mixed_bridge(world: World) -> None:
     site = start_site(world)
     new = start_agent(world, "new")
     world.node("silent", "--value", "null", program=previous_actord())
-    dead = world.node("dead", program=previous_actord(), url=site.url)
     world.wait("join of the silent member", 20, lambda: reasons(world, new, "silent", 0))
+    # Up to 0.6.0, a node deletes an unanswered record that is older than its connection, which looks like a will.
+    dead = world.node("dead", program=previous_actord(), url=site.url)
     world.await_all_tagged([new, dead])
-    # A first query would clear the record of a member that is dead by then, which is reported as `lost`.
-    wait_until(world.events("link-up")[-1].mono + QUERIED)
     cut = site.kill()
     dead.kill()
     world.wait("leave of the dead member", 45, lambda: reasons(world, new, "dead", cut))

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Membership on brokers whose presence records are wrong (rule H4)."""
 import contextlib
+import json
 import re
 import socket
 
 from bridge import start_site
-from case_presence import TOPIC, await_said, check_said
+from case_presence import TOPIC, await_said, check_said, kept
 from cases import case
 from clock import check, now, wait_until
 from processes import Node
@@ -14,7 +15,7 @@ from world import STEADY, TOLERANT, World
 
 MINIMAL = ("--profile", "minimal", "--keepalive", "5")
 ASKING = 1.5 * 5 + 7 * TOLERANT.gap  # s from a doubt to the `leave`
-ASKED = 15 + 2 + 1  # s after connecting: a minimal node has queried the records that it does not trust
+ASKED = 5 + 4 * TOLERANT.gap + 3  # s after connecting: a node has asked for the records of non-members
 NO_RETAINED = 0x20  # an option of an MQTT 5 subscription
 
 
@@ -39,14 +40,13 @@ def await_members(world: World, nodes: list[Node]) -> None:
         await_said(world, [other for other in nodes if other is not node], "join", None, node.name, 0, 15)
 
 
-def lose_site(world: World, *options: str, periods: int = 6, uptime: float = 0) -> None:
+def lose_site(world: World, *options: str, periods: int = 6) -> None:
     world.start_broker()
     site = start_site(world)
     living = world.group("ab", *options)
     dead = [world.node(name, *options, url=site.url) for name in ("c", 'd"\\e')]  # a query escapes this name
     world.await_all_tagged(living + dead)
     await_members(world, living + dead)
-    wait_until(world.events("link-up")[-1].mono + uptime)
     cut = site.kill()
     for node in dead:
         node.kill()
@@ -77,8 +77,7 @@ def bridged_site_dies_encrypted(world: World) -> None:
     key = world.dir / "key"
     key.touch(mode=0o600)
     key.write_text("5a" * 32 + "\n")
-    # A newcomer queries the retained records once, and would report a member that is dead by then as `lost`.
-    lose_site(world, "--key-file", str(key), uptime=ASKED, periods=2 * 5 * (4 + 2))  # until a member is forgotten
+    lose_site(world, "--key-file", str(key), periods=2 * 5 * (4 + 2))  # until a member is forgotten
 
 
 @case(seconds=40, timing=STEADY, long_lease=True)
@@ -127,3 +126,27 @@ def newcomer_trusts_listed_records(world: World) -> None:
     repeated = {heard.topic for heard in list(tap.heard) if not heard.retained} - {TOPIC, f"{TOPIC}d"}
     world.check_unless_stalled(len(repeated) < len(nodes), f"records were repeated: {repeated}", start)
     check(not world.events("leave", start), "a member has left")
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def stale_records_are_deleted(world: World) -> None:
+    """A newcomer deletes its group's unanswered records, 16 at a time and only after a keepalive."""
+    world.start_broker()
+    tap = world.tap(f"{TOPIC}+")
+    ghosts = [f"ghost{number}" for number in range(20)]
+    for name in ghosts:
+        tap.publish(TOPIC + name, b'{"groups":["g"]}', retain=True)
+    tap.publish(TOPIC + "foreign", b'{"groups":[1,"h"]}', retain=True)
+    world.node("living", groups=("h2",))
+    world.wait("record", 5, lambda: tap.on(TOPIC + "living"))
+    tap.publish(TOPIC + "living", b'{"groups":["g"]}', retain=True)
+    world.wait("all records", 5, lambda: len(kept(world)) == 22)
+    node = world.node("a")
+    world.wait("deletions", 25, lambda: all(not tap.on(TOPIC + name)[-1].payload for name in ghosts))
+    check(sorted(kept(world)) == ["a", "foreign", "living"], "other records have changed")
+    check(all(heard.payload for heard in tap.on(TOPIC + "living")), "a record was deleted despite an answer")
+    questions = [heard for heard in tap.on(TOPIC) if heard.payload != b"[]"]
+    check([len(json.loads(heard.payload)) for heard in questions] == [16, 5], f"the questions are {questions}")
+    deleted = min(tap.on(TOPIC + name)[-1].at for name in ghosts)
+    check(deleted - questions[0].at > 5, "a record was deleted while its node may still lead")
+    check(not world.events(("join", "leave"), node=node), "a stale record has made a member")

@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { ABOUT_MAX = 4096, NAME_MAX_BYTES = 64, FORGOTTEN_MS = 15000 };
+enum { ABOUT_MAX = 4096, NAME_MAX_BYTES = 64 };
 
 static struct mosquitto broker;
 
@@ -312,45 +312,6 @@ START_TEST(whoever_leaves_is_not_announced_again)
 }
 END_TEST
 
-// A broker that was restored from its disk has no wills of those that died meanwhile.
-START_TEST(who_does_not_answer_is_given_up)
-{
-    struct host a, b;
-    mosquitto_run(&broker, "allow_anonymous true\n");
-    start_host(&a, "a");
-    announce(&a, "{}");
-    publish(&a, "actor/@/ghost", "{}", true);
-    start_host(&b, "b");
-    RUN_UNTIL(contains(b.peers, "+a {}\n") && contains(b.peers, "+ghost {}\n"), SOON_MS);
-    RUN_UNTIL(contains(b.peers, "-ghost \n"), FORGOTTEN_MS);
-    ck_assert_str_eq(
-        b.logs, "clearing the stale retained presence message of ghost, which does not respond\n");
-    ck_assert(!contains(b.peers, "-a "));
-    settle(&b); // the broker has cleared the presence
-    assert_kept("+a {}\n");
-    host_stop(&a);
-    host_stop(&b);
-}
-END_TEST
-
-// The silent node may still lead until its lease, one keepalive, has ended.
-START_TEST(a_silent_node_is_not_reported_gone_within_a_keepalive)
-{
-    struct host a, b;
-    mosquitto_run(&broker, "allow_anonymous true\n");
-    start_host(&a, "a");
-    announce(&a, "{}");
-    publish(&a, "actor/@/silent", "{}", true);
-    start_host(&b, "b");
-    RUN_UNTIL(count_lines(&b, "+a {}\n") == 2, FORGOTTEN_MS); // b has asked, and a has answered
-    int64_t answered_ns = now_ns();
-    RUN_UNTIL(contains(b.peers, "-silent \n"), FORGOTTEN_MS);
-    ck_assert_int_ge(now_ns() - answered_ns, b.config.keepalive_ns);
-    host_stop(&a);
-    host_stop(&b);
-}
-END_TEST
-
 // --- Many at once --------------------------------------------------------------------------------
 
 static bool has_no_chance; // so each random time is half of what it may be
@@ -414,37 +375,6 @@ START_TEST(the_broker_forgets_what_is_kept_for_a_time)
     hosts_run_for(4000);
     assert_kept("+long {}\n");
     host_stop(&a);
-}
-END_TEST
-
-// Counts names: a host is told again when the broker brings the cleared presence back.
-static int count_given_up(const struct host *host)
-{
-    int count = 0;
-    for (int i = 0; i < 20; i++) {
-        char line[32];
-        snprintf(line, sizeof line, "-ghost%02d", i);
-        count += contains(host->peers, line);
-    }
-    return count;
-}
-
-START_TEST(many_that_do_not_answer_are_given_up_a_few_at_a_time)
-{
-    struct host a, b;
-    char topic[32];
-    mosquitto_run(&broker, "allow_anonymous true\n");
-    start_host(&a, "a");
-    for (int i = 0; i < 20; i++) {
-        snprintf(topic, sizeof topic, "actor/@/ghost%02d", i);
-        publish(&a, topic, "{}", true);
-    }
-    start_host(&b, "b");
-    RUN_UNTIL(count_given_up(&b) > 0, FORGOTTEN_MS);
-    ck_assert_int_eq(count_given_up(&b), 16);
-    RUN_UNTIL(count_given_up(&b) == 20, FORGOTTEN_MS);
-    host_stop(&a);
-    host_stop(&b);
 }
 END_TEST
 
@@ -562,11 +492,8 @@ int main(void)
     add(suite, whoever_is_asked_announces_itself_again);
     add(suite, whoever_is_not_named_need_not_answer);
     add(suite, whoever_leaves_is_not_announced_again);
-    add(suite, who_does_not_answer_is_given_up);
-    add(suite, a_silent_node_is_not_reported_gone_within_a_keepalive);
     add_loop(suite, in_a_crowd_a_node_greets_where_it_hears_nobody, 3);
     add(suite, the_broker_forgets_what_is_kept_for_a_time);
-    add(suite, many_that_do_not_answer_are_given_up_a_few_at_a_time);
     add(suite, what_others_say_there_does_no_harm);
     add(suite, a_name_with_control_characters_is_nobody);
     add(suite, a_broker_may_refuse_all_this);

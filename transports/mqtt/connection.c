@@ -203,8 +203,7 @@ void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
         transport->slow_attempts = 0;
         transport->tls_watch.due_ns = 0;
         if (!transport->is_plain) {
-            mqtt_presence_up(transport->presence, transport->limits.retains,
-                             transport->negotiation.connect_params.keepalive_s);
+            mqtt_presence_up(transport->presence, transport->limits.retains);
         }
         host_report_up(&transport->config, &transport->reported);
     }

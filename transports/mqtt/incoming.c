@@ -148,7 +148,6 @@ static void on_confirmed(struct actor_transport *transport, int64_t sent_ns)
     }
     if (sent_ns > transport->confirmed_ns) {
         transport->confirmed_ns = sent_ns;
-        mqtt_presence_acked(transport->presence, sent_ns);
     }
     if (sent_ns < mqtt_echo_check_missing_ns(transport)) {
         mqtt_echo_check_report_ack(transport, sent_ns);

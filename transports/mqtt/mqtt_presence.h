@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Tracks which nodes are online over MQTT (rule H1). Each node announces itself with a
 // retained message on PREFIX/@/NODE. Its MQTT will (last-will message) clears that message.
-//
-// A broker restored from disk keeps retained messages but loses the wills, so a retained message
-// may belong to a dead node. A node known only from a retained message is therefore "unconfirmed".
-// Such nodes are asked, a few at a time, to announce themselves again, and are reported as gone if
-// they do not. Nodes for which the host vouches are not asked.
+// This file answers queries; the host decides whom to ask, and what silence means (rule H4).
 #ifndef TRANSPORTS_MQTT_MQTT_PRESENCE_H
 #define TRANSPORTS_MQTT_MQTT_PRESENCE_H
 
@@ -18,14 +14,9 @@ struct mqtt_presence;
 typedef void mqtt_presence_send_fn(void *context, const char *topic, const void *bytes, size_t len,
                                    bool retain, unsigned expiry_s);
 
-// Callback that sends a request for the broker to acknowledge; called only while the link is up.
-// The transport reports the response with mqtt_presence_acked().
-typedef void mqtt_presence_request_ack_fn(void *context);
-
 // Returns NULL when out of memory. `config` is borrowed. `context` is passed to every callback.
 struct mqtt_presence *mqtt_presence_new(const struct actor_transport_config *config,
-                                        mqtt_presence_send_fn *send,
-                                        mqtt_presence_request_ack_fn *request_ack, void *context);
+                                        mqtt_presence_send_fn *send, void *context);
 // Frees the object asynchronously, then calls closed().
 void mqtt_presence_close(struct mqtt_presence *presence, void (*closed)(void *context));
 
@@ -43,24 +34,21 @@ const char *mqtt_presence_filter(const struct mqtt_presence *presence);
 int mqtt_presence_announce(struct mqtt_presence *presence, const char *about);
 
 // Announces this node when the link comes up. If the broker has no retained messages (`has_retain`
-// is false), also asks all peers to announce themselves. A peer gets more than `keepalive_s` to
-// answer a query before it is reported as gone.
-void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain, int keepalive_s);
+// is false), also asks all peers to announce themselves.
+void mqtt_presence_up(struct mqtt_presence *presence, bool has_retain);
 void mqtt_presence_down(struct mqtt_presence *presence);
 // Clears this node's presence message on the broker, if the link is up.
 void mqtt_presence_withdraw(struct mqtt_presence *presence);
 
 // Reports that the broker has acknowledged a publish to `topic`.
 void mqtt_presence_published(struct mqtt_presence *presence, const char *topic);
-// Reports that the broker has acknowledged a packet sent at `sent_ns` (CLOCK_BOOTTIME).
-void mqtt_presence_acked(struct mqtt_presence *presence, int64_t sent_ns);
 
 // Returns whether the broker forwards queries but not announcements or wills. Artemis 2.57 does
 // this to MQTT 5 clients: a wildcard filter receives no message published with the retain flag.
 bool mqtt_presence_is_withheld(const struct mqtt_presence *presence);
 
-// Returns whether many nodes are known only from retained messages. That suggests that many nodes
-// are starting at once, and are about to send the same queries and test packets as this node.
+// Returns whether the broker has retained the announcements of many nodes. These may be starting at
+// once, and be about to send the same test packets as this node.
 bool mqtt_presence_is_crowded(const struct mqtt_presence *presence);
 
 // Handles a message and returns true if `topic` is a presence topic. `retained` is the retain flag.

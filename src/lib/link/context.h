@@ -15,6 +15,7 @@
 #include "os/clock.h"
 #include "peer_query.h"
 #include "peers.h"
+#include "stale_records.h"
 #include "wire/transcode.h"
 
 #include <pthread.h>
@@ -116,6 +117,7 @@ struct actor_link {
     struct transport_slot slots[BOND_MAX];
     LIST_HEAD(, transport_slot) clients; // the connections of client.h
     struct peer_query peer_query;
+    struct stale_records stale_records;
     // Scratch space shared by all groups: the election engine's output, and the message being
     // decoded.
     struct effects effects;

@@ -242,6 +242,7 @@ static void on_up(void *host)
     if (link->bond == NULL || bond_has_presence(link->bond)) {
         peers_link_up(&link->peers);
     }
+    stale_records_link_up(link);
     record_state(link, NULL);
     retry_clients(link, true);
     announce_link_up(link);
@@ -254,6 +255,7 @@ static void on_down(void *host, const char *reason)
     link->is_up = link->presence_complete = false;
     link->has_state_change = true;
     peers_link_down(&link->peers);
+    stale_records_link_down(link);
     snprintf(link->down_reason, sizeof link->down_reason, "%s", reason);
     record_state(link, reason);
     link_run_deferred(link);
@@ -330,6 +332,7 @@ static void on_log(void *host, int level, const char *line)
 static void on_peer(void *host, const char *group, const struct actor_transport_peer *peer)
 {
     struct actor_link *link = host;
+    stale_records_remove(link, peer->name);
     peers_on_report(&link->peers, group, peer);
     link_run_deferred(link);
 }
@@ -337,6 +340,7 @@ static void on_peer(void *host, const char *group, const struct actor_transport_
 static void on_asked(void *host, const char *name)
 {
     struct actor_link *link = host;
+    stale_records_asked(link, name);
     for (struct link_group *handle = link->group_table.first; handle != NULL;
          handle = handle->next) {
         if (handle->ops->standing(handle, name) != STANDING_NONE) {
@@ -350,12 +354,8 @@ static void on_asked(void *host, const char *name)
     link_run_deferred(link);
 }
 
-static bool on_vouches(void *host, const char *name)
-{
-    return peer_query_standing(host, name) == STANDING_ALIVE;
-}
-
-static const struct transport_record_ops record_ops = {.asked = on_asked, .vouches = on_vouches};
+static const struct transport_record_ops record_ops = {.asked = on_asked,
+                                                       .retained = stale_records_add};
 
 static size_t on_probe(void *host, const char *group, void *packet)
 {
@@ -507,7 +507,8 @@ static int open_single(struct actor_link *link, const struct actor_transport_con
     int error = transport_slot_open(link->slots, common, error_text, error_size);
     link->transport = link->slots[0].transport;
     if (error == ACTOR_OK && !link->peers.ignores_presence) {
-        link->peers.is_checked = transport_watch_records(link->ops, link->transport, &record_ops);
+        link->peers.is_checked = peer_query_has_topic(link);
+        transport_watch_records(link->ops, link->transport, &record_ops);
     }
     return error;
 }
@@ -568,6 +569,7 @@ static void close_loop(struct actor_link *link)
     peers_close(&link->peers);
     announce_close(link);
     peer_query_close(link);
+    stale_records_close(link);
     link_timer_close(&link->timer);
     // Run the loop up to twice to close the handles: after uv_stop() on a loop that was not
     // running, the first uv_run() does nothing.
@@ -595,6 +597,7 @@ static int open_all(struct actor_link *link, char *error_text, size_t error_size
     link->wakeup.data = link;
     announce_open(link);
     peer_query_open(link);
+    stale_records_open(link);
     peers_open(&link->peers, &link->loop, &link->config, &peers_ops, link);
     if (!link_timer_open(&link->timer, &link->loop, on_timer, link)) {
         snprintf(error_text, error_size, "cannot create a timer: %s", strerror(errno));

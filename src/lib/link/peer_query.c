@@ -34,9 +34,8 @@ static void schedule(struct actor_link *link)
     }
 }
 
-// Whether queries can use the topic PREFIX/@/. Only an MQTT broker both retains announcements
-// (`lingers`) and has topics.
-static bool has_query_topic(const struct actor_link *link)
+// Only an MQTT broker both retains announcements (`lingers`) and has topics.
+bool peer_query_has_topic(const struct actor_link *link)
 {
     return link->ops->lingers && link->ops->publish != NULL;
 }
@@ -55,7 +54,7 @@ static bool add_query(const struct actor_link *link, struct batch *batch, const 
                       const char *group)
 {
     if (!link->announces_in_packets || peers_is_legacy(&link->peers, name_of(name))) {
-        json_array_append_new(batch->names, has_query_topic(link) ? json_string(name) : NULL);
+        json_array_append_new(batch->names, peer_query_has_topic(link) ? json_string(name) : NULL);
         return true;
     }
     struct link_group *handle = group_table_find(&link->group_table, group);
@@ -115,7 +114,7 @@ void peer_query_heard(struct actor_link *link, const char *group, struct name no
 {
     json_t **missing = &link->peer_query.missing;
     char name[NAME_MAX_BYTES + 1] = "";
-    if (!link->announces_in_packets && !has_query_topic(link)) {
+    if (!link->announces_in_packets && !peer_query_has_topic(link)) {
         return;
     }
     memcpy(name, node.text, node.len);

@@ -21,7 +21,10 @@ void peer_query_close(struct actor_link *link);
 // Call when a message from a non-Python node arrives. Schedules queries if its metadata is unknown.
 void peer_query_heard(struct actor_link *link, const char *group, struct name node);
 
-// Sends a group's question at once.
+// Whether queries can use the topic PREFIX/@/.
+bool peer_query_has_topic(const struct actor_link *link);
+
+// Sends a question at once.
 void peer_query_ask(const struct actor_link *link, const struct question *question);
 
 // Returns the node's best standing in any group.
