@@ -15,7 +15,7 @@ struct plain_config {
     const char *const *filters; // ends with NULL; outlives the connection
     const char *will_topic;     // NULL: no will
     // The link's connection to the same broker, which is up whenever this one connects; or NULL.
-    const struct actor_transport *first;
+    struct actor_transport *first;
     // Precedes each attempt, and writes the text of its will, which is not retained. Returns false
     // to make no attempt until retry() of actor_transport_info. Must not call the connection.
     // May be NULL, like proof() and overrun().
@@ -43,6 +43,9 @@ struct actor_plain_ops {
     void (*reconnect)(struct actor_transport *connection, const char *reason);
     // Lets any MQTT connection connect without delay beside an idle one. Call right after open().
     void (*hurry)(struct actor_transport *connection);
+    // Passes actor_link_test_login() to a link's own connection.
+    void (*test_login)(struct actor_transport *connection, bool (*has_role)(void *link),
+                       void *link);
 };
 
 #endif

@@ -108,6 +108,11 @@ int actor_link_config_set_metered(struct actor_link_config *config, bool metered
 // disconnecting. On any link, actor_link_publish() returns ACTOR_EIO for a topic that has ended two
 // connections. Default: false.
 void actor_link_set_urgent(struct actor_link *link, bool is_urgent);
+// Finds out, before the link next reports up, whether the broker ends a login's connection when a
+// second one arrives. If so, the link opens none, and its clients get ACTOR_CLIENT_DOWN. Call it
+// before the link runs, if the link may become urgent or get a client later; both imply this call.
+// Does nothing without a login, over WebSocket, and for a station.
+void actor_link_test_login(struct actor_link *link);
 // Makes the next connection attempt at once, if the link or one of its clients waits for one.
 // Denied topics are tried again too.
 void actor_link_retry(struct actor_link *link);

@@ -188,6 +188,7 @@ int actor_client_new(struct actor_client **client, struct actor_link *link, cons
         return error;
     }
     transport_slot_set_pace(&made->slot, &link->config, false);
+    actor_link_test_login(link);
     LIST_INSERT_HEAD(&link->clients, &made->slot, entry);
     link_wake(link);
     *client = made;

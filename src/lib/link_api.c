@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 // The public calls of an open link: queries, reloading and publishing.
 #include "asyncactor/client.h"
+#include "lib/group/group.h"
 #include "lib/link/link.h"
+#include "transports/plain.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -83,12 +85,40 @@ void actor_link_prove(struct actor_link *link)
     }
 }
 
+static bool has_role(void *context)
+{
+    const struct actor_link *link = context;
+    for (struct link_group *group = link->group_table.first; group != NULL; group = group->next) {
+        if (engine_steady_until_ns(actor_of(group)->engine) > clock_boottime_ns()) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void actor_link_test_login(struct actor_link *link)
+{
+    if (link == NULL) {
+        return;
+    }
+    LINK_LOCK_SCOPE(link);
+    for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
+        const struct transport_slot *slot = &link->slots[i];
+        if (slot->transport != NULL && slot->info != NULL && slot->info->plain != NULL) {
+            slot->info->plain->test_login(slot->transport, has_role, link);
+        }
+    }
+}
+
 void actor_link_set_urgent(struct actor_link *link, bool is_urgent)
 {
     if (link == NULL) {
         return;
     }
     LINK_LOCK_SCOPE(link);
+    if (is_urgent) {
+        actor_link_test_login(link);
+    }
     for (unsigned i = 0; link_is_open(link) && i < link->config.transport_count; i++) {
         transport_slot_set_pace(&link->slots[i], &link->config, is_urgent);
     }

@@ -6,13 +6,14 @@ import socket
 
 from cases import case
 from clock import check, now
-from ctl import ctl, start_agent
+from ctl import Runner, ctl, start_agent
 from mqtt import PUBLISH, Tap, packet
 from proxy import Pair, Proxy
 from world import STEADY, World, side_by_side
 
 CONNECT = 1
 WORK = ("--on", "unsteady=true")
+MINIMAL_LEADER = ("--profile", "minimal", "--never=false", "--keepalive", "5", "--lease", "2")
 OPTIONAL = ("event", "event/a", "leader", "steady", "roster", "verdict/a", "incident")
 
 
@@ -98,3 +99,53 @@ def denied_topics_are_not_tried_with_an_exclusive_login(world: World) -> None:
     world.await_event("steady", 15)
     world.await_turns(1, after=now())
     check(not world.events("link-down", after=up), "the agent has evicted itself")
+
+
+@case(seconds=15, timing=STEADY)
+def exclusive_login_survives_late_work(world: World) -> None:
+    """A leader that gets its work from `actorctl run` keeps its connection. A minimal one never opens a second."""
+
+    def part(inner: World) -> None:
+        is_minimal = inner is world.inners[0]
+        broker = inner.start_broker("allow_anonymous true", "use_username_as_clientid true")
+        proxy = Proxy(broker.port)
+        inner.stack.callback(proxy.close)
+        inner.url = proxy.url.replace("://", "://a:secret@")
+        node = start_agent(inner, "a", *(MINIMAL_LEADER if is_minimal else ()))
+        inner.await_event("steady", 20)
+        connections = 1 if is_minimal else len(proxy.pairs)
+        started = inner.dir / "started"
+        Runner(inner, node, "--", "sh", "-c", f"touch {started}; exec sleep 600")
+        inner.wait("start of the job", 15, started.exists)
+        inner.await_turns(1, after=now())
+        check(len(proxy.pairs) == connections, f"{len(proxy.pairs)} connections instead of {connections}")
+        check(not inner.events("link-down"), "the agent has evicted itself")
+
+    side_by_side(world, 2, part)
+
+
+@case(seconds=20, timing=STEADY)
+def exclusive_login_with_stations(world: World) -> None:
+    """The register connects only while the broker allows that, also after restarts with other rules."""
+    broker = world.start_broker("allow_anonymous true", "use_username_as_clientid true")
+    world.url = broker.url.replace("://", "://a:secret@")
+    exclusive = broker.config.read_text()
+    node = start_agent(world, "a", "--stations")
+    world.await_event("steady", 15)
+    world.wait("the cause", 20, lambda: "stations-unheard" in ctl(node, "--json", "status").stdout)
+    check(not world.events("link-down"), "the agent has evicted itself")
+
+    def restart(config: str) -> None:
+        world.await_event("unsteady", 10, after=broker.kill())
+        broker.config.write_text(config)
+        broker.start()
+
+    restart(exclusive.replace("clientid true", "clientid false"))
+    tap = world.tap("actor/g/state/a")
+    world.wait("state topic", 20, lambda: tap.heard)
+    world.await_event("steady", 20, after=now())
+    restart(exclusive)
+    world.wait("second finding", 20, lambda: sum("no second one is opened" in line for line in node.log) == 2)
+    found = now()
+    world.await_event("steady", 20, after=found)
+    check(not world.events("link-down", after=found), "the agent keeps evicting itself")

@@ -42,6 +42,13 @@ void mqtt_connection_start(struct actor_transport *transport)
         mqtt_worker_set_will(transport->worker, will);
     }
     if (transport->plain.first != NULL) {
+        if (!mqtt_guard_admit_second(&transport->plain.first->guard, transport)) {
+            transport->generation = 0;
+            mqtt_connection_set_state(transport, WAITING, 0);
+            host_report_down(&transport->config, &transport->reported,
+                             "the broker allows one connection for each login; let it accept two");
+            return;
+        }
         mqtt_negotiation_follow(&transport->negotiation, &transport->plain.first->negotiation);
     }
     mqtt_negotiation_begin(&transport->negotiation, clock_boottime_ns());
@@ -192,12 +199,11 @@ static uint64_t crowd_delay_ms(const struct actor_transport *transport)
 
 void mqtt_connection_report_up_if_verified(struct actor_transport *transport)
 {
-    bool is_ready = transport->state == SUBSCRIBING && transport->unverified_count == 0 &&
-                    !mqtt_guard_is_testing_login(&transport->guard);
+    bool is_ready = transport->state == SUBSCRIBING && transport->unverified_count == 0;
     uint64_t delay_ms = crowd_delay_ms(transport);
     if (is_ready && delay_ms > 0) {
         mqtt_connection_set_state(transport, SUBSCRIBING, delay_ms);
-    } else if (is_ready) {
+    } else if (is_ready && !mqtt_guard_run_test(&transport->guard)) {
         mqtt_connection_set_state(transport, UP, 0);
         transport->pace.failed_ms = 0;
         transport->slow_attempts = 0;
@@ -421,8 +427,12 @@ void mqtt_connection_lost(struct actor_transport *transport, const struct mqtt_i
     char reason[HOST_REASON_MAX];
     mqtt_negotiation_learn_limit(&transport->negotiation, item->code, 0);
     mqtt_describe_loss(item->code, reason, sizeof reason);
+    if (mqtt_guard_lost(&transport->guard, item->code)) {
+        disconnect(transport);
+        mqtt_connection_set_state(transport, WAITING, RETRY_FIRST_MS);
+        return;
+    }
     count_loss(transport, item->code);
-    mqtt_guard_lost(&transport->guard, item->code);
     backoff_reset(&transport->retry);
     transport->restart_end_ms = uv_now(transport->config.loop) + RESTART_MS;
     disconnect(transport);

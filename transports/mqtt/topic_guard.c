@@ -61,15 +61,51 @@ static struct guarded *find_or_add(struct mqtt_guard *guard, const char *name)
 }
 
 // Paho mixes up the frames of two WebSocket connections.
+static bool may_open_trial(const struct mqtt_guard *guard)
+{
+    return guard->closed == NULL && guard->transport->config.scheme[0] != 'w';
+}
+
+// A broker can derive the client identifier only from a user name or a certificate.
+static bool may_evict(const struct mqtt_guard *guard)
+{
+    const struct actor_transport_config *config = &guard->transport->config;
+    return guard->second == SECOND_UNKNOWN && (config->user != NULL || config->cert_file != NULL);
+}
+
+// A lease can outlast an outage of the link.
+static bool holds_role(const struct mqtt_guard *guard)
+{
+    return guard->holds_role != NULL && guard->holds_role(guard->link);
+}
+
+// The test may end the link's connection, so it runs only before the link reports that it is up.
+static bool is_test_due(const struct mqtt_guard *guard)
+{
+    if (guard->transport->state != SUBSCRIBING || !may_open_trial(guard)) {
+        return false;
+    }
+    if (!may_evict(guard)) {
+        return false;
+    }
+    // An admitted client would connect anyway, and might evict the link again and again.
+    if (guard->trial != NULL || guard->client == CLIENT_ADMITTED) {
+        return true;
+    }
+    return (guard->link != NULL || guard->has_suspicion) && !holds_role(guard);
+}
+
+static bool wants_trials(const struct mqtt_guard *guard)
+{
+    return guard->transport->pace.is_urgent || guard->has_suspicion;
+}
+
 static bool is_cautious(const struct mqtt_guard *guard)
 {
-    if (guard->closed != NULL || guard->transport->config.scheme[0] == 'w') {
+    if (!may_open_trial(guard) || guard->second == SECOND_FAILS || guard->second == SECOND_EVICTS) {
         return false;
     }
-    if (guard->second == SECOND_FAILS || guard->second == SECOND_EVICTS) {
-        return false;
-    }
-    return guard->transport->pace.is_urgent || guard->has_suspicion;
+    return wants_trials(guard) && (!may_evict(guard) || is_test_due(guard));
 }
 
 static int publish_on_link(const struct mqtt_guard *guard, struct guarded *topic, const void *bytes,
@@ -162,6 +198,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct mqtt_guard *guard = timer->data;
     guard->second = guard->is_trial_up ? SECOND_WORKS : SECOND_FAILS;
+    guard->has_evicted = false;
     // A refusal or silence does no harm, and the ACL may still allow the link's own identifier.
     if (guard->tried != NULL) {
         acquit(guard->tried->topic);
@@ -240,18 +277,6 @@ static void open_trial(struct mqtt_guard *guard)
     uv_timer_start(&guard->timer, on_timer, is_open ? TRIAL_MS : 0, 0);
 }
 
-// A broker can derive the client identifier only from a user name or a certificate.
-static bool may_evict(const struct mqtt_guard *guard)
-{
-    const struct actor_transport_config *config = &guard->transport->config;
-    return guard->second == SECOND_UNKNOWN && (config->user != NULL || config->cert_file != NULL);
-}
-
-bool mqtt_guard_is_testing_login(const struct mqtt_guard *guard)
-{
-    return guard->trial != NULL && may_evict(guard);
-}
-
 // One message is tried at a time, so that a disconnection has one suspect.
 void mqtt_guard_advance(struct mqtt_guard *guard)
 {
@@ -268,9 +293,51 @@ void mqtt_guard_advance(struct mqtt_guard *guard)
             mqtt_publish(guard->trial, next->topic->name, next->bytes, next->len, next->options);
         }
         uv_timer_start(&guard->timer, on_timer, next != NULL ? TRIAL_MS : LINGER_MS, 0);
-    } else if (guard->trial == NULL && is_cautious(guard) && (next != NULL || may_evict(guard))) {
+    } else if (guard->trial == NULL && next != NULL && !may_evict(guard)) {
         open_trial(guard);
     }
+}
+
+// --- The test of the login -----------------------------------------------------------------------
+
+void mqtt_guard_request_test(struct actor_transport *transport, bool (*has_role)(void *link),
+                             void *link)
+{
+    transport->guard.holds_role = has_role;
+    transport->guard.link = link;
+}
+
+bool mqtt_guard_run_test(struct mqtt_guard *guard)
+{
+    // The broker may have restarted with other rules.
+    if (guard->client == CLIENT_REFUSED && !holds_role(guard)) {
+        guard->client = CLIENT_NONE;
+        guard->second = SECOND_UNKNOWN;
+    }
+    if (is_test_due(guard) && !uv_is_active((uv_handle_t *)&guard->timer)) {
+        open_trial(guard);
+    }
+    return is_test_due(guard) && guard->trial != NULL;
+}
+
+bool mqtt_guard_admit_second(struct mqtt_guard *guard, const struct actor_transport *second)
+{
+    if (second != guard->trial) {
+        guard->client = guard->second == SECOND_EVICTS ? CLIENT_REFUSED : CLIENT_ADMITTED;
+    }
+    guard->second_ms = uv_now(guard->timer.loop);
+    return guard->second != SECOND_EVICTS;
+}
+
+// A restart of the broker looks like an eviction, so only two in a row decide.
+static void note_eviction(struct mqtt_guard *guard)
+{
+    if (guard->has_evicted) {
+        guard->second = SECOND_EVICTS;
+        host_log(&guard->transport->config, ACTOR_LOG_NOTICE,
+                 "the broker allows one connection for each login, so no second one is opened");
+    }
+    guard->has_evicted = true;
 }
 
 // --- The link ------------------------------------------------------------------------------------
@@ -352,18 +419,8 @@ static bool may_be_denial(int code)
 
 // Every unanswered topic needs a new trial, because the ACL may have changed. A broker handles
 // messages in order, so the oldest one takes the blame.
-void mqtt_guard_lost(struct mqtt_guard *guard, int code)
+static void blame_oldest(struct mqtt_guard *guard)
 {
-    if (mqtt_guard_is_testing_login(guard)) {
-        guard->second = SECOND_EVICTS;
-        host_log(&guard->transport->config, ACTOR_LOG_NOTICE,
-                 "the broker seems to allow one connection for each login, so new topics are not "
-                 "tried on a second");
-        return;
-    }
-    if (!may_be_denial(code)) {
-        return;
-    }
     struct guarded *topic, *oldest = NULL;
     CHANNEL_LIST_EACH(topic, guard->list)
     {
@@ -381,6 +438,22 @@ void mqtt_guard_lost(struct mqtt_guard *guard, int code)
     }
 }
 
+bool mqtt_guard_lost(struct mqtt_guard *guard, int code)
+{
+    if (may_evict(guard) && guard->trial != NULL) {
+        note_eviction(guard);
+        return true;
+    }
+    // A loss just after a second connection casts doubt on the answer.
+    if (guard->second != SECOND_EVICTS && uv_now(guard->timer.loop) - guard->second_ms < TRIAL_MS) {
+        guard->second = SECOND_UNKNOWN;
+    }
+    if (may_be_denial(code)) {
+        blame_oldest(guard);
+    }
+    return false;
+}
+
 // A held state would be outdated after the outage. An event is kept, since its sender may already
 // count it as delivered.
 void mqtt_guard_down(struct mqtt_guard *guard)
@@ -391,7 +464,7 @@ void mqtt_guard_down(struct mqtt_guard *guard)
         TAILQ_FIRST(&guard->held)->topic->strikes = 0;
     }
     end_trial(guard);
-    if (guard->second == SECOND_FAILS) {
+    if (guard->second == SECOND_FAILS && wants_trials(guard)) {
         guard->second = SECOND_UNKNOWN;
     }
     CHANNEL_LIST_EACH(topic, guard->list)

@@ -5,6 +5,9 @@
 // cautious link therefore sends the first message of each topic over a short-lived second
 // connection, the trial. A link is cautious if it is urgent, or once it has lost its connection
 // just after such a message. A topic that ends two connections in a row counts as denied.
+//
+// Some brokers end a login's first connection when a second arrives. A trial without a message
+// tests that, and its answer also applies to the link's clients.
 #ifndef TRANSPORTS_MQTT_TOPIC_GUARD_H
 #define TRANSPORTS_MQTT_TOPIC_GUARD_H
 
@@ -24,10 +27,14 @@ struct mqtt_guard {
     struct channel_table topics;
     TAILQ_HEAD(, held) held;
     size_t held_bytes;
-    bool has_suspicion;
     enum second second;
+    enum { CLIENT_NONE, CLIENT_ADMITTED, CLIENT_REFUSED } client; // the last one that has asked
+    void *link;                                                   // NULL: it has requested no test
+    bool (*holds_role)(void *link);
+    uint64_t second_ms;            // uv_now() time at which a second connection last began
     struct actor_transport *trial; // NULL: none
-    bool is_trial_up;
+    bool is_trial_up, has_suspicion;
+    bool has_evicted;   // the last test has ended the link's connection
     struct held *tried; // the message that the trial has sent; NULL: none
     bool is_refused;    // the broker has refused it
     uv_timer_t timer;
@@ -48,15 +55,21 @@ int mqtt_guard_delivery(struct actor_transport *transport, const char *topic);
 // Starts the next trial, if one is due. Call when the link has connected or become urgent.
 void mqtt_guard_advance(struct mqtt_guard *guard);
 
-// Whether a trial is finding out if the broker allows two connections with one login. A broker that
-// does not will close the link's, so the link should not report that it is up yet.
-bool mqtt_guard_is_testing_login(const struct mqtt_guard *guard);
+// Implements test_login() of actor_plain_ops.
+void mqtt_guard_request_test(struct actor_transport *transport, bool (*has_role)(void *link),
+                             void *link);
+
+// Starts the test if it is due. Returns true while it runs; the link must not report up until then.
+bool mqtt_guard_run_test(struct mqtt_guard *guard);
+
+// Call before each attempt of a second connection. Returns false if that would evict the link.
+bool mqtt_guard_admit_second(struct mqtt_guard *guard, const struct actor_transport *second);
 
 // Events of the link's own connection. mqtt_guard_lost() precedes mqtt_guard_down(), unless this
-// node ends the connection.
+// node ends the connection, and returns whether the test explains the loss.
 void mqtt_guard_published(struct mqtt_guard *guard, const char *topic);
 void mqtt_guard_refused(struct mqtt_guard *guard, const char *topic, int code);
-void mqtt_guard_lost(struct mqtt_guard *guard, int code);
+bool mqtt_guard_lost(struct mqtt_guard *guard, int code);
 void mqtt_guard_down(struct mqtt_guard *guard);
 
 // Gives all denied topics another trial.
