@@ -412,16 +412,6 @@ int64_t directory_legacy_due_ms(const struct directory *directory, int64_t after
 
 // --- Restoring the entries of a previous run -----------------------------------------------------
 
-// Parses a time in the format of utc_text(). Returns 0 for invalid text.
-static int64_t parse_time(const char *text)
-{
-    struct tm parts = {0};
-    const char *rest = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%S", &parts) : NULL;
-    int64_t part_ms = rest != NULL && *rest == '.' ? strtol(rest + 1, NULL, 10) : 0;
-    int64_t time_ms = rest != NULL ? timegm(&parts) * INT64_C(1000) + part_ms : 0;
-    return time_ms > 0 ? time_ms : 0;
-}
-
 static const char *get_string(const json_t *object, const char *key, size_t limit)
 {
     const char *text = json_string_value(json_object_get(object, key));
@@ -433,7 +423,7 @@ bool directory_restore(struct directory *directory, const json_t *object)
     const char *name = get_string(object, "name", sizeof directory->self.name - 1);
     const char *uuid = get_string(object, "uuid", sizeof directory->self.uuid - 1);
     const char *ip = get_string(object, "ip", sizeof directory->self.ip - 1);
-    int64_t since_ms = parse_time(get_string(object, "since", 40));
+    int64_t since_ms = utc_parse(get_string(object, "since", 40));
     json_t *addresses = json_object_get(object, "addresses"),
            *tags = json_object_get(object, "tags");
     if (name == NULL || name[0] == '\0' || uuid == NULL || uuid[0] == '\0' || since_ms == 0 ||
