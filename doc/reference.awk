@@ -26,7 +26,7 @@ BEGIN {
     print ".TH LIBASYNCACTOR 3 \"\" \"libasyncactor " version "\""
     print ".SH NAME\nlibasyncactor \\- leader election, membership and replicated objects"
     print ".SH SYNOPSIS\n.nf\n.B #include <asyncactor/actor.h>\n.B #include <asyncactor/member.h>\n.B #include <asyncactor/station.h>"
-    print ".B #include <asyncactor/client.h>"
+    print ".B #include <asyncactor/follow.h>\n.B #include <asyncactor/presence.h>\n.B #include <asyncactor/client.h>"
     print ".B #include <asyncactor/sharding.h>\n.B #include <asyncactor/strict.h>\n.B #include <asyncactor/voting.h>"
     print ".B #include <asyncactor/transport.h>\n.B #include <asyncactor/core.h>\n.PP"
     print ".B cc program.c $(pkg\\-config \\-\\-cflags \\-\\-libs asyncactor)\n.fi\n.SH DESCRIPTION"
