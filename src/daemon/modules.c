@@ -16,6 +16,7 @@ const struct module *const all_modules[] = {
     &topics_module,
     &register_module,
     &homeassistant_module,
+    &name_sensors_module,
     &systemd_module,
 #ifndef WITHOUT_SERVICE
     &holds_module,

@@ -283,6 +283,8 @@ ROWS: dict[str, Callable[[World], Row]] = {
     "topics": topic_row("all", "some", "actor/g/event/a", topics="none"),
     "events-to": client_row("mqtt"),
     "homeassistant": topic_row("true", "perhaps", "homeassistant/#"),
+    "homeassistant-names": topic_row("true", "perhaps", "homeassistant/sensor/actor_g/missing/config"),
+    "summary": topic_row("true", "perhaps", "actor/g/summary"),
     "log": log_row,
     "leave-after": plain("20", "-1"),
     "states": topic_row("true", "perhaps", "actor/g/state/a"),

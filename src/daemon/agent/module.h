@@ -235,6 +235,7 @@ extern const struct module stdout_module;          // prints events on standard 
 extern const struct module topics_module;          // publishes events to MQTT topics
 extern const struct module register_module;        // who is online, and the group's event topic
 extern const struct module homeassistant_module;   // Home Assistant's discovery topics
+extern const struct module name_sensors_module;    // those for each member and station
 extern const struct module systemd_module;         // sends notifications to systemd
 extern const struct module holds_module;           // orders addresses, runners and hooks
 extern const struct module hooks_module;           // hook programs and HTTP receivers

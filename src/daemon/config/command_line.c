@@ -150,9 +150,11 @@ static const struct {
     const char *title, *names;
 } headings[] = {
     {"Common options", "transport group name profile config check"},
-    {"Membership and stations", "stations watch expected leave-after states stations-max forget "
-                                "away report-every tag address uuid"},
-    {"Events, hooks and log", "on health events topics events-to homeassistant raw log"},
+    {"Membership and stations",
+     "stations watch expected leave-after states summary stations-max forget "
+     "away report-every tag address uuid"},
+    {"Events, hooks and log",
+     "on health events topics events-to homeassistant homeassistant-names raw log"},
     {"Connection and security",
      "link user password-file ca cert key key-file prefix client-id keepalive"},
     {"API and status page", "listen status-listen token-file read-token-file allow-host"},

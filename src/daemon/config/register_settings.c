@@ -183,18 +183,21 @@ const char *register_settings_complete(const struct settings *settings, const ch
     const struct actor_transport_info *info = actor_transport_describe(url);
     bool is_mqtt = info != NULL && info->ops->publish != NULL;
     group->has_stations |= group->watch_count > 0;
-    group->has_states |= group->has_stations;
+    group->has_summary |= settings->homeassistant_names;
+    group->has_states |= group->has_stations || group->has_summary;
     // A station refuses these settings for a reason of its own.
     if (!group->has_states || settings->is_station) {
         return NULL;
     }
     if (settings->topics == TOPICS_NONE) {
-        return "`states`, `stations` and `watch` publish topics; remove `topics = none`";
+        return "`summary`, `homeassistant-names`, `states`, `stations` and `watch` publish topics; "
+               "remove `topics = none`";
     }
     if (!group->has_stations) {
         return is_mqtt || settings->events_to != NULL
                    ? NULL
-                   : "`states` needs a broker; use MQTT as the `transport`, or set `events-to`";
+                   : "`states` needs a broker, as do `summary` and `homeassistant-names`; use MQTT "
+                     "as the `transport`, or set `events-to`";
     }
     if (!is_mqtt) {
         return "`stations` and `watch` need MQTT as the `transport`, since stations use a broker";

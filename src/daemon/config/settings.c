@@ -108,6 +108,8 @@ static const struct {
     {"topics", NO_TOPICS, "none"},
     {"events-to", NO_TOPICS, NULL},
     {"homeassistant", NO_TOPICS, "false"},
+    {"homeassistant-names", NO_TOPICS, "false"},
+    {"summary", NO_TOPICS, "false"},
     {"stations", NO_TOPICS, "false"},
     {"states", NO_TOPICS, "false"},
     {"watch", NO_TOPICS, NULL},

@@ -62,7 +62,7 @@ struct group_settings {
     int64_t away_ns;                  // how long a stopped node keeps its member index (--away)
     bool never_leads;                 // --never
     bool preempts;
-    bool has_states, has_stations;
+    bool has_states, has_summary, has_stations;
     bool waits_for_all;        // from the `service` section
     bool declares_shards;      // its `service` has shards
     const char *shard_warning; // why shards would be less safe than the steady role; or NULL
@@ -110,8 +110,9 @@ struct settings {
     bool is_encrypted;                     // packets are encrypted and authenticated
     bool lacks_crash_detection; // the transport does not report at once that a process has died
     enum topics topics;
-    bool homeassistant;    // publish Home Assistant discovery topics
-    const char *events_to; // broker for events; NULL: the groups' transport
+    bool homeassistant;       // publish Home Assistant discovery topics
+    bool homeassistant_names; // also for each name; implies `homeassistant`
+    const char *events_to;    // broker for events; NULL: the groups' transport
     enum actor_log_level log_level;
     bool is_unconfigured; // neither a group nor a transport was given
     bool check, help, version;

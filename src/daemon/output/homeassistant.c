@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // MQTT discovery topics for Home Assistant. Each group is a device with sensors for its steady
 // leader and its turn holder, and each node is a device with a connectivity sensor.
+#include "homeassistant.h"
+
 #include "daemon/agent/module.h"
 #include "events_link.h"
 #include "verdict_topic.h"
@@ -25,17 +27,10 @@ struct discovery {
     uv_timer_t timer;                // repeats the presence message
     char *about;                     // the presence message of the agent's link; NULL: none yet
     json_int_t expiry_s[GROUPS_MAX]; // lifetime of each group's sensor values; 0: not known yet
+    bool has_leader[GROUPS_MAX];     // the group has had a steady leader
 };
 
-// An ID for Home Assistant, which allows only letters, digits, _ and -.
-struct identifier {
-    char text[200];
-};
-
-// Returns PREFIX_NAME if both contain only allowed characters and the prefix has no underscore.
-// Otherwise returns an FNV-1a hash of both, which has no underscore and so cannot clash with the
-// first form.
-static struct identifier identifier_of(const char *prefix, const char *name)
+struct identifier homeassistant_id(const char *prefix, const char *name)
 {
     struct identifier id;
     if (prefix[strspn(prefix, PLAIN)] == '\0' && name[strspn(name, PLAIN "_")] == '\0') {
@@ -48,7 +43,7 @@ static struct identifier identifier_of(const char *prefix, const char *name)
     return id;
 }
 
-static json_t *device(const char *type, const char *id, const char *name)
+json_t *homeassistant_device(const char *type, const char *id, const char *name)
 {
     return json_pack("{s:[s++], s:s, s:s+}", "identifiers", type, ":", id, "name", name, "model",
                      "actord ", type);
@@ -79,9 +74,9 @@ static void describe_verdict(struct actor_link *link, const struct agent_group *
     }
     const char *group = of->settings->name;
     const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
-    const struct identifier id = identifier_of(prefix, node);
+    const struct identifier id = homeassistant_id(prefix, node);
     char suffix[sizeof id.text + 1];
-    snprintf(suffix, sizeof suffix, "/%s", identifier_of("verdict", group).text);
+    snprintf(suffix, sizeof suffix, "/%s", homeassistant_id("verdict", group).text);
     json_t *state_topic = json_pack("s++++", prefix, "/", group, "/verdict/", node);
     describe(link, "binary_sensor", id.text, suffix,
              json_pack(
@@ -89,24 +84,35 @@ static void describe_verdict(struct actor_link *link, const struct agent_group *
                  "state_topic", state_topic, "json_attributes_topic", state_topic, "value_template",
                  "{{ 'OFF' if value_json is defined and value_json.state == 'ok' else 'ON' }}",
                  "device_class", "problem", "expire_after", VERDICT_TOPIC_LIFE_S, "device",
-                 device("node", id.text, node)));
+                 homeassistant_device("node", id.text, node)));
 }
 
-static void describe_group(struct actor_link *link, const char *group, json_int_t expiry_s)
+// Publishes only the sensors whose topics are written. A group may have no steady leader.
+static void describe_group(const struct discovery *discovery, struct actor_link *link,
+                           const struct agent_group *of)
 {
     static const struct {
         const char *name, *topic, *suffix, *icon;
-    } sensors[] = {{"Steady leader", "/steady", "/steady", "mdi:crown"},
-                   {"Turn holder", "/leader", "", "mdi:autorenew"}};
-    const char *prefix = actor_link_prefix(link);
-    const struct identifier id = identifier_of(prefix, group);
+        bool needs_leader;
+    } sensors[] = {{"Steady leader", "/steady", "/steady", "mdi:crown", true},
+                   {"Turn holder", "/leader", "", "mdi:autorenew", false}};
+    const enum topics topics = of->agent->settings->topics;
+    if (topics == TOPICS_NONE || topics == TOPICS_MEMBERS) {
+        return;
+    }
+    const json_int_t expiry_s = discovery->expiry_s[of->number];
+    const char *prefix = actor_link_prefix(link), *group = of->settings->name;
+    const struct identifier id = homeassistant_id(prefix, group);
     for (size_t i = 0; i < sizeof sensors / sizeof *sensors; i++) {
+        if (sensors[i].needs_leader && !discovery->has_leader[of->number]) {
+            continue;
+        }
         describe(link, "sensor", id.text, sensors[i].suffix,
                  json_pack("{s:s, s:s+++, s:s, s:s, s:I, s:o}", "name", sensors[i].name,
                            "state_topic", prefix, "/", group, sensors[i].topic, "value_template",
                            "{{ value_json.node if value_json is defined else 'nobody' }}", "icon",
                            sensors[i].icon, "expire_after", expiry_s, "device",
-                           device("group", id.text, group)));
+                           homeassistant_device("group", id.text, group)));
     }
 }
 
@@ -115,13 +121,13 @@ static void describe_group(struct actor_link *link, const char *group, json_int_
 static void describe_node(struct actor_link *link)
 {
     const char *prefix = actor_link_prefix(link), *node = actor_link_name(link);
-    const struct identifier id = identifier_of(prefix, node);
+    const struct identifier id = homeassistant_id(prefix, node);
     describe(link, "binary_sensor", id.text, "",
              json_pack("{s:s, s:s++, s:s, s:i, s:s, s:o}", "name", "Connection", "state_topic",
                        prefix, "/@/", node, "value_template",
                        "{{ 'ON' if value | length > 1 else 'OFF' }}", "off_delay",
                        PRESENCE_TIMEOUT_S, "device_class", "connectivity", "device",
-                       device("node", id.text, node)));
+                       homeassistant_device("node", id.text, node)));
 }
 
 // Keeps the connectivity sensor on. The expiry lets an MQTT 5 broker drop the message of a dead
@@ -155,7 +161,7 @@ static void describe_all(void *self)
     for (const struct agent_group *group = agent_next_group(agent, NULL); group != NULL;
          group = agent_next_group(agent, group)) {
         if (discovery->expiry_s[group->number] > 0) {
-            describe_group(link, group->settings->name, discovery->expiry_s[group->number]);
+            describe_group(discovery, link, group);
             describe_verdict(link, group);
         }
     }
@@ -163,7 +169,7 @@ static void describe_all(void *self)
 
 static enum status open_discovery(struct agent *agent, void **self)
 {
-    if (!agent->settings->homeassistant) {
+    if (!agent->settings->homeassistant && !agent->settings->homeassistant_names) {
         return STATUS_OK;
     }
     struct discovery *discovery = calloc(1, sizeof *discovery);
@@ -195,13 +201,24 @@ static void on_event(void *self, struct agent_group *group, const struct actor_e
     if (event->type == ACTOR_EVENT_SETUP) {
         *expiry_s = 2 * (event->cycle_ns + event->gap_ns) / NS_PER_S + 1;
     }
+    bool is_led = event->type == ACTOR_EVENT_STEADY || event->type == ACTOR_EVENT_STEADY_PING;
+    if (is_led && !discovery->has_leader[group->number] && *expiry_s > 0) {
+        discovery->has_leader[group->number] = true;
+        describe_group(discovery, link, group);
+    }
     bool is_connect = event->type == ACTOR_EVENT_LINK_UP || event->type == ACTOR_EVENT_TRANSPORT_UP;
     if ((event->type == ACTOR_EVENT_SETUP || is_connect) && *expiry_s > 0 &&
         actor_link_is_up(link)) {
-        describe_group(link, event->group, *expiry_s);
+        describe_group(discovery, link, group);
         describe_verdict(link, group);
         describe_node(link);
     }
+}
+
+static void on_part(void *self, struct agent_group *group)
+{
+    struct discovery *discovery = self;
+    discovery->has_leader[group->number] = false;
 }
 
 static void stop(void *self)
@@ -220,5 +237,6 @@ static void free_discovery(void *self)
 const struct module homeassistant_module = {.open = open_discovery,
                                             .event = on_event,
                                             .announced = on_announced,
+                                            .part = on_part,
                                             .stop = stop,
                                             .free = free_discovery};

@@ -14,6 +14,7 @@
 #include "presence/station_publisher.h"
 #include "register_store.h"
 #include "subscriptions.h"
+#include "summary_topic.h"
 
 #include <uv.h>
 
@@ -25,6 +26,7 @@ struct group_register {
     int64_t timer_ns;   // when it expires
     int64_t dropped_ns; // when dropped names were last logged
     bool has_left;
+    struct summary_topic summary;
     struct register_time noted; // when the journal last learned whether this agent hears
 
     // A second connection carries the state topics and everything about stations, so that neither a

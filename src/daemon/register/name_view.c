@@ -109,6 +109,20 @@ bool register_look_up(const struct agent_group *group, const char *name, struct 
     return true;
 }
 
+static bool is_forgotten(const struct register_entry *entry)
+{
+    return entry != NULL && entry->row.state == NAME_FORGOTTEN;
+}
+
+bool register_is_forgotten(const struct agent_group *group, const char *name)
+{
+    if (group->names == NULL) {
+        return false;
+    }
+    return is_forgotten(register_find(members_of(group), name)) ||
+           is_forgotten(find_station(group, name));
+}
+
 // --- All names -----------------------------------------------------------------------------------
 
 bool register_walk_members(const struct agent_group *group, struct name_cursor *cursor,

@@ -64,6 +64,7 @@ static void on_timer(uv_timer_t *timer)
     log_dropped(self, &self->members.publisher.names);
     log_dropped(self, &self->stations.stations.names);
     hearing_update(self);
+    wake_by(self, summary_run(self));
     wake_by(self, register_journal_run(self));
 }
 
@@ -72,6 +73,9 @@ static void on_timer(uv_timer_t *timer)
 static void on_client(void *context, const struct actor_client_event *event)
 {
     struct group_register *self = context;
+    if (summary_on_client(self, event)) {
+        return;
+    }
     register_connection_event(self, event);
     if (self->has_stations) {
         station_driver_event(self, event);
@@ -195,6 +199,7 @@ static void on_leave(void *module, struct agent_group *group)
     }
     self->has_left = true;
     member_driver_stop(self);
+    summary_stop(self);
     close_client(self);
     register_journal_stop(self);
     wake_by(self, 0);

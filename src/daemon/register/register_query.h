@@ -33,6 +33,9 @@ struct json_t *register_name_json(const struct name_view *view);
 // Returns false if the name is unknown or forgotten.
 bool register_look_up(const struct agent_group *group, const char *name, struct name_view *view);
 
+// Whether the register remembers that the name was forgotten or dropped.
+bool register_is_forgotten(const struct agent_group *group, const char *name);
+
 // Zero-initialize. A cursor stays usable while the register changes.
 struct name_cursor {
     uint32_t members, stations, expected;
