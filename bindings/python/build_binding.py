@@ -5,6 +5,7 @@ from cffi import FFI
 binding = FFI()
 # setup.py adds the flags that find the C library.
 binding.set_source("libasyncactor._binding", """
+#include <asyncactor/follow.h>
 #include <asyncactor/presence.h>
 #include <asyncactor/sharding.h>
 #include <asyncactor/station.h>
@@ -168,6 +169,30 @@ typedef void actor_member_fn(void *, const char *, uint32_t);
 uint32_t actor_members(const struct actor *, actor_member_fn *, void *);
 int actor_params(const struct actor *, struct actor_params *);
 extern "Python" void take_member(void *, const char *, uint32_t);
+
+enum actor_name_state { ACTOR_NAME_ONLINE, ... };
+enum actor_list_status { ACTOR_LIST_PARTIAL, ... };
+struct actor_follower;
+struct actor_change {
+    const char *name; enum actor_name_state state; const char *reason; int64_t since_ms; bool is_station; ...;
+};
+struct actor_follow_callbacks {
+    void (*change)(void *, const struct actor_change *);
+    void (*status)(void *, enum actor_list_status);
+    void *context;
+    void (*log)(void *, enum actor_log_level, const char *);
+    const char *prefix;
+    ...;
+};
+const char *actor_name_state_text(enum actor_name_state);
+const char *actor_list_status_text(enum actor_list_status);
+struct actor_follower *actor_follow_sized(const char *, const char *, const struct actor_follow_callbacks *, size_t);
+int actor_unfollow(struct actor_follower *);
+extern "Python" {
+    void follow_changed(void *, const struct actor_change *);
+    void follow_judged(void *, enum actor_list_status);
+    void follow_logged(void *, enum actor_log_level, const char *);
+}
 
 #define ACTOR_DONE ...
 #define ACTOR_FULL ...

@@ -15,6 +15,7 @@ from .events import (
     SetupEvent, ShardEvent, ShardsEvent, SlotEvent, SteadyEvent, SteadyPingEvent, StoppingEvent, TagEvent,
     TransportDownEvent, TransportUpEvent, UnshardEvent, UnsteadyEvent, UntagEvent, Value,
 )
+from .following import Change, Follower, ListStatus, follow
 from .leadership import Leadership
 from .link import Link
 from .shards import Shard, shard_of
@@ -25,6 +26,7 @@ __all__ = [
     "RecoverEvent", "RenewEvent", "Role", "RosterEvent", "SettledEvent", "SettlingEvent", "SetupEvent", "SlotEvent",
     "SteadyEvent", "SteadyPingEvent", "StoppingEvent", "TagEvent", "TransportDownEvent", "TransportUpEvent",
     "UnsteadyEvent", "UntagEvent", "Value", "version",
+    "Change", "Follower", "ListStatus", "follow",
     "Shard", "ShardEvent", "ShardsEvent", "UnshardEvent", "shard_of",
     "BeaconsBackEvent", "BeaconsLostEvent", "report_asleep",
 ]
