@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Beacons and membership. Three agents and the C program examples/member share a private mosquitto. One agent is
-killed, one is frozen, and the broker is restarted. The demo fails if the event topic reports anything unexpected, or the
-program a false leave."""
+killed, one is frozen, and the broker is restarted. The demo fails if the event topic reports anything unexpected, or
+the program a false leave."""
 
 import contextlib
 import json

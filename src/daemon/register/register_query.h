@@ -10,10 +10,10 @@
 // A name as readers see it. The pointers are valid until the loop runs again.
 struct name_view {
     const char *name;
-    enum name_state state; // online, asleep or offline
-    const char *reason;    // why it is offline, as in a `leave` or "unseen"; otherwise NULL
+    const char *reason; // why it is offline, as in a `leave` or "unseen"; otherwise NULL
     int64_t since_ms;
-    const char *details; // a JSON object with some of `ip`, `version` and `tags`, or NULL
+    const char *details;   // a JSON object with some of `ip`, `version` and `tags`, or NULL
+    enum name_state state; // online, asleep or offline
     bool is_station;
     // Offline, and not merely a program that has ended: one that is expected or has failed is
     // missing, as is any agent or station.
