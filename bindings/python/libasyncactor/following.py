@@ -180,7 +180,12 @@ def follow(
 
 
 def follow(
-    url: Text, group: Text = "default", *, prefix: Text = "actor", status: bool = False, log: logging.Logger | None = None
+    url: Text,
+    group: Text = "default",
+    *,
+    prefix: Text = "actor",
+    status: bool = False,
+    log: logging.Logger | None = None,
 ) -> Follower[Any]:
     """`for change in follow(url, group)`, or `async for`, yields a Change for each name, and then for each change.
 
