@@ -135,7 +135,7 @@ static void on_join(void *module, struct agent_group *group, bool *has_memory)
     }
     hearing_open(self, has_memory);
     if (*has_memory && group->settings->has_states) {
-        *has_memory = open_client(self);
+        *has_memory = summary_open(self) && open_client(self);
     }
 }
 

@@ -79,7 +79,7 @@ static bool publish(const struct group_register *self, json_t *object)
 bool summary_is_writer(const struct agent_group *group)
 {
     const struct group_register *self = group->names;
-    if (self == NULL || !group->settings->has_summary || !self->summary.is_connected) {
+    if (self == NULL || !group->settings->has_summary || !self->is_connected) {
         return false;
     }
     if (!register_is_caught_up(group)) {
@@ -89,6 +89,16 @@ bool summary_is_writer(const struct agent_group *group)
         return self->stations.publishes;
     }
     return self->members.publisher.is_publisher && clock_boottime_ns() >= self->summary.yields_ns;
+}
+
+// An agent without `stations` learns only from the topic that there is one with them.
+bool summary_open(struct group_register *self)
+{
+    if (!self->group->settings->has_summary) {
+        return true;
+    }
+    return subscriptions_add(&self->subscriptions, register_topic(self, "summary", NULL).text,
+                             true);
 }
 
 static void on_message(struct group_register *self, const struct actor_client_event *event)
@@ -114,20 +124,17 @@ bool summary_on_client(struct group_register *self, const struct actor_client_ev
     if (!self->group->settings->has_summary) {
         return false;
     }
-    if (event->type == ACTOR_CLIENT_UP || event->type == ACTOR_CLIENT_DOWN) {
-        self->summary.is_connected = event->type == ACTOR_CLIENT_UP;
+    if (event->type == ACTOR_CLIENT_UP) {
         self->summary.renew_ns = 0;
     }
-    // An agent without `stations` learns only from the topic that there is one with them.
-    if (event->type == ACTOR_CLIENT_UP) {
-        actor_client_subscribe(self->client, register_topic(self, "summary", NULL).text);
+    if (!self->has_stations) {
+        subscriptions_event(&self->subscriptions, event, clock_boottime_ns());
     }
     if (event->type != ACTOR_CLIENT_MESSAGE) {
         return false;
     }
-    const size_t base = strlen(self->topic);
-    if (strncmp(event->topic, self->topic, base) != 0 ||
-        strcmp(event->topic + base, "/summary") != 0) {
+    const char *rest = register_subtopic(self, event->topic, "summary");
+    if (rest == NULL || rest[0] != '\0') {
         return false;
     }
     on_message(self, event);
@@ -138,6 +145,10 @@ int64_t summary_run(struct group_register *self)
 {
     struct summary_topic *summary = &self->summary;
     const int64_t now_ns = clock_boottime_ns();
+    // Otherwise the stations' driver runs the subscriptions.
+    if (!self->has_stations) {
+        subscriptions_run(&self->subscriptions, self->client, now_ns);
+    }
     if (!summary_is_writer(self->group)) {
         summary->renew_ns = 0;
         return REGISTER_NEVER;

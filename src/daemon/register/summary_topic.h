@@ -18,8 +18,10 @@ struct summary_topic {
     int64_t checked_ns; // when the register was last summarized
     int64_t renew_ns;   // 0: the topic may have another message, or none
     int64_t yields_ns;  // until then, an agent with `stations` writes the topic
-    bool is_connected;  // the connection of the state topics
 };
+
+// Returns false if out of memory.
+bool summary_open(struct group_register *self);
 
 // Whether this agent writes the group's summary now.
 bool summary_is_writer(const struct agent_group *group);
