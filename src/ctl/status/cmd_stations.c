@@ -5,49 +5,16 @@
 #include "ctl/cmd/handlers.h"
 #include "ctl/cmd/rest.h"
 #include "overview.h"
+#include "paged_list.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { PATH_MAX_BYTES = 512, CELL_MAX_BYTES = 64 };
+enum { CELL_MAX_BYTES = 64 };
 
 #define ALL_STATIONS "/stations?limit=1000"
 #define MISSING_STATIONS ALL_STATIONS "&state=offline"
-
-// Returns the page that follows the name `after`, or NULL with the exit status in `*status`.
-static json_t *fetch_next_page(const struct agent *agent, const char *first_path, const char *after,
-                               int *status)
-{
-    char path[2 * PATH_MAX_BYTES];
-    char *escaped = curl_easy_escape(NULL, after, 0);
-    if (escaped == NULL) {
-        *status = fail(STATUS_REFUSED, "out of memory");
-        return NULL;
-    }
-    snprintf(path, sizeof path, "%s&after=%s", first_path, escaped);
-    curl_free(escaped);
-    return rest_call(agent, "GET", path, NULL, status);
-}
-
-// Appends the rows of all pages to `rows`. Returns the last page, which has the newest counts,
-// or NULL with the exit status in `*status`.
-static json_t *fetch_rows(const struct agent *agent, const char *path, const char *key,
-                          json_t *rows, int *status)
-{
-    json_t *page = rest_call(agent, "GET", path, NULL, status);
-    while (page != NULL) {
-        json_array_extend(rows, json_object_get(page, key));
-        const char *after = rest_text(page, "next");
-        if (after[0] == '\0') {
-            break;
-        }
-        json_t *next = fetch_next_page(agent, path, after, status);
-        json_decref(page);
-        page = next;
-    }
-    return page;
-}
 
 // The longest absence comes first. Times compare as text, because all are UTC in one format.
 static int compare_absences(const void *left, const void *right)
@@ -148,35 +115,13 @@ static int print_members(const struct args *args, const json_t *page, json_t *me
     return STATUS_OK;
 }
 
-static int list(const struct agent *agent, const struct args *args, const char *resource,
-                const char *key,
-                int (*print)(const struct args *args, const json_t *page, json_t *rows))
-{
-    char path[PATH_MAX_BYTES];
-    int status = STATUS_USAGE;
-    if (!rest_group_path(agent, args, resource, path, sizeof path, &status)) {
-        return status;
-    }
-    json_t *rows = json_array();
-    if (rows == NULL) {
-        return fail(STATUS_REFUSED, "out of memory");
-    }
-    json_t *page = fetch_rows(agent, path, key, rows, &status);
-    if (page != NULL) {
-        status = print(args, page, rows);
-    }
-    json_decref(page);
-    json_decref(rows);
-    return status;
-}
-
 int cmd_stations(const struct agent *agent, const struct args *args)
 {
-    return list(agent, args, args->is_for_all ? ALL_STATIONS : MISSING_STATIONS, "stations",
-                print_register);
+    return paged_list(agent, args, args->is_for_all ? ALL_STATIONS : MISSING_STATIONS, "stations",
+                      print_register);
 }
 
 int cmd_all_members(const struct agent *agent, const struct args *args)
 {
-    return list(agent, args, "/names?limit=1000&members=1", "names", print_members);
+    return paged_list(agent, args, "/names?limit=1000&members=1", "names", print_members);
 }
