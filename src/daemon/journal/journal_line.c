@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "journal_line.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdarg.h>
@@ -11,10 +12,11 @@
 enum { CHANGE_STATION = 1, CHANGE_INITIAL = 2 };
 
 static const char *const beginnings[JOURNAL_UNREADABLE] = {
-    [JOURNAL_JOIN] = "[\"join\",",           [JOURNAL_LEAVE] = "[\"leave\",",
-    [JOURNAL_REMOVAL] = "[\"removal\",",     [JOURNAL_MEMBER_ROW] = "[\"member\",",
-    [JOURNAL_STATION_ROW] = "[\"station\",", [JOURNAL_HEARING] = "[\"hearing\",",
-    [JOURNAL_RECEIVER] = "[\"receiver\",",   [JOURNAL_HEADER] = "[\"format\",",
+    [JOURNAL_JOIN] = "[\"join\",",       [JOURNAL_LEAVE] = "[\"leave\",",
+    [JOURNAL_REMOVAL] = "[\"removal\",", [JOURNAL_MEMBER_ROW] = "[\"member\",",
+    [JOURNAL_MISSING] = "[\"missing\",", [JOURNAL_STATION_ROW] = "[\"station\",",
+    [JOURNAL_HEARING] = "[\"hearing\",", [JOURNAL_RECEIVER] = "[\"receiver\",",
+    [JOURNAL_HEADER] = "[\"format\",",
 };
 static const char ending[] = "]\n";
 
@@ -49,6 +51,13 @@ enum journal_type journal_line_type(struct journal_text line)
         }
     }
     return JOURNAL_UNREADABLE;
+}
+
+int64_t journal_line_time(struct journal_text line)
+{
+    // The line's newline ends the digits at the latest.
+    const char *comma = memchr(line.bytes, ',', line.len);
+    return comma != NULL && isdigit((unsigned char)comma[1]) ? strtoll(comma + 1, NULL, 10) : -1;
 }
 
 static json_t *load(struct journal_text line, enum journal_type type)
@@ -103,7 +112,8 @@ static bool unpack_change(json_t *array, struct journal_change *change)
 bool journal_parse_change(struct journal_text line, struct journal_change *change)
 {
     change->type = journal_line_type(line);
-    json_t *array = journal_is_change(change->type) ? load(line, change->type) : NULL;
+    bool is_about_name = journal_is_change(change->type) || change->type == JOURNAL_MISSING;
+    json_t *array = is_about_name ? load(line, change->type) : NULL;
     bool is_valid = array != NULL && unpack_change(array, change);
     json_decref(array);
     return is_valid;

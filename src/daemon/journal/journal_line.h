@@ -23,6 +23,7 @@ enum journal_type {
     JOURNAL_JOIN,
     JOURNAL_LEAVE,
     JOURNAL_REMOVAL,     // the name was forgotten or dropped
+    JOURNAL_MISSING,     // a name was offline when the agent learned of it; only for the history
     JOURNAL_MEMBER_ROW,  // a row for the store
     JOURNAL_STATION_ROW, // likewise
     JOURNAL_HEARING,
@@ -37,7 +38,7 @@ static inline bool journal_is_change(enum journal_type type)
 }
 
 struct journal_change {
-    enum journal_type type; // a join, a leave or a removal
+    enum journal_type type; // up to JOURNAL_MISSING
     enum name_reason reason;
     struct register_time time;
     uint64_t id; // of the event on the topic; 0: none. A removal: the serial of a dropped row
@@ -71,6 +72,9 @@ bool journal_take_line(struct journal_text *rest, struct journal_text *line);
 
 // Looks only at the first bytes.
 enum journal_type journal_line_type(struct journal_text line);
+
+// Returns the time of a change without checking the rest of its line.
+int64_t journal_line_time(struct journal_text line);
 
 // These return false for a line that is damaged or of another type.
 bool journal_parse_change(struct journal_text line, struct journal_change *change);

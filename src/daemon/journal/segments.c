@@ -40,6 +40,7 @@ struct segments {
     int references;
     bool has_thread;
     bool is_writing;
+    bool has_grown; // since the opening
     bool has_old_files;
     int64_t write_ns, flush_ns; // when these are due
     int64_t retry_ns;           // 0: the last write has succeeded
@@ -424,6 +425,7 @@ void segments_append(struct segments *s, const struct journal_line *line, bool n
     struct segment *last = last_of(s);
     memcpy(last->text + last->len, line->bytes, line->len);
     last->len += line->len;
+    s->has_grown = true;
     if (needs_flush) {
         s->flush_ns = MIN(s->flush_ns, now_ns + FLUSH_DELAY_MS * NS_PER_MS);
     }
@@ -440,7 +442,7 @@ bool segments_hurry(struct segments *s, bool retries)
     if (retries) {
         s->retry_ns = 0;
     }
-    bool has_work = first_unflushed(s) != NULL && s->retry_ns == 0;
+    bool has_work = s->has_grown && first_unflushed(s) != NULL && s->retry_ns == 0;
     if (has_work) {
         s->flush_ns = 0;
         wake_thread(s);

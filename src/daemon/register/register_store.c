@@ -148,26 +148,30 @@ void register_store_add_change(struct register_store *store, const struct regist
     flush_spend_line(&slot->budget, change->time.ns);
 }
 
-// `serial` is 0 if the row stays, as the mark of a forgotten name.
-static void add_removal(const struct register_store *store, const struct register_entry *entry,
-                        int64_t serial)
+// Adds a change that is no event. `serial` is 0 unless the row is dropped.
+static void add_note(const struct register_store *store, const struct register_entry *entry,
+                     enum journal_type type, int64_t serial)
 {
-    struct journal_change removal = {.type = JOURNAL_REMOVAL,
-                                     .reason = entry->row.reason,
-                                     .time = {clock_boottime_ns(), clock_realtime_ms()},
-                                     .id = (uint64_t)serial,
-                                     .is_station = store->source == JOURNAL_STATIONS};
-    memcpy(removal.name, entry->name, sizeof removal.name);
-    journal_add_change(store->journal, &removal);
+    struct journal_change note = {.type = type,
+                                  .reason = entry->row.reason,
+                                  .time = {clock_boottime_ns(), clock_realtime_ms()},
+                                  .id = (uint64_t)serial,
+                                  .is_station = store->source == JOURNAL_STATIONS};
+    memcpy(note.name, entry->name, sizeof note.name);
+    journal_add_change(store->journal, &note);
+}
+
+static bool has_lines(const struct store_slot *slot)
+{
+    return slot->mark.digest != 0 || slot->budget.repaid_s != 0;
 }
 
 void register_store_drop(struct register_store *store, struct register_entry *entry)
 {
     struct store_slot *slot = slot_of(store, entry);
-    bool is_in_journal = entry->row.serial != 0 || slot->budget.repaid_s != 0;
-    if (store->journal != NULL && is_in_journal) {
+    if (store->journal != NULL && (entry->row.serial != 0 || has_lines(slot))) {
         add_held(store, slot, 0);
-        add_removal(store, entry, entry->row.serial);
+        add_note(store, entry, JOURNAL_REMOVAL, entry->row.serial);
     }
     register_store_set_details(store, entry, "");
     *slot = (struct store_slot){0};
@@ -185,7 +189,9 @@ static void add_lines(struct register_store *store, const struct register_entry 
         return;
     }
     if (entry->row.state == NAME_FORGOTTEN) {
-        add_removal(store, entry, 0);
+        add_note(store, entry, JOURNAL_REMOVAL, 0);
+    } else if (entry->row.state == NAME_OFFLINE && !has_lines(slot)) {
+        add_note(store, entry, JOURNAL_MISSING, 0);
     }
     if (has_stored_journal(store)) {
         char row[ROW_MAX_BYTES];
@@ -370,7 +376,8 @@ int64_t register_store_run(struct register_store *store, int64_t now_ns)
         return REGISTER_NEVER;
     }
     const int64_t search_ns = search(store, now_ns);
-    if (store->snapshot.file == NULL) {
+    // The rest of a search would otherwise count towards the snapshot after this one.
+    if (store->snapshot.file == NULL || (store->cursor != 0 && store->snapshot.draft == NULL)) {
         return search_ns;
     }
     const int64_t snapshot_ns = run_snapshot(store, now_ns);

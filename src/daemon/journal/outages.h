@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: MIT
+// Computes one page of outages (doc/api.md) from a journal's lines. It does no I/O and shares no
+// state, so it may run in any thread.
+#ifndef DAEMON_JOURNAL_OUTAGES_H
+#define DAEMON_JOURNAL_OUTAGES_H
+
+#include "journal_line.h"
+
+// A name's present state, which counts if the journal has no line about it.
+struct outage_subject {
+    const char *name;
+    const char *reason; // static; NULL: the name is there
+    int64_t since_ms;
+    bool is_station;
+};
+
+struct outage_query {
+    int64_t from_ms, until_ms;
+    size_t offset, limit; // of the page
+    bool is_ranking;      // false: list the outages of the only subject
+};
+
+struct outages;
+
+// Returns NULL if out of memory.
+struct outages *outages_new(const struct outage_query *query);
+
+// First add the subjects, then the lines in their order. An empty line stands for missing ones.
+void outages_add_subject(struct outages *outages, const struct outage_subject *subject);
+void outages_add_line(void *outages, struct journal_text line);
+
+// Call this once. Returns the page without `next`, or NULL if memory has run out.
+struct json_t *outages_finish(struct outages *outages, bool *has_more);
+
+void outages_free(struct outages *outages); // accepts NULL
+
+#endif
