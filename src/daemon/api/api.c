@@ -7,6 +7,7 @@
 #include "control.h"
 #include "event_stream.h"
 #include "metrics.h"
+#include "outages_route.h"
 #include "page_route.h"
 #include "presence_metrics.h"
 #include "register_routes.h"
@@ -448,6 +449,7 @@ static const struct api_route routes[] = {
     {"GET", "/v1/groups/*/peers", .part = PART_DIRECTORY},
     {"GET", "/v1/groups/*/names", .query = register_routes_names},
     {"GET", "/v1/groups/*/stations", .query = register_routes_stations},
+    {"GET", "/v1/groups/*/outages", .query = outages_route_get},
     {"POST", "/v1/groups/*/forget", .control = register_routes_forget},
     {"GET", "/v1/groups/*/why", .query = get_why},
     {"GET", "/v1/groups/*/history", .part = PART_SERVICE},
