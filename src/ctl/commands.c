@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 #include "commands.h"
 
+#include "format/duration.h"
+
 #include <getopt.h>
 #include <math.h>
 #include <stdlib.h>
@@ -42,8 +44,10 @@ static const struct command commands[] = {
      "show each group's verdict and leaders, and this node's role"},
     {"members", "[--all]", 0, 0, cmd_members, AGENT_REQUIRED, HELP_EVERYDAY,
      "list the members of each group"},
-    {"stations", "[--all]", 0, 0, cmd_stations, AGENT_REQUIRED, HELP_EVERYDAY,
+    {"stations", "[--all] [--csv]", 0, 0, cmd_stations, AGENT_REQUIRED, HELP_EVERYDAY,
      "count the stations, and list the missing ones"},
+    {"outages", "[NAME] [--since 7d] [--csv]", 0, 1, cmd_outages, AGENT_REQUIRED, HELP_EVERYDAY,
+     "rank the names by their outages, or list those of one"},
     {"watch", "", 0, 0, cmd_watch, AGENT_REQUIRED, HELP_EVERYDAY, "print events as they happen"},
     {"check", "", 0, 0, cmd_check, AGENT_REQUIRED, HELP_EVERYDAY,
      "print the verdict; exit with 0 (ok), 1 (degraded), 2 (failed) or 3 (unknown)"},
@@ -164,6 +168,16 @@ static bool set_ttl(struct args *args, const char *text)
     return set_seconds(&args->ttl_s, text, 1, 3600);
 }
 
+static bool set_since(struct args *args, const char *text)
+{
+    int64_t ns;
+    if (!duration_parse(text, &ns)) {
+        return set_seconds(&args->since_s, text, 1, 1e9);
+    }
+    args->since_s = (double)ns / 1e9;
+    return args->since_s >= 1;
+}
+
 #define FIELD(member) offsetof(struct args, member)
 
 static const struct option_row options[] = {
@@ -183,6 +197,9 @@ static const struct option_row options[] = {
      0},
     {"all", NULL, "act in all groups of this agent; members, stations: list every name",
      FIELD(is_for_all), NULL, "disable, enable, members, stations", 0},
+    {"since", "S", "how far to look back, such as 12h or 30d; default: 7d", 0, set_since, "outages",
+     0},
+    {"csv", NULL, "print CSV, for a spreadsheet", FIELD(is_csv), NULL, "stations, outages", 0},
     {"drain", NULL, "release this node's index too", FIELD(drains), NULL, "disable", 0},
     {"steady", NULL, "move the steady role instead, and wait until it has moved", FIELD(is_steady),
      NULL, "handover", 0},
@@ -432,6 +449,10 @@ bool commands_parse(struct args *args, int argc, char **argv, char *error_text, 
     argc -= optind;
     argv += optind; // the command's name serves as argv[0]
     if (!parse_options(args, argc, argv, command, error_text, error_size)) {
+        return false;
+    }
+    if (args->is_csv && args->is_json) {
+        snprintf(error_text, error_size, "choose either --csv or --json");
         return false;
     }
     args->arguments = argv + optind;

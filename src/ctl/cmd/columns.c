@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TAGS_MAX_BYTES = 512 };
+enum { TAGS_MAX_BYTES = 1024 };
 
 void columns_add(struct columns *table, const char *text)
 {
@@ -20,7 +20,8 @@ void columns_add(struct columns *table, const char *text)
         table->cells = cells;
         table->capacity = capacity;
     }
-    char *copy = escape_copy(text != NULL && *text != '\0' ? text : "-");
+    const char *empty = table->is_csv ? "" : "-";
+    char *copy = escape_copy(text != NULL && *text != '\0' ? text : empty);
     if (copy != NULL) {
         table->cells[table->count++] = copy;
     }
@@ -79,9 +80,54 @@ static void print_row(FILE *out, const char *const *cells, size_t columns, const
     fprintf(out, "%s\n", cells[columns - 1]);
 }
 
+// Spreadsheets also accept the full-width forms.
+static bool begins_formula(const char *text)
+{
+    static const char *const signs[] = {"=", "+", "-", "@", "\uff1d", "\uff0b", "\uff0d", "\uff20"};
+    text += strspn(text, " \"");
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+        if (strncmp(text, signs[i], strlen(signs[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// An apostrophe keeps a formula text. In some locales, a spreadsheet ends a cell at a semicolon.
+static void print_csv_cell(FILE *out, const char *text)
+{
+    const char *quote = strpbrk(text, ",;\" ") != NULL ? "\"" : "";
+    fputs(quote, out);
+    for (const char *at = text; *at != '\0'; at++) {
+        if ((at == text || at[-1] == ';') && begins_formula(at)) {
+            fputc('\'', out);
+        }
+        if (*at == '"') {
+            fputc('"', out);
+        }
+        fputc(*at, out);
+    }
+    fputs(quote, out);
+}
+
+static void print_csv(FILE *out, const char *const *cells, size_t count, size_t columns)
+{
+    for (size_t row = 0; row + columns <= count; row += columns) {
+        for (size_t i = 0; i < columns; i++) {
+            print_csv_cell(out, cells[row + i]);
+            fputc(i + 1 < columns ? ',' : '\n', out);
+        }
+    }
+}
+
 void columns_print(const struct columns *table, FILE *out, bool is_terminal)
 {
     size_t columns = count_columns(table), widths[COLUMNS_MAX] = {0};
+    if (table->is_csv) {
+        print_csv(out, table->headings, columns, columns);
+        print_csv(out, (const char *const *)table->cells, table->count, columns);
+        return;
+    }
     find_widths(table, columns, widths);
     if (is_terminal) {
         print_row(out, table->headings, columns, widths);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Prints tables: aligned under headings for terminals, or tab-separated for scripts.
+// Prints tables: aligned under headings for terminals, tab-separated for scripts, or as CSV.
 #ifndef CTL_CMD_COLUMNS_H
 #define CTL_CMD_COLUMNS_H
 
@@ -13,12 +13,13 @@ enum { COLUMNS_MAX = 8 };
 // A table being built. Zero-initialize it, then set `headings` to a NULL-terminated list.
 struct columns {
     const char *headings[COLUMNS_MAX + 1];
+    bool is_csv;
     size_t count, capacity; // used and allocated entries of `cells`
     char **cells;           // in row-major order
 };
 
-// Appends a cell, with control characters escaped. NULL and "" are shown as "-". The cell is
-// dropped if memory runs out.
+// Appends a cell, with control characters escaped. NULL and "" are shown as "-", except in CSV. The
+// cell is dropped if memory runs out.
 void columns_add(struct columns *table, const char *text);
 
 // Appends one cell with the members of an object, as KEY=VALUE. `tags` may be NULL.

@@ -13,6 +13,8 @@ typedef int command_fn(const struct agent *agent, const struct args *args);
 command_fn cmd_status, cmd_members, cmd_watch;
 // Defined in cmd_stations.c.
 command_fn cmd_stations, cmd_all_members;
+// Defined in cmd_outages.c.
+command_fn cmd_outages;
 // Defined in cmd_check.c.
 command_fn cmd_check;
 // Defined in cmd_control.c.

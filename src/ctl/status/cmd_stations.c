@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { CELL_MAX_BYTES = 64 };
+enum { CELL_MAX_BYTES = 512 };
 
 #define ALL_STATIONS "/stations?limit=1000"
 #define MISSING_STATIONS ALL_STATIONS "&state=offline"
@@ -48,21 +48,28 @@ static bool sort_by_absence(json_t *stations)
 
 static void add_reason(struct columns *table, const json_t *station)
 {
+    const json_t *skipped = json_object_get(station, "skipped");
+    char cell[CELL_MAX_BYTES];
     if (json_is_true(json_object_get(station, "duplicate"))) {
-        columns_add(table, "duplicate name");
+        snprintf(cell, sizeof cell, "duplicate name");
     } else if (rest_text(station, "until")[0] != '\0') {
-        char cell[CELL_MAX_BYTES];
         snprintf(cell, sizeof cell, "until %s", rest_text(station, "until"));
-        columns_add(table, cell);
     } else {
-        columns_add(table, rest_text(station, "reason"));
+        snprintf(cell, sizeof cell, "%s", rest_text(station, "reason"));
     }
+    for (size_t i = 0; json_is_string(json_array_get(skipped, i)); i++) {
+        size_t used = strlen(cell);
+        snprintf(cell + used, sizeof cell - used, "%sbad `%s`", used > 0 ? ", " : "",
+                 json_string_value(json_array_get(skipped, i)));
+    }
+    columns_add(table, cell);
 }
 
-static void print_stations(const json_t *stations)
+static void print_stations(const json_t *stations, bool is_csv)
 {
     struct columns table = {
-        .headings = {"NAME", "STATE", "REASON", "SINCE", "SEEN", "IP", "VERSION", "TAGS"}};
+        .headings = {"NAME", "STATE", "REASON", "SINCE", "SEEN", "IP", "VERSION", "TAGS"},
+        .is_csv = is_csv};
     const json_t *station;
     size_t i;
     json_array_foreach(stations, i, station)
@@ -76,7 +83,7 @@ static void print_stations(const json_t *stations)
         columns_add(&table, rest_text(station, "version"));
         columns_add_tags(&table, json_object_get(station, "tags"));
     }
-    if (table.count > 0) {
+    if (table.count > 0 || is_csv) {
         columns_print(&table, stdout, isatty(STDOUT_FILENO));
     }
     columns_free(&table);
@@ -94,9 +101,11 @@ static int print_register(const struct args *args, const json_t *page, json_t *s
                                    "outdated", json_object_get(page, "outdated"));
         print_json(result);
         json_decref(result);
+    } else if (args->is_csv) {
+        print_stations(stations, true);
     } else {
         overview_print_station_counts(counts);
-        print_stations(stations);
+        print_stations(stations, false);
     }
     return STATUS_OK;
 }
@@ -110,7 +119,7 @@ static int print_members(const struct args *args, const json_t *page, json_t *me
         print_json(result);
         json_decref(result);
     } else {
-        print_stations(members);
+        print_stations(members, false);
     }
     return STATUS_OK;
 }

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: MIT
+// Implements `actorctl outages`: ranks the names by their outages, or lists those of one.
+#include "ctl/cmd/columns.h"
+#include "ctl/cmd/escape.h"
+#include "ctl/cmd/handlers.h"
+#include "ctl/cmd/rest.h"
+#include "overview.h"
+#include "paged_list.h"
+
+#include <math.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { NAME_MAX_BYTES = 64, SINCE_DEFAULT_S = 7 * 86400 };
+
+struct cell {
+    char text[48];
+};
+
+// A person gets the two largest units, and a program gets seconds.
+static struct cell duration_cell(const json_t *object, const char *key, bool is_for_person)
+{
+    const json_t *value = json_object_get(object, key);
+    const long long s = llround(json_number_value(value));
+    struct cell cell = {""};
+    if (value == NULL) {
+        return cell;
+    }
+    if (!is_for_person) {
+        snprintf(cell.text, sizeof cell.text, "%.3f", json_number_value(value));
+    } else if (s >= 86400) {
+        snprintf(cell.text, sizeof cell.text, "%lld d %lld h", s / 86400, s % 86400 / 3600);
+    } else if (s >= 3600) {
+        snprintf(cell.text, sizeof cell.text, "%lld h %lld min", s / 3600, s % 3600 / 60);
+    } else if (s >= 60) {
+        snprintf(cell.text, sizeof cell.text, "%lld min %lld s", s / 60, s % 60);
+    } else {
+        snprintf(cell.text, sizeof cell.text, "%lld s", s);
+    }
+    return cell;
+}
+
+// Rounds down, so that a name with an outage never has 100 %.
+static struct cell availability_cell(const json_t *tally, bool is_for_person)
+{
+    const json_t *share = json_object_get(tally, "availability");
+    struct cell cell = {""};
+    if (json_is_number(share)) {
+        snprintf(cell.text, sizeof cell.text, "%.2f%s",
+                 floor(json_number_value(share) * 1e4 + 1e-9) / 100, is_for_person ? " %" : "");
+    }
+    return cell;
+}
+
+static long long number_of(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+static void add_tally(struct columns *table, const json_t *tally, bool is_for_person)
+{
+    struct cell count;
+    snprintf(count.text, sizeof count.text, "%lld", number_of(tally, "count"));
+    columns_add(table, rest_text(tally, "name"));
+    columns_add(table, count.text);
+    columns_add(table, duration_cell(tally, "missing_s", is_for_person).text);
+    columns_add(table, duration_cell(tally, "unknown_s", is_for_person).text);
+    columns_add(table, availability_cell(tally, is_for_person).text);
+    columns_add(table, json_is_true(json_object_get(tally, "missing")) ? "missing" : "there");
+}
+
+static void add_outage(struct columns *table, const json_t *outage, bool is_for_person)
+{
+    columns_add(table, rest_text(outage, "from"));
+    columns_add(table, rest_text(outage, "until"));
+    columns_add(table, duration_cell(outage, "missing_s", is_for_person).text);
+    columns_add(table, rest_text(outage, "reason"));
+    columns_add(table, duration_cell(outage, "absent", is_for_person).text);
+    columns_add(table, rest_text(outage, "cause"));
+}
+
+static void print_summary(FILE *out, const json_t *page, const json_t *rows, bool is_ranking)
+{
+    const size_t count = json_array_size(rows);
+    if (is_ranking) {
+        fprintf(out, "%zu of %lld names had outages", count, number_of(page, "total"));
+    } else {
+        const struct cell share = availability_cell(page, true);
+        escape_print(out, rest_text(page, "name"));
+        fprintf(out, ": %zu outage%s, missing %s, unknown %s, availability %s", count,
+                count == 1 ? "" : "s", duration_cell(page, "missing_s", true).text,
+                duration_cell(page, "unknown_s", true).text,
+                share.text[0] != '\0' ? share.text : "unknown");
+    }
+    fputs(" since ", out);
+    escape_print(out, rest_text(page, "from"));
+    if (strcmp(rest_text(page, "from"), rest_text(page, "known_since")) == 0) {
+        fputs(", when the journal begins\n", out);
+        return;
+    }
+    fputs("; the journal goes back to ", out);
+    escape_print(out, rest_text(page, "known_since"));
+    fputc('\n', out);
+}
+
+static void print_table(const struct args *args, const json_t *page, const json_t *rows)
+{
+    static const struct columns ranking = {
+        .headings = {"NAME", "OUTAGES", "MISSING", "UNKNOWN", "AVAILABILITY", "NOW"}};
+    static const struct columns outages = {
+        .headings = {"FROM", "UNTIL", "MISSING", "REASON", "ABSENT", "CAUSE"}};
+    const bool is_ranking = args->count == 0;
+    struct columns table = is_ranking ? ranking : outages;
+    table.is_csv = args->is_csv;
+    print_summary(args->is_csv ? stderr : stdout, page, rows, is_ranking);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        (is_ranking ? add_tally : add_outage)(&table, json_array_get(rows, i), !args->is_csv);
+    }
+    if (table.count > 0 || args->is_csv) {
+        columns_print(&table, stdout, isatty(STDOUT_FILENO));
+    }
+    columns_free(&table);
+}
+
+static const char *key_of(const struct args *args)
+{
+    return args->count == 0 ? "names" : "outages";
+}
+
+static int print_outages(const struct args *args, const json_t *page, json_t *rows)
+{
+    // A failure of the agent's thread comes with the status 200.
+    if (json_object_get(page, "error") != NULL) {
+        return fail(STATUS_REFUSED, "%s", rest_text(page, "error"));
+    }
+    overview_warn_if_outdated(page);
+    if (!args->is_json) {
+        print_table(args, page, rows);
+        return STATUS_OK;
+    }
+    json_t *result = json_deep_copy(page);
+    json_object_set(result, key_of(args), rows);
+    json_object_del(result, "next");
+    print_json(result);
+    json_decref(result);
+    return STATUS_OK;
+}
+
+int cmd_outages(const struct agent *agent, const struct args *args)
+{
+    const char *name = args->count > 0 ? args->arguments[0] : "";
+    char resource[64 + 3 * NAME_MAX_BYTES];
+    if (strlen(name) > NAME_MAX_BYTES) {
+        return fail(STATUS_USAGE, "a name has at most %d bytes", NAME_MAX_BYTES);
+    }
+    char *escaped = curl_easy_escape(NULL, name, 0);
+    if (escaped == NULL) {
+        return fail(STATUS_REFUSED, "out of memory");
+    }
+    snprintf(resource, sizeof resource, "/outages?limit=10000&since=%.0f%s%s",
+             args->since_s > 0 ? args->since_s : SINCE_DEFAULT_S, args->count > 0 ? "&name=" : "",
+             escaped);
+    curl_free(escaped);
+    return paged_list(agent, args, resource, key_of(args), print_outages);
+}
