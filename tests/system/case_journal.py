@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: MIT
+"""The journal in a real agent: outages, CSV, and a full disk."""
+
+import contextlib
+import csv
+import os
+import pathlib
+import subprocess
+
+import api
+from case_station_register import report, start_keeper
+from cases import case
+from clock import Skip, check
+from ctl import ask, ctl, start_agent
+from subscriber import Subscriber, stored_agent
+from world import TOLERANT, World
+
+OPTIONS = "--stations", "--leave-after", "0"
+
+
+def await_stored(world, directory, text):
+    segment = directory / "g+a.journal" / "0000000000000001.jsonl"
+    world.wait(f"{text} in the journal", 15, lambda: segment.exists() and text in segment.read_text())
+
+
+def table(agent, *command):
+    return list(csv.DictReader(ctl(agent, *command, "--csv").stdout.splitlines()))
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def outages_outlast_a_crash(world: World) -> None:
+    """`actorctl outages` ranks and lists what happened before a crash, and CSV keeps formulas text."""
+    world.start_broker()
+    topic, agent, formula = Subscriber(world, stations=True), start_keeper(world, *OPTIONS), '=A1&",x"'
+    for name, gone in ("pump", "lost"), ("pump", "left"), ("pump", None), (formula, "unhealthy"):
+        report(topic.tap, name, tags={"@a": "b;-1"})
+        topic.expect("join", [name])
+        if gone:
+            report(topic.tap, name, gone=gone)
+            topic.expect("leave", [name])
+    await_stored(world, world.dir / "a", '"offline","unhealthy"')
+    agent.kill()
+    agent.wait(5)
+    agent = stored_agent(world, "a", *OPTIONS)
+    ranking = [(row["NAME"], row["OUTAGES"], row["NOW"]) for row in table(agent, "outages", "--since", "1h")]
+    check(ranking == [("pump", "2", "there"), ("'" + formula, "1", "missing")], f"the ranking is {ranking}")
+    pump = ask(agent, "outages", "pump")
+    check([outage["reason"] for outage in pump["outages"]] == ["left", "lost"], f"pump has {pump}")
+    check(pump["unknown"][0]["from"] > pump["outages"][0]["until"], f"the crash is no unknown time: {pump}")
+    printed = ctl(agent, "outages", formula).stdout
+    check(f"{formula}: 1 outage," in printed and pump["known_since"] in printed and "unhealthy" in printed, printed)
+    (station,) = table(agent, "stations")
+    check((station["NAME"], station["TAGS"], station["IP"]) == ("'" + formula, "'@a=b;'-1", ""), f"CSV has {station}")
+    path = "/v1/groups/g/outages?limit=1"
+    second = api.ask(agent.socket, f"{path}&after={api.ask(agent.socket, path)[1]['next']}")[1]
+    check([row["name"] for row in second["names"]] == [formula] and not second["next"], f"page 2 is {second}")
+    statuses = [api.ask(agent.socket, f"{path}&{bad}")[0] for bad in ("since=-1", "after=1-2", "name=nobody")]
+    check(statuses == [400, 400, 404], f"bad queries get {statuses}")
+
+
+@case(seconds=12, timing=TOLERANT, long_lease=True)
+def journal_survives_a_full_disk(world: World) -> None:
+    """A full disk gets a warning, events and hooks go on, and the journal catches up once there is room."""
+    unshare = ("unshare", "--mount", *(("--map-root-user",) if os.geteuid() else ()))
+    if subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
+        raise Skip("no mount namespace is available")
+    world.start_broker()
+    topic, publisher = Subscriber(world, stations=True), world.tap("actor/g/register")
+    disk, hooked = world.dir / "disk", world.dir / "hooked"
+    disk.mkdir()
+    mount = 'mount -t tmpfs -o size=1m tmpfs "$0" && STATE_DIRECTORY="$0" exec "$@"'
+    agent = start_agent(world, "a", *OPTIONS, "--on", f"leave=echo $ACTOR_MEMBER >>{hooked}",
+                        prefix=(*unshare, "sh", "-c", mount, str(disk)))
+    world.wait("a publisher", 15, lambda: any(b'"publishes":true' in heard.payload for heard in list(publisher.heard)))
+    disk = pathlib.Path(f"/proc/{agent.process.pid}/root{disk}")
+    with contextlib.suppress(OSError):
+        (disk / "filler").write_bytes(bytes(2 << 20))
+    names = [f"pump{number}" for number in range(50)]
+    for name in names:
+        report(topic.tap, name, tags={"note": "x" * 900})
+    topic.expect("join", names)
+    world.await_word(agent, r"g\+a.journal cannot be written: No space left")
+    report(topic.tap, "pump7", gone="lost")
+    topic.expect("leave", ["pump7"])
+    world.wait("the hook", 10, lambda: hooked.exists() and hooked.read_text() == "pump7\n")
+    check(ask(agent, "outages", "pump7")["count"] == 1, "the history lacks the outage")
+    (disk / "filler").unlink()
+    await_stored(world, disk, '"offline","lost"')
+    world.await_word(agent, r"g\+a.journal is writable again")

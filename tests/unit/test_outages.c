@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MIT
+// Outages from a journal's lines. All times are seconds since 1970, and each query ends at 1000.
+#include "daemon/journal/outages.h"
+#include "os/clock.h"
+
+#include <check.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct outages *outages;
+static json_t *page;
+static bool has_more;
+
+static void add_subject(const char *name, const char *reason, int64_t since)
+{
+    outages_add_subject(outages, &(struct outage_subject){name, reason, since * MS_PER_S, true});
+}
+
+static void ask_for_x(int64_t from, const char *reason, int64_t since)
+{
+    outages = outages_new(&(struct outage_query){from * MS_PER_S, 1000 * MS_PER_S, 0, 10, false});
+    add_subject("x", reason, since);
+}
+
+static void hear(int64_t time, bool stations, bool is_start)
+{
+    struct journal_line line;
+    journal_write_hearing(&line,
+                          &(struct journal_hearing){time * MS_PER_S, {true, stations}, is_start});
+    outages_add_line(outages, (struct journal_text){line.bytes, line.len});
+}
+
+static void add(int64_t time, enum journal_type type, const char *name, enum name_reason reason)
+{
+    struct journal_line line;
+    struct journal_change change = {.type = type,
+                                    .reason = reason,
+                                    .time.ms = time * MS_PER_S,
+                                    .is_station = true,
+                                    .more = "{\"absent\":42,\"cause\":\"rebooted\"}"};
+    snprintf(change.name, sizeof change.name, "%s", name);
+    journal_write_change(&line, &change);
+    outages_add_line(outages, (struct journal_text){line.bytes, line.len});
+}
+
+static void outage(const char *name, int64_t from, int64_t until)
+{
+    add(from, JOURNAL_LEAVE, name, NAME_LOST);
+    add(until, JOURNAL_JOIN, name, NAME_RETURNED);
+}
+
+static int number(const json_t *object, const char *key)
+{
+    return (int)json_number_value(json_object_get(object, key));
+}
+
+static const char *text(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+static const json_t *item(const char *list, size_t index)
+{
+    return json_array_get(json_object_get(page, list), index);
+}
+
+static void expect(int count, int online, int missing, int unknown)
+{
+    page = outages_finish(outages, &has_more);
+    ck_assert_int_eq(number(page, "count"), count);
+    ck_assert_int_eq(number(page, "online_s"), online);
+    ck_assert_int_eq(number(page, "missing_s"), missing);
+    ck_assert_int_eq(number(page, "unknown_s"), unknown);
+}
+
+// `until` is 0 for a span that lasts.
+static void expect_span(const json_t *span, int64_t from, int64_t until)
+{
+    const struct utc_text begin = utc_text(from * MS_PER_S), end = utc_text(until * MS_PER_S);
+    ck_assert_pstr_eq(text(span, "from"), begin.text);
+    ck_assert_pstr_eq(text(span, "until"), until != 0 ? end.text : NULL);
+}
+
+static void tear_down(void)
+{
+    json_decref(page);
+    outages_free(outages);
+}
+
+START_TEST(outages_are_listed_newest_first_with_their_causes)
+{
+    ask_for_x(0, "expired", 900);
+    hear(100, true, true);
+    add(200, JOURNAL_JOIN, "x", NAME_NEW);
+    outage("x", 300, 400);
+    add(900, JOURNAL_LEAVE, "x", NAME_EXPIRED);
+    add(950, JOURNAL_LEAVE, "x", NAME_EXPIRED);
+    expect(2, 600, 200, 100);
+    ck_assert(json_real_value(json_object_get(page, "availability")) == 0.75);
+    expect_span(page, 100, 1000);
+    expect_span(item("outages", 0), 900, 0);
+    expect_span(item("outages", 1), 300, 400);
+    expect_span(item("unknown", 0), 100, 200);
+    ck_assert_pstr_eq(text(item("outages", 1), "reason"), "lost");
+    ck_assert_pstr_eq(text(item("outages", 1), "cause"), "rebooted");
+    ck_assert_int_eq(number(item("outages", 1), "absent"), 42);
+}
+END_TEST
+
+START_TEST(time_without_hearing_is_neither_up_nor_down)
+{
+    ask_for_x(0, NULL, 0);
+    hear(0, true, true);
+    add(100, JOURNAL_LEAVE, "x", NAME_LOST);
+    hear(150, false, false);
+    hear(250, true, false);
+    add(300, JOURNAL_JOIN, "x", NAME_RETURNED);
+    add(400, JOURNAL_JOIN, "other", NAME_NEW); // the last line before a crash
+    hear(700, true, true);
+    expect(1, 500, 100, 400);
+    expect_span(item("unknown", 0), 400, 700);
+    expect_span(item("unknown", 1), 150, 250);
+    ck_assert_ptr_null(item("unknown", 2));
+}
+END_TEST
+
+START_TEST(window_cuts_an_outage)
+{
+    ask_for_x(500, NULL, 0);
+    hear(0, true, true);
+    outage("x", 100, 200);
+    outage("x", 400, 600);
+    expect(1, 400, 100, 0);
+    expect_span(item("outages", 0), 400, 600);
+}
+END_TEST
+
+START_TEST(name_without_lines_has_its_present_state)
+{
+    ask_for_x(0, _i == 0 ? NULL : "lost", 50);
+    hear(100, true, false);
+    expect(_i, 900 * (1 - _i), 900 * _i, 0);
+}
+END_TEST
+
+START_TEST(outage_may_be_older_than_the_journal)
+{
+    ask_for_x(0, NULL, 0);
+    hear(100, true, false);
+    add(300, JOURNAL_JOIN, "x", NAME_RETURNED);
+    expect(1, 700, 200, 0);
+}
+END_TEST
+
+START_TEST(name_counts_only_while_it_is_known)
+{
+    ask_for_x(0, NULL, 0);
+    hear(0, true, true);
+    add(100, JOURNAL_MISSING, "x", NAME_LOST);
+    add(300, JOURNAL_REMOVAL, "x", NAME_LOST);
+    add(900, JOURNAL_JOIN, "x", NAME_NEW);
+    expect(1, 100, 200, 700);
+}
+END_TEST
+
+START_TEST(wrong_clock_and_lost_lines_add_no_time)
+{
+    ask_for_x(0, NULL, 0);
+    hear(100, true, true);
+    hear(99999, true, true);
+    hear(1, true, true);
+    hear(200, true, true);
+    outage("x", 300, 400);
+    outages_add_line(outages, (struct journal_text){"", 0});
+    hear(900, true, false);
+    expect(1, 200, 100, 600);
+}
+END_TEST
+
+START_TEST(ranking_is_by_count_and_then_by_time)
+{
+    static const char *const ranks[] = {"twice", "long", "brief", "steady"};
+    outages = outages_new(&(struct outage_query){0, 1000 * MS_PER_S, (size_t)_i, 1, true});
+    for (int i = 3; i >= 0; i--) {
+        add_subject(ranks[i], NULL, 0);
+    }
+    hear(0, true, true);
+    outage("brief", 10, 20);
+    outage("twice", 30, 31);
+    outage("twice", 40, 41);
+    outage("long", 50, 90);
+    outage("forgotten", 100, 900);
+    page = outages_finish(outages, &has_more);
+    ck_assert_pstr_eq(text(item("names", 0), "name"), ranks[_i]);
+    ck_assert_ptr_null(item("names", 1));
+    ck_assert_int_eq(has_more, _i < 2);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("outages");
+    TCase *tests = tcase_create("outages");
+    tcase_add_checked_fixture(tests, NULL, tear_down);
+    tcase_add_test(tests, outages_are_listed_newest_first_with_their_causes);
+    tcase_add_test(tests, time_without_hearing_is_neither_up_nor_down);
+    tcase_add_test(tests, window_cuts_an_outage);
+    tcase_add_loop_test(tests, name_without_lines_has_its_present_state, 0, 2);
+    tcase_add_test(tests, outage_may_be_older_than_the_journal);
+    tcase_add_test(tests, name_counts_only_while_it_is_known);
+    tcase_add_test(tests, wrong_clock_and_lost_lines_add_no_time);
+    tcase_add_loop_test(tests, ranking_is_by_count_and_then_by_time, 0, 3);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
