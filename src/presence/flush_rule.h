@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Which changes of a row must survive a crash, and how much one name may write
-// (doc/protocol/presence.md, "The journal"). Other changes wait for the next snapshot.
+// (doc/protocol/journal.md). Other changes wait for the next snapshot.
 #ifndef PRESENCE_FLUSH_RULE_H
 #define PRESENCE_FLUSH_RULE_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The lines of the journal (doc/protocol/presence.md, "The journal"). Each is a JSON array that
+// The lines of the journal (doc/protocol/journal.md). Each is a JSON array that
 // begins with its type. The parsers accept any bytes, and may run in any thread.
 #ifndef DAEMON_JOURNAL_JOURNAL_LINE_H
 #define DAEMON_JOURNAL_JOURNAL_LINE_H
