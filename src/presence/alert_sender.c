@@ -152,11 +152,12 @@ static void on_question(struct alert_sender *s, const struct alert_facts *facts,
 static void on_failed_question(struct alert_sender *s, const struct alert_facts *facts,
                                const struct alert_tell *question)
 {
+    const int64_t age_ns = facts->now_ns - s->last.time_ns - ANSWER_GAPS * facts->gap_ns;
     // The question may have crossed the receipt.
-    if (facts->now_ns - s->last.time_ns <= ANSWER_GAPS * facts->gap_ns) {
+    if (age_ns <= 0 || !is_delivered(s, &facts->missing)) {
         return;
     }
-    if (is_delivered(s, &question->set) && is_delivered(s, &facts->missing)) {
+    if (question->age_ns < age_ns || is_delivered(s, &question->set)) {
         s->last.is_known = s->has_post = false;
     }
 }
@@ -199,6 +200,7 @@ static void on_failed(struct alert_sender *s, const struct alert_facts *facts,
     if (s->is_retrying && facts->is_caught_up) {
         tell_question(facts, false, effects);
         effects->tell.has_failed = true;
+        effects->tell.age_ns = facts->now_ns - s->last.time_ns;
     }
     s->attempt = ALERT_NONE;
 }

@@ -33,7 +33,7 @@ struct alert_tell {
     bool has_post;   // its sender holds the post, or is about to send
     bool has_failed; // a question whose sender could not deliver `set`
     struct alert_set set;
-    int64_t age_ns; // of a receipt's delivery
+    int64_t age_ns; // of the last delivery, in a receipt or a failed question
 };
 
 struct alert_facts {
