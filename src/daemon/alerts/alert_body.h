@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// Compares the register with a receiver's last alert, and describes the result.
+#ifndef DAEMON_ALERTS_ALERT_BODY_H
+#define DAEMON_ALERTS_ALERT_BODY_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+struct agent_group;
+
+struct alert_request {
+    const struct agent_group *group;
+    const char *group_name, *node;
+    json_t *reported;      // see struct alert_record
+    const char *blindness; // why this agent cannot hear, or NULL
+    const char *test;      // the operator's text, which may be empty; NULL: no test
+    bool has_broker;
+    bool lacks_stations; // the last message came from an agent that follows them
+};
+
+// Returns a new object with `text`, the counts and the lists, or NULL if out of memory.
+json_t *alert_body(const struct alert_request *request);
+
+#endif
