@@ -179,7 +179,7 @@ static void print_values(const struct raw_values *raw_values, const char *group)
 
 // Prints the action of a hook or health check. A program's arguments may be secret, so only their
 // number is printed.
-static void print_action(const struct hook_action *task)
+static void print_action(const struct hook_action *task, const char *name)
 {
     int count = 0;
     while (task->words != NULL && task->words[count] != NULL) {
@@ -189,7 +189,7 @@ static void print_action(const struct hook_action *task)
         printf(": %s with %d argument%s", printable_text(task->words[0]).text, count - 1,
                count == 2 ? "" : "s");
     } else {
-        printf(": %s", hook_action_name(task).text);
+        printf(": %s", name);
     }
     printf(", timeout %g s\n", seconds(task->timeout_ns));
 }
@@ -204,14 +204,14 @@ static void print_actions(const struct group_settings *group)
                 separator = ",";
             }
         }
-        print_action(&group->hooks[i].task);
+        print_action(&group->hooks[i].task, hook_receiver_name(&group->hooks[i].task).text);
     }
     for (int i = 0; i < group->check_count; i++) {
         const struct health_check *check = &group->checks[i];
         printf("  check every %g s, rise %d, fall %d", seconds(check->interval_ns), check->rise,
                check->fall);
         fputs(check->is_optional ? ", optional" : "", stdout);
-        print_action(&check->task);
+        print_action(&check->task, hook_action_name(&check->task).text);
     }
     for (int i = 0; i < group->watch_count; i++) {
         printf("  watch %s", printable_text(group->watches[i].topic).text);

@@ -22,6 +22,7 @@ const struct module *const all_modules[] = {
     &holds_module,
 #endif
     &hooks_module,
+    &alerts_module,
 #ifndef WITHOUT_SERVICE
     &shard_holder_module,
 #endif

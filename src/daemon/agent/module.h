@@ -239,6 +239,7 @@ extern const struct module name_sensors_module;    // those for each member and 
 extern const struct module systemd_module;         // sends notifications to systemd
 extern const struct module holds_module;           // orders addresses, runners and hooks
 extern const struct module hooks_module;           // hook programs and HTTP receivers
+extern const struct module alerts_module;          // tells people who is missing
 extern const struct module shard_holder_module;    // releases shards once their work has stopped
 extern const struct module health_module;          // health checks
 extern const struct module runners_module;         // follows commands that run on the leader

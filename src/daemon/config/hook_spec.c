@@ -18,7 +18,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-_Static_assert(ACTOR_EVENT_BEACONS_BACK < HOOK_EVENT_INCIDENT,
+_Static_assert(ACTOR_EVENT_BEACONS_BACK < HOOK_EVENT_ALERT,
                "every event type must fit into a 64-bit mask");
 
 const char *const hook_spec_keys[] = {"event", "exec", "http", "timeout", "header-file", NULL};
@@ -51,8 +51,7 @@ static int next_event(int type)
 {
     int next =
         type + 1 == ACTOR_EVENT_STOPPING || type + 1 == ACTOR_EVENT_SHARDS ? type + 2 : type + 1;
-    return next < (int)HOOK_EVENT_INCIDENT && event_name(next) == NULL ? (int)HOOK_EVENT_INCIDENT
-                                                                       : next;
+    return next < (int)HOOK_EVENT_ALERT && event_name(next) == NULL ? (int)HOOK_EVENT_ALERT : next;
 }
 
 static const char *unknown_event_error(const char *word)
@@ -80,8 +79,8 @@ static uint64_t events_named(const char *word)
 {
     uint64_t events = 0;
     for (int type = 0; event_name(type) != NULL; type = next_event(type)) {
-        // Hooks that were written for release 0.4.0 expect neither of these.
-        bool needs_name = type == (int)HOOK_EVENT_INCIDENT || type == (int)HOOK_EVENT_HEALTH;
+        // Hooks that were written for release 0.4.0 expect none of these.
+        bool needs_name = type >= (int)HOOK_EVENT_ALERT && type != (int)HOOK_EVENT_VERDICT;
         bool matches =
             strcmp(word, "*") == 0 ? !needs_name : strcasecmp(word, event_name(type)) == 0;
         events |= matches ? UINT64_C(1) << type : 0;
@@ -243,7 +242,7 @@ struct printable hook_receiver_name(const struct hook_action *task)
     return name;
 }
 
-uint64_t hook_action_key(const struct hook_action *task)
+static uint64_t hash_action(const struct hook_action *task)
 {
     if (task->url != NULL) {
         return fnv1a_text(task->url);
@@ -253,6 +252,20 @@ uint64_t hook_action_key(const struct hook_action *task)
         key = fnv1a(key, *word, strlen(*word) + 1);
     }
     return key;
+}
+
+uint64_t hook_receiver_key(const struct hook *hooks, int position)
+{
+    const struct hook *first = hooks;
+    const char *path = hooks[position].task.header_file;
+    const uint64_t key = hash_action(&hooks[position].task);
+    while (hash_action(&first->task) != key) {
+        first++;
+    }
+    if (is_same_path(first->task.header_file, path)) {
+        return key;
+    }
+    return key ^ fnv1a_text(path != NULL ? path : "");
 }
 
 // --- JSON form -----------------------------------------------------------------------------------

@@ -19,14 +19,15 @@ struct hook_action {
 };
 
 // Hooks get the agent's own events under types that the library does not use.
+#define HOOK_EVENT_ALERT ((enum actor_event_type)60)
 #define HOOK_EVENT_INCIDENT ((enum actor_event_type)61)
 #define HOOK_EVENT_HEALTH ((enum actor_event_type)62)
 #define HOOK_EVENT_VERDICT ((enum actor_event_type)63)
 
 static inline const char *hook_event_name(enum actor_event_type type)
 {
-    static const char *const own[] = {"incident", "health", "verdict"};
-    return type >= HOOK_EVENT_INCIDENT ? own[type - HOOK_EVENT_INCIDENT] : actor_event_name(type);
+    static const char *const own[] = {"alert", "incident", "health", "verdict"};
+    return type >= HOOK_EVENT_ALERT ? own[type - HOOK_EVENT_ALERT] : actor_event_name(type);
 }
 
 struct hook {
@@ -76,7 +77,9 @@ struct printable hook_action_name(const struct hook_action *task);
 // of a webhook is often its secret.
 struct printable hook_receiver_name(const struct hook_action *task);
 
-// Identifies a receiver, in files and between agents, by its URL or its program and arguments.
-uint64_t hook_action_key(const struct hook_action *task);
+// Identifies the receiver of one of a group's hooks, in files and between agents: its URL, or its
+// program and arguments. `header-file` only tells apart two hooks with one URL, so that adding a
+// token keeps a receiver's backlog.
+uint64_t hook_receiver_key(const struct hook *hooks, int position);
 
 #endif

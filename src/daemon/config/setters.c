@@ -41,6 +41,9 @@ const char *option_set_group(const struct option_value *value)
                                      .value = "0",
                                      .election_ns = NS_PER_S,
                                      .leave_after_ns = -1,
+                                     .alert_wait_ns = 30 * NS_PER_S,
+                                     .alert_interval_ns = 360 * NS_PER_S,
+                                     .alert_repeat_ns = 86400 * NS_PER_S,
                                      .stations_max = STATIONS_MAX_DEFAULT,
                                      .takeover = ACTOR_TAKEOVER_AT_ONCE};
     if (group->config == NULL || group->strict == NULL) {

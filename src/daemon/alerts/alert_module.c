@@ -1,0 +1,508 @@
+// SPDX-License-Identifier: MIT
+// The module for the event `alert`, which runs presence/alert_sender.c for each receiver.
+#include "alert_body.h"
+#include "alert_record.h"
+#include "alert_text.h"
+#include "daemon/agent/stored_record.h"
+#include "daemon/agent/uv_handle.h"
+#include "daemon/hooks/hook_event.h"
+#include "daemon/hooks/notifier.h"
+#include "daemon/output/events_link.h"
+#include "daemon/register/register_query.h"
+#include "format/exact_json.h"
+#include "os/clock.h"
+#include "util/hash.h"
+#include "verdict/verdict.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <uv.h>
+
+#define POLL_NS NS_PER_S        // of the register, so that a burst costs one survey
+#define STORE_NS (2 * NS_PER_S) // a disk that hangs delays a message no longer
+#define STORE_POLL_NS (10 * NS_PER_MS)
+
+struct receiver {
+    struct receiver *next;
+    struct group_alerts *alerts;
+    uint64_t key;
+    struct notifier notifier;
+    struct alert_sender sender;
+    struct alert_record record;
+    json_t *attempted;  // the names in the last attempt, as in the record
+    char *message;      // waits until the attempt is stored
+    int64_t send_by_ns; // the end of that wait; 0: there is none
+    bool wants_test, is_testing;
+};
+
+struct group_alerts {
+    struct agent_group *group;
+    struct receiver *receivers;
+    struct stored_record file;
+    bool is_unsaved;
+    uv_timer_t timer;
+    struct alert_set missing;
+    uint64_t revision; // of the register, at the last survey
+    struct alert_word test;
+};
+
+struct alerts {
+    struct group_alerts *groups[GROUPS_MAX]; // NULL until the group has a receiver
+};
+
+static struct receiver *first_receiver(const struct group_alerts *alerts)
+{
+    return alerts != NULL ? alerts->receivers : NULL;
+}
+
+#define FOR_RECEIVERS(to, alerts) \
+    for (struct receiver * (to) = first_receiver(alerts); (to) != NULL; (to) = (to)->next)
+
+// --- The register --------------------------------------------------------------------------------
+
+static void survey(struct group_alerts *alerts)
+{
+    struct name_view view;
+    alerts->revision = register_revision(alerts->group);
+    alerts->missing = (struct alert_set){.has_stations = register_has_stations(alerts->group)};
+    for (struct name_cursor at = {0}; register_walk(alerts->group, &at, &view);) {
+        if (view.is_missing) {
+            alert_set_add(&alerts->missing, view.name);
+        }
+    }
+}
+
+static void refresh(struct group_alerts *alerts)
+{
+    if (alerts->revision != register_revision(alerts->group)) {
+        survey(alerts);
+    }
+}
+
+static json_t *list_missing(const struct agent_group *group)
+{
+    json_t *names = json_object();
+    struct name_view view;
+    for (struct name_cursor at = {0}; register_walk(group, &at, &view);) {
+        if (view.is_missing) {
+            json_object_set_new(names, view.name, json_integer(view.since_ms));
+        }
+    }
+    return names;
+}
+
+// Takes the names that are missing now for those that another agent has reported.
+static void adopt_missing(struct receiver *to)
+{
+    struct group_alerts *alerts = to->alerts;
+    if (to->record.hash != alerts->missing.hash && register_is_caught_up(alerts->group)) {
+        alert_record_set(&to->record, list_missing(alerts->group));
+        alerts->is_unsaved = true;
+    }
+}
+
+// Returns NULL if out of memory. A retry with the same names has the same `id`.
+static char *compose(const struct receiver *to, const char *test)
+{
+    const struct agent_group *group = to->alerts->group;
+    const struct alert_set *missing = &to->alerts->missing;
+    const struct alert_request request = {
+        .group = group,
+        .group_name = group->settings->name,
+        .node = actor_link_name(group->agent->link),
+        .reported = to->record.reported,
+        .blindness = register_blindness(group),
+        .test = test,
+        .has_broker = events_link_brokers(group->agent->link).exists,
+        .lacks_stations = to->sender.last.set.has_stations && !missing->has_stations};
+    int64_t time_ns = test != NULL ? clock_boottime_ns() : to->sender.last.time_ns;
+    uint64_t id = murmur_mix((uint64_t)time_ns) + missing->hash + (request.blindness != NULL);
+    json_t *event = hook_event_new(HOOK_EVENT_ALERT, request.group_name, request.node);
+    json_object_set_new(event, "id", json_sprintf("%016" PRIx64, id));
+    bool is_whole = json_object_update_new(event, alert_body(&request)) == 0;
+    char *json = is_whole ? exact_json_dumps(event, 0) : NULL;
+    json_decref(event);
+    return json;
+}
+
+// --- Steps ---------------------------------------------------------------------------------------
+
+static json_t *encode(const struct group_alerts *alerts)
+{
+    json_t *file = json_object();
+    FOR_RECEIVERS (to, alerts) {
+        alert_record_encode(file, to->key, &to->record, &to->sender.last);
+    }
+    return file;
+}
+
+static void save(struct group_alerts *alerts)
+{
+    json_t *file = encode(alerts);
+    stored_record_write(&alerts->file, file);
+    json_decref(file);
+    alerts->is_unsaved = false;
+}
+
+// Returns the next deadline.
+static int64_t step(struct receiver *to, struct alert_input input)
+{
+    const struct agent_group *group = to->alerts->group;
+    struct actor_params params;
+    actor_params(group->actor, &params);
+    const struct alert_facts facts = {.now_ns = clock_boottime_ns(),
+                                      .gap_ns = params.gap_ns,
+                                      .wait_ns = group->settings->alert_wait_ns,
+                                      .interval_ns = group->settings->alert_interval_ns,
+                                      .repeat_ns = group->settings->alert_repeat_ns,
+                                      .ready_ns = notifier_ready_ns(&to->notifier),
+                                      .self = actor_link_name(group->agent->link),
+                                      .is_hearing = register_blindness(group) == NULL,
+                                      .is_caught_up = register_is_caught_up(group),
+                                      .missing = to->alerts->missing};
+    const struct alert_delivery before = to->sender.last;
+    const struct alert_effects effects = alert_sender_step(&to->sender, &facts, &input);
+    if (before.is_known != to->sender.last.is_known || before.time_ns != to->sender.last.time_ns) {
+        to->alerts->is_unsaved = true;
+    }
+    if (effects.has_tell) {
+        uint8_t bytes[ALERT_TELL_BYTES];
+        alert_tell_encode(&effects.tell, to->key, bytes);
+        actor_tell(group->actor, bytes, sizeof bytes);
+    }
+    if (effects.send != ALERT_NONE) {
+        json_decref(to->attempted);
+        to->attempted = effects.send == ALERT_STATE ? list_missing(group) : NULL;
+        to->message = compose(to, NULL);
+        to->send_by_ns = facts.now_ns + STORE_NS;
+    }
+    return effects.deadline_ns;
+}
+
+// AL1: the file says "unknown" before the message leaves. Returns when to call again.
+static int64_t send_when_stored(struct receiver *to, int64_t now_ns)
+{
+    if (to->send_by_ns == 0) {
+        return ALERT_NEVER;
+    }
+    bool is_writing = stored_record_state(&to->alerts->file) == STORED_RECORD_WRITING;
+    if (now_ns < to->send_by_ns && (is_writing || to->alerts->is_unsaved)) {
+        return now_ns + STORE_POLL_NS;
+    }
+    notifier_send(&to->notifier, to->message, NOTIFIER_KEEP);
+    free(to->message);
+    to->message = NULL;
+    to->send_by_ns = 0;
+    return ALERT_NEVER;
+}
+
+static void send_test(struct receiver *to)
+{
+    char *json = compose(to, to->alerts->test.text);
+    to->wants_test = false;
+    to->is_testing = true;
+    notifier_hurry(&to->notifier);
+    notifier_send(&to->notifier, json, NOTIFIER_LAST_ATTEMPT);
+    free(json);
+}
+
+// Returns when to call again.
+static int64_t run(struct receiver *to, int64_t now_ns)
+{
+    if (to->wants_test && !to->is_testing && to->sender.attempt == ALERT_NONE) {
+        send_test(to);
+    }
+    if (to->sender.last.is_known && to->sender.last.set.hash == to->alerts->missing.hash) {
+        adopt_missing(to);
+    }
+    int64_t step_ns = step(to, (struct alert_input){.type = ALERT_INPUT_TIMER});
+    int64_t send_ns = send_when_stored(to, now_ns);
+    return MIN(step_ns, send_ns);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct group_alerts *alerts = timer->data;
+    const int64_t now_ns = clock_boottime_ns();
+    int64_t due_ns = now_ns + POLL_NS;
+    refresh(alerts);
+    FOR_RECEIVERS (to, alerts) {
+        int64_t next_ns = run(to, now_ns);
+        due_ns = MIN(due_ns, next_ns);
+    }
+    if (alerts->is_unsaved) {
+        save(alerts);
+    }
+    if (alerts->receivers != NULL) {
+        uv_timer_start(timer, on_timer, (uint64_t)(MAX(due_ns - now_ns, 0) / NS_PER_MS) + 1, 0);
+    }
+}
+
+static void wake(struct group_alerts *alerts)
+{
+    if (alerts != NULL) {
+        uv_timer_start(&alerts->timer, on_timer, 0, 0);
+    }
+}
+
+static void on_ended(void *context, enum notifier_outcome outcome)
+{
+    struct receiver *to = context;
+    wake(to->alerts);
+    if (to->is_testing) {
+        to->is_testing = false;
+        return;
+    }
+    if (outcome != NOTIFIER_DELIVERED) {
+        step(to, (struct alert_input){.type = ALERT_INPUT_FAILED});
+        return;
+    }
+    if (to->attempted != NULL) {
+        alert_record_set(&to->record, to->attempted);
+        to->attempted = NULL;
+    }
+    step(to, (struct alert_input){.type = ALERT_INPUT_DELIVERED});
+}
+
+// --- Receivers -----------------------------------------------------------------------------------
+
+static void free_receivers(struct receiver *first)
+{
+    while (first != NULL) {
+        struct receiver *to = first;
+        first = to->next;
+        notifier_close(&to->notifier);
+        alert_record_free(&to->record);
+        json_decref(to->attempted);
+        free(to->message);
+        free(to);
+    }
+}
+
+// Returns the link to the receiver, or the final NULL link.
+static struct receiver **find(struct receiver **at, uint64_t key)
+{
+    while (*at != NULL && (*at)->key != key) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
+// Returns NULL if out of memory.
+static struct receiver *new_receiver(struct group_alerts *alerts, const struct hook_action *task,
+                                     uint64_t key, const json_t *file)
+{
+    struct receiver *to = calloc(1, sizeof *to);
+    struct alert_delivery last;
+    uint64_t seed = 0;
+    if (to == NULL) {
+        return NULL;
+    }
+    to->alerts = alerts;
+    to->key = key;
+    to->notifier = (struct notifier){
+        .group = alerts->group, .events = "alert", .ended = on_ended, .context = to};
+    uv_random(NULL, NULL, &seed, sizeof seed, 0, NULL);
+    bool is_stored = alert_record_decode(file, key, &to->record, &last);
+    alert_sender_init(&to->sender, is_stored ? &last : NULL, clock_boottime_ns(), seed);
+    if (!notifier_open(&to->notifier, task)) {
+        free_receivers(to);
+        return NULL;
+    }
+    return to;
+}
+
+// Keeps the unchanged receivers, and restores the others from `file`. False: out of memory.
+static bool configure(struct group_alerts *alerts, const json_t *file)
+{
+    const struct group_settings *settings = alerts->group->settings;
+    struct receiver *old = alerts->receivers;
+    bool has_memory = true;
+    alerts->receivers = NULL;
+    for (int i = 0; i < settings->hook_count; i++) {
+        const struct hook *hook = &settings->hooks[i];
+        const uint64_t key = hook_receiver_key(settings->hooks, i);
+        struct receiver **end = find(&alerts->receivers, key), **kept = find(&old, key);
+        if (!hook_event_matches(hook->events, HOOK_EVENT_ALERT) || *end != NULL) {
+            continue;
+        }
+        if (*kept != NULL && hook_action_equal(&(*kept)->notifier.task, &hook->task)) {
+            *end = *kept;
+            *kept = (*end)->next;
+        } else if ((*end = new_receiver(alerts, &hook->task, key, file)) == NULL) {
+            has_memory = false;
+            continue;
+        }
+        (*end)->next = NULL;
+        (*end)->notifier.number = i + 1;
+    }
+    alerts->is_unsaved |= old != NULL;
+    free_receivers(old);
+    survey(alerts);
+    wake(alerts);
+    return has_memory;
+}
+
+// --- Module callbacks ----------------------------------------------------------------------------
+
+static struct group_alerts *alerts_of(const void *self, const struct agent_group *group)
+{
+    return ((const struct alerts *)self)->groups[group->number];
+}
+
+static bool has_receiver(const struct group_settings *settings)
+{
+    for (int i = 0; i < settings->hook_count; i++) {
+        if (hook_event_matches(settings->hooks[i].events, HOOK_EVENT_ALERT)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void on_join(void *self, struct agent_group *group, bool *has_memory)
+{
+    if (!has_receiver(group->settings)) {
+        return;
+    }
+    struct group_alerts *alerts = calloc(1, sizeof *alerts);
+    if (alerts == NULL) {
+        *has_memory = false;
+        return;
+    }
+    ((struct alerts *)self)->groups[group->number] = alerts;
+    alerts->group = group;
+    uv_timer_init(actor_link_loop(group->agent->link), &alerts->timer);
+    alerts->timer.data = alerts;
+    json_t *file =
+        stored_record_open(&alerts->file, group, "alerts", ALERT_RECORD_FORMAT, has_memory);
+    *has_memory &= configure(alerts, file);
+    json_decref(file);
+}
+
+static void on_reload(void *self, struct agent_group *group, const struct group_settings *old,
+                      bool *has_memory)
+{
+    struct group_alerts *alerts = alerts_of(self, group);
+    (void)old;
+    if (alerts == NULL) {
+        on_join(self, group, has_memory);
+        return;
+    }
+    json_t *file = encode(alerts);
+    *has_memory &= configure(alerts, file);
+    json_decref(file);
+}
+
+// An attempt in flight is ended. It is stored as unknown, so the next start makes up for it.
+static void on_leave(void *self, struct agent_group *group)
+{
+    struct group_alerts *alerts = alerts_of(self, group);
+    ((struct alerts *)self)->groups[group->number] = NULL;
+    if (alerts != NULL) {
+        if (alerts->is_unsaved) {
+            save(alerts);
+        }
+        stored_record_close(&alerts->file);
+        free_receivers(alerts->receivers);
+        uv_close((uv_handle_t *)&alerts->timer, free_handle_data);
+    }
+}
+
+static void on_event(void *self, struct agent_group *group, const struct actor_event *event,
+                     const char *json)
+{
+    (void)json;
+    if (event->type == ACTOR_EVENT_LINK_DOWN) {
+        wake(alerts_of(self, group));
+    }
+}
+
+static void on_message(void *self, struct agent_group *group, const char *sender,
+                       const void *payload, size_t len)
+{
+    struct group_alerts *alerts = alerts_of(self, group);
+    struct alert_input input = {.type = ALERT_INPUT_TELL, .sender = sender};
+    uint64_t key;
+    if (alerts == NULL || !alert_tell_decode(payload, len, &key, &input.tell)) {
+        return;
+    }
+    struct receiver *to = *find(&alerts->receivers, key);
+    if (to == NULL) {
+        return;
+    }
+    const int64_t delivered_ns = to->sender.last.time_ns;
+    refresh(alerts);
+    step(to, input);
+    // A receipt has no names. One that counts more than this agent misses is taken to cover those.
+    if (to->sender.last.time_ns != delivered_ns && alerts->missing.count < input.tell.set.count) {
+        adopt_missing(to);
+    }
+    wake(alerts);
+}
+
+static void test_receivers(void *self, struct agent_group *group, const char *text)
+{
+    FOR_RECEIVERS (to, alerts_of(self, group)) {
+        to->alerts->test = alert_word(text != NULL ? text : "");
+        to->wants_test = true;
+        wake(to->alerts);
+    }
+}
+
+static void list_receivers(void *self, const struct agent_group *group, json_t *list)
+{
+    FOR_RECEIVERS (to, alerts_of(self, group)) {
+        json_t *name = json_sprintf("hook %d (alert)", to->notifier.number);
+        json_array_append_new(
+            list, notifier_describe(&to->notifier, name, to->wants_test || to->is_testing));
+    }
+}
+
+static void add_causes(void *self, const struct agent_group *group, struct causes *causes)
+{
+    FOR_RECEIVERS (to, alerts_of(self, group)) {
+        // An error is outdated once another agent has delivered the alert, but not that of a test.
+        bool is_owed = to->notifier.outcome == NOTIFIER_FAILED && !to->sender.last.is_known;
+        if (is_owed || to->notifier.outcome == NOTIFIER_ABANDONED) {
+            causes_add(causes, CAUSE_NOTIFICATION_FAILING, "an alert was not delivered to hook %d",
+                       to->notifier.number);
+        }
+    }
+}
+
+static void check_settings(const struct settings *settings, const struct settings *running,
+                           struct diagnostics *errors)
+{
+    (void)running;
+    for (int i = 0; i < settings->group_count; i++) {
+        if (settings->is_station && has_receiver(&settings->groups[i])) {
+            diagnostics_add(errors, "on",
+                            "a station knows no other node, and sends no `alert`; move the hook to "
+                            "an agent with `stations`");
+        }
+    }
+}
+
+static enum status open_alerts(struct agent *agent, void **self)
+{
+    (void)agent;
+    *self = calloc(1, sizeof(struct alerts));
+    return *self != NULL ? STATUS_OK : STATUS_ERROR;
+}
+
+static const struct settings_review review = {.check = check_settings};
+
+const struct module alerts_module = {.review = &review,
+                                     .open = open_alerts,
+                                     .join = on_join,
+                                     .event = on_event,
+                                     .message = on_message,
+                                     .reload = on_reload,
+                                     .test_receivers = test_receivers,
+                                     .list_receivers = list_receivers,
+                                     .add_causes = add_causes,
+                                     .leave = on_leave,
+                                     .part = on_leave,
+                                     .free = free};
