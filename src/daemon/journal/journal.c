@@ -207,6 +207,12 @@ uint64_t journal_claim(struct journal *journal, const char *key)
     return receiver->stored.position;
 }
 
+uint64_t journal_position(struct journal *journal, const char *key)
+{
+    const struct receiver *receiver = find_receiver(journal, key);
+    return receiver != NULL ? receiver->stored.position : 0;
+}
+
 void journal_commit(struct journal *journal, const char *key, uint64_t position)
 {
     struct receiver *receiver = find_receiver(journal, key);

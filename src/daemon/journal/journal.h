@@ -45,6 +45,9 @@ enum journal_result journal_read(struct journal *journal, uint64_t *position,
 // Returns the receiver's position. A new key begins at the end.
 uint64_t journal_claim(struct journal *journal, const char *key);
 
+// Returns the stored position, or 0 if there is none.
+uint64_t journal_position(struct journal *journal, const char *key);
+
 // Stores that the receiver needs nothing before `position`. A crash may undo the last calls.
 void journal_commit(struct journal *journal, const char *key, uint64_t position);
 

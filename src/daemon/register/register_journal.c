@@ -3,6 +3,7 @@
 #include "register_journal.h"
 
 #include "group_register.h"
+#include "register_query.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -124,6 +125,21 @@ void register_record(struct group_register *self, const struct register_entry *e
                      news->is_station);
     }
     free(json);
+}
+
+void register_state_change(const struct name_view *view, struct journal_change *change)
+{
+    *change = (struct journal_change){.type = JOURNAL_JOIN,
+                                      .reason = NAME_RETURNED,
+                                      .time = register_now(),
+                                      .is_station = view->is_station,
+                                      .is_initial = true};
+    if (view->state == NAME_OFFLINE) {
+        change->type = JOURNAL_LEAVE;
+        change->reason = (enum name_reason)name_reason_parse(view->reason);
+    }
+    memcpy(change->name, view->entry->name, sizeof change->name);
+    write_more(view->entry, &(struct register_news){.is_station = view->is_station}, change->more);
 }
 
 // --- Life cycle ----------------------------------------------------------------------------------

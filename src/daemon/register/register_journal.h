@@ -10,4 +10,8 @@
 char *register_change_json(const struct agent_group *group, const struct journal_change *change,
                            bool with_id);
 
+// Describes the state of a name that has an entry as an initial join or leave.
+struct name_view;
+void register_state_change(const struct name_view *view, struct journal_change *change);
+
 #endif
