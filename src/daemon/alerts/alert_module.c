@@ -301,12 +301,11 @@ static struct receiver *new_receiver(struct group_alerts *alerts, const struct h
     }
     to->alerts = alerts;
     to->key = key;
-    to->notifier = (struct notifier){
-        .group = alerts->group, .events = "alert", .ended = on_ended, .context = to};
+    to->notifier = (struct notifier){.events = "alert", .ended = on_ended, .context = to};
     uv_random(NULL, NULL, &seed, sizeof seed, 0, NULL);
     bool is_stored = alert_record_decode(file, key, &to->record, &last);
     alert_sender_init(&to->sender, is_stored ? &last : NULL, clock_boottime_ns(), seed);
-    if (!notifier_open(&to->notifier, task)) {
+    if (!notifier_open(&to->notifier, alerts->group, task)) {
         free_receivers(to);
         return NULL;
     }

@@ -32,9 +32,10 @@ struct hook_exec {
     int next;                   // the index of the current hook
     struct child *child;
     uv_timer_t retry;
-    uint64_t ends_ms; // after leaving the group, the loop time by which hooks must end; else 0
-    bool is_delayed;  // see hook_exec_delay_start()
-    bool is_dropping; // events are being dropped, and a warning has been logged
+    uint64_t ends_ms;    // after leaving the group, the loop time by which hooks must end; else 0
+    bool is_delayed;     // see hook_exec_delay_start()
+    bool is_interrupted; // the shutdown has ended a program for the current event
+    bool is_dropping;    // events are being dropped, and a warning has been logged
 };
 
 // --- Execution -----------------------------------------------------------------------------------
@@ -59,6 +60,7 @@ static void on_ended(void *context, const struct child_result *result)
     exec->child = NULL;
     if (result->end != CHILD_EXITED || result->number != 0) {
         log_hook(exec, ACTOR_LOG_WARNING, child_text(result).text);
+        exec->is_interrupted |= exec->queue.is_shutting_down;
     }
     exec->next++;
     run_next(exec);
@@ -117,18 +119,32 @@ static void log_dropped(struct hook_exec *exec)
     }
 }
 
+static bool takes_event(const struct hook_exec *exec)
+{
+    const struct hook *hook = current_hook(exec);
+    const uint64_t receiver = exec->event->receiver;
+    if (hook->task.words == NULL || !hook_event_matches(hook->events, exec->event->type)) {
+        return false;
+    }
+    return receiver == 0 || receiver == hook_receiver_key(exec->settings->hooks, exec->next);
+}
+
 // Advances to the next hook that subscribes to the current event or to a later event. Returns false
 // when the queue is empty.
 static bool find_next(struct hook_exec *exec)
 {
     while (exec->event != NULL || (exec->event = hook_queue_pop(&exec->queue)) != NULL) {
         for (; exec->next < exec->settings->hook_count; exec->next++) {
-            const struct hook *hook = current_hook(exec);
-            if (hook->task.words != NULL && hook_event_matches(hook->events, exec->event->type)) {
+            if (takes_event(exec)) {
                 return true;
             }
         }
-        free(exec->event);
+        if (exec->is_interrupted) {
+            free(exec->event); // a join or leave runs again after the next start
+        } else {
+            hook_queue_finish(&exec->queue, exec->event);
+        }
+        exec->is_interrupted = false;
         exec->event = NULL;
         exec->next = 0;
         exec->settings = exec->latest;
@@ -142,7 +158,7 @@ static void run_next(struct hook_exec *exec)
         log_dropped(exec);
     } else if (exec->is_delayed && exec->event->type == ACTOR_EVENT_STEADY) {
         return;
-    } else if (file_wait_is_needed(exec->event->type)) {
+    } else if (!exec->event->is_station && file_wait_is_needed(exec->event->type)) {
         uv_timer_start(&exec->retry, on_retry, FILE_WAIT_POLL_MS, 0);
     } else {
         start(exec);
@@ -212,6 +228,14 @@ void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const
         } else {
             run_next(exec);
         }
+    }
+}
+
+void hook_exec_feed(struct hook_exec *exec, const struct hook_source *source)
+{
+    exec->queue.source = source;
+    if (exec->event == NULL && !uv_is_active((uv_handle_t *)&exec->retry)) {
+        uv_timer_start(&exec->retry, on_retry, 0, 0);
     }
 }
 

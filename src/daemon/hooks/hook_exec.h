@@ -8,6 +8,7 @@
 
 struct uv_loop_s;
 struct hook_exec;
+struct hook_source;
 
 enum { HOOK_EXEC_GRACE_MS = 2000 }; // time from SIGTERM to SIGKILL for a hook that timed out
 
@@ -25,6 +26,10 @@ const struct group_settings *hook_exec_update(struct hook_exec *exec,
 // Queues an event for the programs that subscribe to its type.
 void hook_exec_enqueue(struct hook_exec *exec, enum actor_event_type type, const char *json,
                        bool is_reassert);
+
+// Makes the programs take joins and leaves from `source`, which must outlive `exec`. Call it again
+// whenever that may have a new one.
+void hook_exec_feed(struct hook_exec *exec, const struct hook_source *source);
 
 // While `is_delayed` is set, the queue waits before a program for the `steady` event.
 void hook_exec_delay_start(struct hook_exec *exec, bool is_delayed);

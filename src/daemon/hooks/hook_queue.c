@@ -91,6 +91,18 @@ static int shard_of(enum actor_event_type type, const char *json)
     return shard;
 }
 
+struct queued_event *queued_event_new(enum actor_event_type type, const char *json)
+{
+    size_t size = strlen(json) + 1;
+    struct queued_event *event = calloc(1, sizeof *event + size);
+    if (event != NULL) {
+        event->type = type;
+        event->shard = shard_of(type, json);
+        memcpy(event->json, json, size);
+    }
+    return event;
+}
+
 static bool outlasts_shutdown(enum actor_event_type type)
 {
     return event_subject_of(type) < ROLE_COUNT || event_subject_of(type) == SUBJECT_SHARD;
@@ -107,19 +119,18 @@ static void drop_older(struct hook_queue *queue, const struct queued_event *even
 bool hook_queue_push(struct hook_queue *queue, enum actor_event_type type, const char *json,
                      bool is_reassert)
 {
-    size_t size = strlen(json) + 1;
     bool is_queued = is_reassert && find(TAILQ_FIRST(&queue->list), type, -1) != NULL;
     if (is_queued || (queue->is_shutting_down && !outlasts_shutdown(type))) {
         return true;
     }
-    struct queued_event *event = malloc(sizeof *event + size);
+    struct queued_event *event = queued_event_new(type, json);
     if (event == NULL) {
         return false;
     }
-    event->type = type;
-    event->shard = shard_of(type, json);
     event->is_reassert = is_reassert;
-    memcpy(event->json, json, size);
+    if (queue->source != NULL) {
+        event->position = queue->source->end(queue->source->context);
+    }
     if (queue->coalesces) {
         drop_older(queue, event);
     }
@@ -156,9 +167,24 @@ void hook_queue_mark_unshards(const struct hook_queue *queue, const struct queue
     }
 }
 
+static bool goes_first(const struct queued_event *change, const struct queued_event *queued)
+{
+    if (queued == NULL) {
+        return true;
+    }
+    return !change->is_station && change->position <= queued->position;
+}
+
 struct queued_event *hook_queue_pop(struct hook_queue *queue)
 {
     struct queued_event *event = TAILQ_FIRST(&queue->list);
+    if (queue->source != NULL && !queue->is_shutting_down) {
+        struct queued_event *change = queue->source->take(queue->source->context, queue->url);
+        if (change != NULL && goes_first(change, event)) {
+            return change;
+        }
+        free(change);
+    }
     if (event != NULL) {
         TAILQ_REMOVE(&queue->list, event, entry);
         queue->count--;
@@ -166,8 +192,20 @@ struct queued_event *hook_queue_pop(struct hook_queue *queue)
     return event;
 }
 
+void hook_queue_finish(struct hook_queue *queue, struct queued_event *event)
+{
+    if (event->receiver != 0) {
+        queue->source->finish(queue->source->context, event);
+    }
+    free(event);
+}
+
 void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event)
 {
+    if (event->receiver != 0) {
+        free(event); // the source still has it
+        return;
+    }
     if (queue->coalesces && find(TAILQ_FIRST(&queue->list), event->type, event->shard) != NULL) {
         free(event);
         return;

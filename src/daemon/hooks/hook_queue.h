@@ -15,7 +15,22 @@ struct queued_event {
     enum actor_event_type type;
     int shard;        // the shard's number in `shard` and `unshard`, else -1
     bool is_reassert; // the event repeats a state that was already reported
+    bool is_station;
+    uint64_t receiver; // the only one that gets this change of the journal; 0: any other event
+    uint64_t position; // in the journal: behind the change, or its end when the event was queued
     char json[];
+};
+
+// Returns an event from malloc(), or NULL.
+struct queued_event *queued_event_new(enum actor_event_type type, const char *json);
+
+// Joins and leaves wait in the journal, and not in the queue.
+struct hook_source {
+    // Returns a copy of the oldest unfinished change for a URL's key (0: any program), or NULL.
+    struct queued_event *(*take)(void *context, uint64_t url);
+    void (*finish)(void *context, const struct queued_event *event);
+    uint64_t (*end)(void *context); // of the journal
+    void *context;
 };
 
 struct hook_queue {
@@ -24,6 +39,8 @@ struct hook_queue {
     bool coalesces;        // a new event replaces a queued event about the same piece of state
     bool is_shutting_down; // only events about leadership, the index or shards are accepted
     uint64_t dropped;      // events dropped on overflow; the owner resets the count
+    const struct hook_source *source; // NULL: none
+    uint64_t url;                     // for the source
 };
 
 // With `coalesces`, a new event replaces a queued event about the same piece of state, such as this
@@ -32,7 +49,7 @@ void hook_queue_init(struct hook_queue *queue, bool coalesces);
 void hook_queue_clear(struct hook_queue *queue);
 
 // Appends an event. Returns false if out of memory. A full queue first drops an event that a later
-// one supersedes, an event such as `join` that carries no state, or both the start and the end of a
+// one supersedes, an event such as `peer` that carries no state, or both the start and the end of a
 // state such as leadership. The hooks therefore still get events in order and end in the correct
 // state. An event that only repeats a state (`is_reassert`) is skipped if an event about that state
 // is already queued.
@@ -46,8 +63,12 @@ bool hook_queue_has_unsteady(const struct hook_queue *queue, const struct queued
 void hook_queue_mark_unshards(const struct hook_queue *queue, const struct queued_event *current,
                               bool *marks);
 
-// Removes and returns the oldest event, which the caller frees. NULL: the queue is empty.
+// Removes and returns the oldest event, which the caller frees, or NULL. A station's change waits
+// until the queue is empty, so that a backlog of them delays no role.
 struct queued_event *hook_queue_pop(struct hook_queue *queue);
+
+// Frees a popped event that was handled. The source would otherwise offer its change again.
+void hook_queue_finish(struct hook_queue *queue, struct queued_event *event);
 
 // Puts a popped event back at the head of the queue, or frees it if a queued event supersedes it.
 void hook_queue_requeue(struct hook_queue *queue, struct queued_event *event);

@@ -5,6 +5,7 @@
 #include "daemon/agent/role_state.h"
 #include "hook_event.h"
 #include "hook_exec.h"
+#include "hook_feed.h"
 #include "webhook.h"
 
 #include "daemon/agent/agent.h"
@@ -28,6 +29,7 @@ struct group_hooks {
     struct role_state roles;
     struct hook_exec *exec;
     struct webhooks *webhooks;
+    struct hook_feed *feed;
     uv_timer_t end;     // after this node has left the group, expires when the hooks must end
     int64_t stop_by_ns; // deadline for the hooks that run when the leadership is lost
 };
@@ -140,12 +142,55 @@ void hooks_send(const struct agent_group *group, enum actor_event_type type, con
     }
 }
 
+static void feed_queues(void *context)
+{
+    const struct group_hooks *group_hooks = context;
+    hook_exec_feed(group_hooks->exec, hook_feed_source(group_hooks->feed));
+    webhooks_feed(group_hooks->webhooks, hook_feed_source(group_hooks->feed));
+}
+
+// Returns NULL unless the group is joined.
+static struct hook_feed *feed_of(const struct hooks *hooks, const struct agent_group *group)
+{
+    return hooks->groups[group->number] != NULL ? hooks->groups[group->number]->feed : NULL;
+}
+
+static void on_journal_grown(void *self, struct agent_group *group)
+{
+    if (feed_of(self, group) != NULL) {
+        hook_feed_wake(feed_of(self, group));
+    }
+}
+
 static void on_register_changed(void *self, struct agent_group *group,
                                 const struct actor_event *event, const char *json, bool is_station)
 {
-    (void)self;
+    (void)event;
+    (void)json;
     (void)is_station;
-    hooks_send(group, event->type, json);
+    on_journal_grown(self, group);
+}
+
+static void add_causes(void *self, const struct agent_group *group, struct causes *causes)
+{
+    if (feed_of(self, group) != NULL) {
+        hook_feed_add_causes(feed_of(self, group), causes);
+    }
+}
+
+static void test_receivers(void *self, struct agent_group *group, const char *text)
+{
+    (void)text;
+    if (feed_of(self, group) != NULL) {
+        hook_feed_test(feed_of(self, group));
+    }
+}
+
+static void list_receivers(void *self, const struct agent_group *group, struct json_t *list)
+{
+    if (feed_of(self, group) != NULL) {
+        hook_feed_list(feed_of(self, group), list);
+    }
 }
 
 static void on_verdict(void *self, struct agent_group *group, const char *json)
@@ -264,6 +309,10 @@ static void join(void *self, struct agent_group *group, bool *has_memory)
         group_hooks->webhooks = open_webhooks(hooks, group_hooks->settings);
         *has_memory = group_hooks->exec != NULL && group_hooks->webhooks != NULL;
     }
+    if (*has_memory) {
+        group_hooks->feed = hook_feed_new(group, feed_queues, group_hooks);
+        *has_memory = group_hooks->feed != NULL && hook_feed_configure(group_hooks->feed);
+    }
 }
 
 // Switches to the hooks in `settings`. Returns false, and keeps the old hooks, if out of memory.
@@ -297,7 +346,8 @@ static void on_reload(void *self, struct agent_group *group, const struct group_
     struct group_hooks *group_hooks = hooks->groups[group->number];
     const struct actor_event now = {.time_ms = clock_realtime_ms(), .mono_ns = clock_boottime_ns()};
     (void)old;
-    *has_memory &= replace_hooks(group_hooks, group->settings);
+    *has_memory &=
+        replace_hooks(group_hooks, group->settings) && hook_feed_configure(group_hooks->feed);
     if (hooks_stop_time_ns(group_hooks->settings) > 0) {
         agent_group_retain_lease(group);
     }
@@ -308,6 +358,7 @@ static void free_group(struct group_hooks *group_hooks)
 {
     hook_exec_free(group_hooks->exec);
     webhooks_free(group_hooks->webhooks);
+    hook_feed_free(group_hooks->feed);
     role_state_free(&group_hooks->roles);
     free_copy(group_hooks->settings);
     free_copy(group_hooks->previous);
@@ -337,6 +388,7 @@ static void leave(void *self, struct agent_group *group)
         uv_update_time(hooks->loop);
         uv_timer_start(&group_hooks->end, on_end, SHUTDOWN_MS, 0);
         hook_exec_begin_shutdown(group_hooks->exec, SHUTDOWN_MS);
+        hook_feed_stop(group_hooks->feed);
         webhooks_begin_shutdown(group_hooks->webhooks);
     }
 }
@@ -344,7 +396,8 @@ static void leave(void *self, struct agent_group *group)
 static bool group_is_busy(const struct group_hooks *group_hooks)
 {
     return uv_is_active((const uv_handle_t *)&group_hooks->end) &&
-           (hook_exec_is_busy(group_hooks->exec) || webhooks_are_busy(group_hooks->webhooks));
+           (hook_exec_is_busy(group_hooks->exec) || webhooks_are_busy(group_hooks->webhooks) ||
+            hook_feed_is_busy(group_hooks->feed));
 }
 
 static bool is_busy(const void *self)
@@ -389,6 +442,10 @@ const struct module hooks_module = {.open = open_hooks,
                                     .join = join,
                                     .event = on_event,
                                     .register_changed = on_register_changed,
+                                    .journal_grown = on_journal_grown,
+                                    .add_causes = add_causes,
+                                    .test_receivers = test_receivers,
+                                    .list_receivers = list_receivers,
                                     .verdict = on_verdict,
                                     .is_stopping = is_stopping,
                                     .reload = on_reload,

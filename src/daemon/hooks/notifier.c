@@ -25,7 +25,7 @@ enum {
 
 static void log_outcome(const struct notifier *notifier)
 {
-    const char *group = notifier->group->settings->name;
+    const char *group = notifier->group;
     const struct printable name = hook_receiver_name(&notifier->task);
     if (notifier->outcome == NOTIFIER_DELIVERED) {
         log_printf(ACTOR_LOG_NOTICE, "group %s: hook on %s: %s: works again", group,
@@ -106,8 +106,7 @@ static const char *run_program(struct notifier *notifier, const char *json)
                                           .input = json,
                                           .timeout_ms = notifier->task.timeout_ns / NS_PER_MS,
                                           .grace_ms = HOOK_EXEC_GRACE_MS};
-    struct uv_loop_s *loop = actor_link_loop(notifier->group->agent->link);
-    int error = child_start(&notifier->child, loop, &options, on_ended, notifier);
+    int error = child_start(&notifier->child, notifier->loop, &options, on_ended, notifier);
     hook_event_free_environment(environment);
     return error != 0 ? strerror(-error) : NULL;
 }
@@ -154,8 +153,11 @@ json_t *notifier_describe(const struct notifier *notifier, json_t *name, bool is
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
-bool notifier_open(struct notifier *notifier, const struct hook_action *task)
+bool notifier_open(struct notifier *notifier, const struct agent_group *group,
+                   const struct hook_action *task)
 {
+    snprintf(notifier->group, sizeof notifier->group, "%s", group->settings->name);
+    notifier->loop = actor_link_loop(group->agent->link);
     notifier->backoff = backoff_make(BACKOFF_MS, BACKOFF_MAX_MS);
     if (task != NULL && !hook_action_copy(task, &notifier->task)) {
         return false;
@@ -163,7 +165,7 @@ bool notifier_open(struct notifier *notifier, const struct hook_action *task)
     if (notifier->task.url == NULL) {
         return true;
     }
-    notifier->client = http_client_open(actor_link_loop(notifier->group->agent->link));
+    notifier->client = http_client_open(notifier->loop);
     if (notifier->client == NULL) {
         return false;
     }

@@ -26,12 +26,13 @@ typedef void notifier_ended_fn(void *context, enum notifier_outcome outcome);
 
 struct notifier {
     // The owner sets these, and zeroes the rest.
-    const struct agent_group *group;
     const char *events; // for the log
     int number;         // among the group's hooks, from 1; 0: no hook, and failures are not logged
     notifier_ended_fn *ended;
     void *context;
 
+    char group[65];
+    struct uv_loop_s *loop;
     struct hook_action task;
     struct child *child;
     struct http_client *client;
@@ -46,7 +47,8 @@ struct notifier {
 
 // Copies `task`, which is NULL if the owner makes the attempts itself. Returns false if out of
 // memory. Call notifier_close() in either case; it ends an attempt without calling back.
-bool notifier_open(struct notifier *notifier, const struct hook_action *task);
+bool notifier_open(struct notifier *notifier, const struct agent_group *group,
+                   const struct hook_action *task);
 void notifier_close(struct notifier *notifier);
 
 // Returns when the next attempt may begin, or INT64_MAX during one.

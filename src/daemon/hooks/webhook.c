@@ -85,29 +85,34 @@ static void on_response(void *context, int status, const char *cause)
         log_receiver(receiver, ACTOR_LOG_NOTICE, "responds again");
     }
     backoff_reset(&receiver->backoff);
-    free(receiver->event);
+    if (is_accepted || http_is_refusal(status)) {
+        hook_queue_finish(&receiver->queue, receiver->event);
+    } else {
+        free(receiver->event); // a join or leave is sent again after the next start
+    }
     receiver->event = NULL;
     send_next(receiver);
 }
 
 static void send_next(struct receiver *receiver)
 {
-    const struct queued_event *first = TAILQ_FIRST(&receiver->queue.list);
-    if (first != NULL && !receiver->is_shutting_down && file_wait_is_needed(first->type)) {
-        uv_timer_start(&receiver->retry, on_retry, FILE_WAIT_POLL_MS, 0);
-        return;
-    }
-    if (first == NULL && receiver->queue.dropped > 0) {
+    if (receiver->queue.count == 0 && receiver->queue.dropped > 0) {
         char text[80];
         snprintf(text, sizeof text, "was too slow: %llu events were dropped",
                  (unsigned long long)receiver->queue.dropped);
         log_receiver(receiver, ACTOR_LOG_WARNING, text);
         receiver->queue.dropped = 0;
     }
-    receiver->event = hook_queue_pop(&receiver->queue);
-    if (receiver->event == NULL) {
+    struct queued_event *event = hook_queue_pop(&receiver->queue);
+    if (event == NULL) {
         return;
     }
+    if (!event->is_station && file_wait_is_needed(event->type)) {
+        hook_queue_requeue(&receiver->queue, event);
+        uv_timer_start(&receiver->retry, on_retry, FILE_WAIT_POLL_MS, 0);
+        return;
+    }
+    receiver->event = event;
     char *json = hook_event_json(receiver->events, receiver->event->type, receiver->event->json);
     const char *error = "out of memory";
     if (json != NULL) {
@@ -173,10 +178,10 @@ static struct receiver *new_receiver(uv_loop_t *loop, struct http_client *client
 }
 
 // Returns the list link that points to the URL's receiver, or the final NULL link.
-static struct receiver **find(struct webhooks *webhooks, const char *url)
+static struct receiver **find(struct webhooks *webhooks, uint64_t url)
 {
     struct receiver **at = &webhooks->first;
-    while (*at != NULL && strcmp((*at)->task->url, url) != 0) {
+    while (*at != NULL && (*at)->queue.url != url) {
         at = &(*at)->next;
     }
     return at;
@@ -191,12 +196,14 @@ struct webhooks *webhooks_new(uv_loop_t *loop, struct http_client *client,
         if (hook->task.url == NULL) {
             continue;
         }
-        struct receiver **at = find(webhooks, hook->task.url);
+        const uint64_t url = hook_receiver_key(settings->hooks, i);
+        struct receiver **at = find(webhooks, url);
         *at = *at != NULL ? *at : new_receiver(loop, client, settings, &hook->task);
         if (*at == NULL) {
             webhooks_free(webhooks);
             return NULL;
         }
+        (*at)->queue.url = url;
         (*at)->events |= hook->events;
     }
     return webhooks;
@@ -205,7 +212,7 @@ struct webhooks *webhooks_new(uv_loop_t *loop, struct http_client *client,
 void webhooks_inherit(struct webhooks *webhooks, struct webhooks *old)
 {
     for (struct receiver **at = &webhooks->first; *at != NULL; at = &(*at)->next) {
-        struct receiver *fresh = *at, **old_at = find(old, fresh->task->url), *reused = *old_at;
+        struct receiver *fresh = *at, **old_at = find(old, fresh->queue.url), *reused = *old_at;
         if (reused != NULL && hook_action_equal(reused->task, fresh->task)) {
             *old_at = reused->next;
             *at = reused;
@@ -224,6 +231,18 @@ void webhooks_enqueue(struct webhooks *webhooks, enum actor_event_type type, con
 {
     for (struct receiver *item = webhooks->first; item != NULL; item = item->next) {
         enqueue(item, type, json, is_reassert);
+    }
+}
+
+void webhooks_feed(struct webhooks *webhooks, const struct hook_source *source)
+{
+    for (struct receiver *item = webhooks->first; item != NULL; item = item->next) {
+        item->queue.source = source;
+        bool takes_changes = hook_event_matches(item->events, ACTOR_EVENT_JOIN) ||
+                             hook_event_matches(item->events, ACTOR_EVENT_LEAVE);
+        if (takes_changes && item->event == NULL && !uv_is_active((uv_handle_t *)&item->retry)) {
+            uv_timer_start(&item->retry, on_retry, 0, 0);
+        }
     }
 }
 
@@ -247,11 +266,17 @@ bool webhooks_are_busy(const struct webhooks *webhooks)
     return are_busy;
 }
 
+// Whether the receiver is not waiting to retry a failed request.
+static bool is_responsive(const struct receiver *receiver)
+{
+    return receiver->event != NULL || !backoff_is_active(&receiver->backoff);
+}
+
 bool webhooks_are_stopping(const struct webhooks *webhooks)
 {
     bool is_any = false;
     for (const struct receiver *item = webhooks->first; item != NULL; item = item->next) {
-        is_any |= item->event != NULL && hook_queue_has_unsteady(&item->queue, item->event);
+        is_any |= is_responsive(item) && hook_queue_has_unsteady(&item->queue, item->event);
     }
     return is_any;
 }
@@ -259,7 +284,7 @@ bool webhooks_are_stopping(const struct webhooks *webhooks)
 void webhooks_mark_unshards(const struct webhooks *webhooks, bool *marks)
 {
     for (const struct receiver *item = webhooks->first; item != NULL; item = item->next) {
-        if (item->event != NULL) {
+        if (is_responsive(item)) {
             hook_queue_mark_unshards(&item->queue, item->event, marks);
         }
     }

@@ -6,6 +6,7 @@
 
 #include "daemon/config/settings.h"
 
+struct hook_source;
 struct http_client;
 struct uv_loop_s;
 struct webhooks;
@@ -22,6 +23,9 @@ void webhooks_inherit(struct webhooks *webhooks, struct webhooks *old);
 // undelivered event about the same piece of state, such as this node's leadership.
 void webhooks_enqueue(struct webhooks *webhooks, enum actor_event_type type, const char *json,
                       bool is_reassert);
+
+// Like hook_exec_feed().
+void webhooks_feed(struct webhooks *webhooks, const struct hook_source *source);
 
 // Call when this node leaves the group. From then on, only the final state of its leaderships and
 // member index is sent, without backoff.

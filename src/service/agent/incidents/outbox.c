@@ -247,9 +247,8 @@ static struct recipient *new_recipient(struct outbox *outbox, const struct hook_
     if (to == NULL) {
         return NULL;
     }
-    to->notifier = (struct notifier){
-        .group = outbox->group, .events = "incident", .ended = on_ended, .context = to};
-    if (!notifier_open(&to->notifier, task)) {
+    to->notifier = (struct notifier){.events = "incident", .ended = on_ended, .context = to};
+    if (!notifier_open(&to->notifier, outbox->group, task)) {
         free_recipients(to);
         return NULL;
     }
