@@ -343,6 +343,7 @@ START_TEST(last_message_becomes_true)
     }
     printf("# kind %d: %d of %" PRIu64 " worlds need the daily repeat; %d of %d messages repeat\n",
            _i, late, seeds, repeats, messages);
+    fflush(stdout);
     ck_assert_uint_le((uint64_t)late, (seeds + 499) / 500);
 }
 END_TEST

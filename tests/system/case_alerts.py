@@ -1,0 +1,158 @@
+# SPDX-License-Identifier: MIT
+"""The event `alert` with real agents. tests/sim/test_alerts.c has the rules of who sends."""
+
+import json
+import pathlib
+import shutil
+import socketserver
+
+import manual
+from case_serf import start_agents
+from case_station_register import await_cause, report, start_keeper
+from case_udp import start_lan
+from cases import case
+from clock import check
+from ctl import ctl
+from subscriber import stored_agent
+from webhook_server import Webhook, serve
+from world import STEADY, TOLERANT, World
+
+SOON = "--alert-wait=1", "--alert-interval=1"
+
+
+def await_names(world, read, names):
+    """Returns the last message once it is true."""
+
+    def last():
+        return [body for body in read()[-1:] if sorted(body["names"]) == sorted(names) and "blind" not in body]
+
+    return world.wait(f"an alert about {names}", 30, last)[0]
+
+
+def read_log(path):
+    return [json.loads(line) for line in path.read_text().split("\n")[:-1]] if path.exists() else []
+
+
+@case(seconds=40, timing=STEADY, long_lease=True)
+def two_agents_send_one_alert(world: World) -> None:
+    """A dead site is one message. The other agent continues after the sender's death, and reports a lost broker."""
+    world.start_broker()
+    chat, tap, site = Webhook(world), world.tap("none"), ["p1", "p2", "p3"]
+    options = "--stations", "--leave-after=0", "--alert-wait=2", "--alert-interval=1", f"--on=alert={chat.url}"
+    agents = {name: start_keeper(world, *options, name=name) for name in "ab"}
+    for name in *site, "p4":
+        report(tap, name, tags={"site": "south" if name in site else "north"}, **{"for": 600})
+    await_names(world, lambda: chat.taken, [])
+    for name in site:
+        report(tap, name, gone="left")
+    body = await_names(world, lambda: chat.taken, site)
+    check(body["text"] == "g: 3 of 6 are missing. New: all 3 with site=south.", body)
+    sender, (other,) = agents.pop(body["node"]), agents
+    world.wait("the receipt", 10, lambda: "p3" in "".join(f.read_text() for f in world.dir.glob(f"{other}/g*.alerts")))
+    sender.kill()
+    report(tap, "p1", **{"for": 600})
+    body = await_names(world, lambda: chat.taken, ["p2", "p3", sender.name])
+    check((body["gone"], body["back"]) == ([sender.name], ["p1"]), body)
+    check(sum("site=south" in body["text"] for body in chat.taken) == 1, chat.taken)
+    world.broker.kill()
+    world.wait("a blind alert", 15, lambda: chat.taken[-1].get("blind"))
+    world.broker.start()
+    check(await_names(world, lambda: chat.taken, body["names"])["gone"] == [], chat.taken)
+
+
+def report_a_stopped_agent(world):
+    log, everything = world.dir / "alerts", world.dir / "everything"
+    hooks = f"--on=alert=cat >>{log}", f"--on=*=[ $ACTOR_EVENT != alert ] || touch {everything}"
+    agents = [stored_agent(world, name, *SOON, *hooks) for name in "ab"]
+    world.await_event("join", 15, node=agents[0])
+    await_names(world, lambda: read_log(log), [])
+    agents[1].terminate()
+    text = await_names(world, lambda: read_log(log), ["b"])["text"]
+    check(text == "g: 1 of 2 is missing. a sees nobody, and may be cut off itself. New: b.", text)
+    check(ctl(agents[0], "forget", "b").returncode == 0, "the name is not forgotten")
+    body = await_names(world, lambda: read_log(log), [])
+    check(body["back"] == [] and body["text"].endswith("Forgotten: b."), body)
+    check(not everything.exists(), "* includes alert")
+
+
+@case(seconds=15, timing=STEADY, long_lease=True, partitioned=True)
+def alert_on_serf(world: World) -> None:
+    """A stopped agent is missing until it is forgotten."""
+    start_agents(world, "ab")
+    report_a_stopped_agent(world)
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True, partitioned=True)
+def alert_on_udp(world: World) -> None:
+    """A stopped agent is missing until it is forgotten."""
+    start_lan(world, "ab")
+    report_a_stopped_agent(world)
+
+
+@case(seconds=8, timing=TOLERANT, long_lease=True)
+def stored_alerts_are_read(world: World) -> None:
+    """Of two receivers in a file of format 1, one is up to date, and the other is told the difference."""
+    world.start_broker()
+    (world.dir / "a").mkdir()
+    shutil.copy(pathlib.Path(__file__).with_name("alerts_format_1.json"), world.dir / "a/g+a.alerts")
+    hooks = (f"--on=alert=cat >>$STATE_DIRECTORY/{name}" for name in ("current", "outdated"))
+    stored_agent(world, "a", "--alert-wait=0", "--alert-interval=1", *hooks)
+    body = await_names(world, lambda: read_log(world.dir / "a/outdated"), [])
+    check(body["text"] == "g: nobody is missing. Forgotten: pump7.", body)
+    world.wait("the new state", 10, lambda: "pump7" not in (world.dir / "a/g+a.alerts").read_text())
+    check(not (world.dir / "a/current").exists(), "a restart repeats the message")
+
+
+class Smtp(socketserver.StreamRequestHandler):
+    def handle(self):
+        self.wfile.write(b"220 ready\r\n")
+        for line in self.rfile:
+            if line == b"DATA\r\n":
+                self.wfile.write(b"354 go on\r\n")
+                mail = b""
+                while (line := self.rfile.readline()) not in (b".\r\n", b""):
+                    mail += line
+                self.server.mails.append(mail.decode())
+            self.wfile.write(b"250 ok\r\n")
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def manual_alert_receivers(world: World) -> None:
+    """The hooks of doc/alerts.md get a test and an alert. A refused one is in the verdict until it is delivered."""
+    world.start_broker()
+    phone, private, chat = Webhook(world), Webhook(world, authorization="Bearer TOKEN"), Webhook(world, 400)
+    smtp = socketserver.TCPServer(("127.0.0.1", 0), Smtp)
+    smtp.mails = []
+    serve(world, smtp)
+    places = {
+        "https://ntfy.sh": phone.origin,
+        "https://ntfy.example": private.origin,
+        "https://chat.example": chat.origin,
+        "mail.example": f"127.0.0.1:{smtp.server_address[1]} --noproxy 127.0.0.1",
+        "/etc/actord": str(world.dir),
+        "/usr/local/bin": str(world.dir),
+    }
+
+    def install(name, *blocks):
+        text = "".join(blocks)
+        for place, here in places.items():
+            text = text.replace(place, here)
+        (world.dir / name).write_text(text)
+        return world.dir / name
+
+    agent = stored_agent(world, "a", "-c", str(install("conf")), *SOON)
+    install("ntfy.headers", manual.block("alert-headers"))
+    install("mail-alert", manual.block("alert-mail-script")).chmod(0o755)
+    install("conf", *map(manual.block, ("alert-phone", "alert-token", "alert-chat", "alert-mail")))
+    reload, test = (line.split()[1:] for line in manual.block("alert-try").splitlines())
+    check(ctl(agent, *reload).returncode == 0, "the reload is refused")
+    await_cause(world, agent, "an alert was not delivered to hook 3")
+    done = ctl(agent, *test)
+    check(done.returncode == 1 and "hook 3 (alert): responded with status 400" in done.stderr, done)
+    chat.status = 200
+    done = ctl(agent, *test)
+    check(done.returncode == 0 and done.stdout.count("(alert): delivered") == 4, done)
+    texts = {"g: nobody is missing.", "Test from a. g: nobody is missing."}
+    world.wait("the alerts", 15, lambda: all({b["text"] for b in s.taken} >= texts for s in (phone, private, chat)))
+    world.wait("the mails", 15, lambda: {mail.splitlines()[-1] for mail in smtp.mails} >= texts)
+    world.wait("the cause's end", 20, lambda: "notification-failing" not in ctl(agent, "check").stdout)

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: MIT
+"""Hooks on `join` and `leave` lose nothing."""
+
+import json
+
+import manual
+from case_station_register import await_cause, report, start_keeper, stations
+from cases import case
+from clock import check
+from ctl import ctl, start_agent
+from subscriber import Subscriber
+from webhook_server import Webhook
+from world import TOLERANT, World
+
+
+def lines(path):
+    return path.read_text().split() if path.exists() else []
+
+
+def lose(world, agent, names, **fields):
+    """Each station joins and leaves, in batches that no queue of the broker drops."""
+    tap = world.tap("none")
+    for start in range(0, len(names), 100):
+        batch = names[start : start + 100]
+        for state, message in ("online", {"for": 600, **fields}), ("offline", {"gone": "left"}):
+            wanted = stations(agent)["counts"][state] + len(batch)
+            for name in batch:
+                report(tap, name, **message)
+            world.wait(state, 10, lambda s=state, n=wanted: stations(agent, "?limit=1")["counts"][s] == n)
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def backlog_of_webhooks_outlasts_a_restart(world: World) -> None:
+    """Both kinds of URL get more leaves than a queue holds, once and in order. A new hook gets no old ones."""
+    world.start_broker()
+    plain, mixed, new = Webhook(world, 403), Webhook(world, 503), Webhook(world)
+    options = "--leave-after=0", f"--on=leave={plain.url}", f"--on=leave,steady={mixed.url}"
+    agent, names = start_keeper(world, *options), [f"s{i}" for i in range(1100)]
+    lose(world, agent, names)
+    await_cause(world, agent, "notification-failing")
+    check("SECRET" not in ctl(agent, "--json", "status").stdout + "".join(agent.log), "the URL's secret is shown")
+    agent.terminate()
+    agent.wait(5)
+    plain.status = mixed.status = 200
+    agent = start_keeper(world, *options, f"--on=leave={new.url}")
+    lose(world, agent, ["last"])
+    world.wait("the last leave", 30, lambda: all("last" in hook.members("leave") for hook in (plain, mixed, new)))
+    check(sorted(plain.members("leave")) == sorted([*names, "last"]), f"{len(plain.taken)} leaves")
+    check(mixed.members("leave") == plain.members("leave"), f"{len(mixed.members('leave'))} leaves, or another order")
+    check(new.members("leave") == ["last"], "a new hook gets old leaves")
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def backlog_of_programs_delays_no_role(world: World) -> None:
+    """A role's hook waits for one program. A program that the exit or a rejoin interrupts runs again."""
+    world.start_broker()
+    begun, ended, conf = world.dir / "begun", world.dir / "ended", world.dir / "conf"
+    gate = f"until [ -e {world.dir}/$ACTOR_MEMBER ]; do sleep 0.05; done"
+    hook = f"--on=leave=echo $ACTOR_MEMBER >>{begun}; {gate}; echo $ACTOR_MEMBER >>{ended}"
+    options = "-c", str(conf), "--leave-after=0", hook, f"--on=steady=echo role >>{ended}"
+    conf.write_text("")
+    agent = start_keeper(world, *options)
+    world.wait("the role", 10, lambda: lines(ended))
+    lose(world, agent, list("xyz"))
+    world.wait("the first program", 5, lambda: lines(begun) == ["x"])
+    ended.write_text("")
+    ctl(agent, "reload")
+    (world.dir / "x").touch()
+    world.wait("the second program", 5, lambda: lines(begun) == list("xy"))
+    check(lines(ended)[:2] == ["x", "role"], lines(ended))
+    conf.write_text("stations-max = 50")
+    ctl(agent, "reload")
+    world.wait("a run after the rejoin", 10, lambda: lines(begun) == list("xyy"))
+    agent.terminate()
+    agent.wait(5)
+    for name in "yz":
+        (world.dir / name).touch()
+    start_keeper(world, *options)
+    world.wait("the last program", 10, lambda: "z" in lines(ended))
+    check([line for line in lines(ended) if line != "role"] == list("xyz"), lines(ended))
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def change_webhook_obeys_its_server(world: World) -> None:
+    """The manual's hook obeys Retry-After, and skips only a rejected event. Events have the tags and the topic's id."""
+    world.start_broker()
+    hook, topic, conf = Webhook(world, 429), Subscriber(world, stations=True), world.dir / "conf"
+    hook.retry_after = 2
+    conf.write_text(manual.block("alert-changes").replace("https://inventory.example", hook.origin))
+    agent = start_keeper(world, "-c", str(conf), "--leave-after=0")
+    report(topic.tap, "x", tags={"site": "south"})
+    topic.expect("join", "x")
+    world.wait("a retry", 10, lambda: len(hook.refused) > 1)
+    check(hook.refused[1] - hook.refused[0] >= hook.retry_after, hook.refused)
+    hook.status = 400
+    world.await_word(agent, "status 400 -> giving up")
+    await_cause(world, agent, "notification-failing")
+    check("hook 1: responded with status 400" in ctl(agent, "notify", "--test").stderr, "the test hides the error")
+    hook.status = 200
+    report(topic.tap, "x", gone="left")
+    (published,) = topic.expect("leave", "x")
+    (taken,) = world.wait("the leave", 10, lambda: hook.taken)
+    check((taken["id"], taken["tags"]) == (published["id"], {"site": "south"}), taken)
+    world.wait("the cause's end", 20, lambda: "notification-failing" not in ctl(agent, "check").stdout)
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def hook_beyond_the_journal_gets_the_state(world: World) -> None:
+    """If a hook's events are unreadable, it gets each name's present state, and the log says so."""
+    world.start_broker()
+    hook = Webhook(world, 503)
+    options = "--leave-after=0", f"--on=join,leave={hook.url}"
+    agent = start_keeper(world, *options)
+    report(world.tap("none"), "x", **{"for": 600})
+    world.wait("an attempt", 10, lambda: hook.refused)
+    lose(world, agent, ["y"])
+    agent.terminate()
+    agent.wait(5)
+    (segment,) = (world.dir / "a/g+a.journal").iterdir()
+    segment.write_text(segment.read_text().replace('["join"', "#######"))
+    hook.status = 200
+    world.await_word(start_keeper(world, *options), "no longer has all joins and leaves for hook 1")
+    world.wait("both states", 10, lambda: len(hook.taken) == 2)
+    check((hook.members("join"), hook.members("leave")) == (["x"], ["y"]), hook.taken)
+    check(all(body["initial"] for body in hook.taken), hook.taken)
+
+
+@case(seconds=5, timing=TOLERANT, long_lease=True)
+def header_file_is_read_for_each_request(world: World) -> None:
+    """A role's webhook waits until its header file is valid, and no message shows the token."""
+    world.start_broker()
+    hook, headers = Webhook(world, authorization="Bearer SECRET"), world.dir / "headers"
+    definition = {"event": "steady", "header-file": str(headers)}
+    done = world.run("--check", "--on", json.dumps({**definition, "exec": ["true"]}))
+    check(done.returncode != 0 and "header-file needs http" in done.stderr, done)
+    headers.write_text("SECRET\n")
+    options = "--on", json.dumps({**definition, "http": hook.url}), "--on", "steady=false https://u:SECRET@h/SECRET x"
+    done = world.run("--check", "-t", world.url, *options)
+    check("each line must be a header" in done.stderr and "SECRET" not in done.stdout + done.stderr, done)
+    agent = start_agent(world, "a", *options)
+    world.await_word(agent, "cannot read its header-file")
+    world.await_word(agent, "false https://h x: exited")
+    headers.write_text("# The token\r\nX-Other: 1\r\n\r\nAuthorization: Bearer SECRET")
+    world.wait("the event", 15, lambda: hook.taken)
+    check(not agent.said("SECRET"), agent.log)
