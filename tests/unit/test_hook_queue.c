@@ -337,6 +337,56 @@ START_TEST(each_key_is_a_variable)
 }
 END_TEST
 
+// A journal whose first change is a member's, and all others are stations'.
+static uint64_t changes, finished;
+
+static struct queued_event *take_change(void *context, uint64_t url)
+{
+    (void)context;
+    (void)url;
+    struct queued_event *event =
+        finished < changes ? queued_event_new(ACTOR_EVENT_LEAVE, "") : NULL;
+    if (event != NULL) {
+        event->receiver = 1;
+        event->position = finished + 1;
+        event->is_station = finished > 0;
+    }
+    return event;
+}
+
+static void finish_change(void *context, const struct queued_event *event)
+{
+    (void)context;
+    finished = event->position;
+}
+
+static uint64_t count_changes(void *context)
+{
+    (void)context;
+    return changes;
+}
+
+START_TEST(member_keeps_its_place_and_a_burst_of_stations_waits)
+{
+    static const struct hook_source source = {take_change, finish_change, count_changes, NULL};
+    static const enum actor_event_type first[] = {ACTOR_EVENT_TAG, ACTOR_EVENT_LEAVE,
+                                                  ACTOR_EVENT_UNTAG};
+    queue.source = &source;
+    put("tag:1");
+    changes = UINT64_C(3) * HOOK_QUEUE_MAX;
+    put("untag:1");
+    uint64_t count = 0;
+    for (struct queued_event *event; (event = hook_queue_pop(&queue)) != NULL; count++) {
+        if (count < sizeof first / sizeof *first) {
+            ck_assert_int_eq(event->type, first[count]);
+        }
+        hook_queue_requeue(&queue, event);
+        hook_queue_finish(&queue, hook_queue_pop(&queue));
+    }
+    ck_assert_uint_eq(count, changes + 2);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("hooks");
@@ -355,6 +405,7 @@ int main(void)
     tcase_add_test(tests, a_role_is_told_as_it_is_now);
     tcase_add_test(tests, whoever_knows_no_detag_is_told_untag);
     tcase_add_test(tests, each_key_is_a_variable);
+    tcase_add_test(tests, member_keeps_its_place_and_a_burst_of_stations_waits);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
