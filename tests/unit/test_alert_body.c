@@ -10,7 +10,8 @@
 enum { VIEWS_MAX = 1000, NOW_MS = 1000000 };
 
 static const char south[] = "{\"version\":\"1\",\"tags\":{\"site\":\"south\"}}";
-static const char north[] = "{\"version\":\"1\",\"tags\":{\"site\":\"north\"}}";
+static const char north[] = "{\"ip\":\"\\\"\",\"skipped\":[\"for\"],\"version\":\"1\",\"tags\":{"
+                            "\"version\":\"1\",\"site\":\"north\"}}";
 
 static struct name_view views[VIEWS_MAX];
 static char names[VIEWS_MAX][REGISTER_NAME_BYTES];

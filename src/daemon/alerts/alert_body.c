@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { NAMES_MAX = 100, SHARED_MIN = 3, SHARED_SHOWN = 10, PARSED_MAX = 4096 };
+enum { NAMES_MAX = 100, SHARED_MIN = 3, SHARED_SHOWN = 10, TRAIT_BYTES = 256 };
 // The length of the text at which each list ends, so that none crowds out the later ones.
 enum { NEW_BYTES = 1000, BACK_BYTES = 1500, FORGOTTEN_BYTES = 1700, STILL_BYTES = 1800 };
 
@@ -22,12 +22,10 @@ struct ranking {
     } items[NAMES_MAX + 1];
 };
 
-// A trait is a tag or the version, as the text KEY=VALUE.
 struct survey {
     const struct alert_request *request;
     uint32_t total;
     struct ranking missing, gone, still, back, forgotten, ended;
-    json_t *traits; // the traits for each text of details, which many names share
     struct alert_text text;
 };
 
@@ -46,10 +44,16 @@ static bool precedes(struct ranked a, struct ranked b)
 static void rank(struct ranking *ranking, const char *name, int64_t score)
 {
     const struct ranked item = {name, score};
-    uint32_t at = kept(ranking);
-    for (; at > 0 && precedes(item, ranking->items[at - 1]); at--) {
-        ranking->items[at] = ranking->items[at - 1];
+    uint32_t at = 0, end = kept(ranking);
+    while (at < end) {
+        const uint32_t middle = (at + end) / 2;
+        if (precedes(item, ranking->items[middle])) {
+            end = middle;
+        } else {
+            at = middle + 1;
+        }
     }
+    memmove(ranking->items + at + 1, ranking->items + at, (kept(ranking) - at) * sizeof item);
     ranking->items[at] = item;
     ranking->count++;
 }
@@ -109,59 +113,85 @@ static void survey_reported(struct survey *survey)
 
 // --- What the newly missing share ----------------------------------------------------------------
 
-static void add_trait(json_t *traits, const char *key, const json_t *value)
+// A trait is a tag or the version, as it stands in the compact JSON of the details: "KEY":"VALUE".
+// Traits are compared in that form, since parsing a large fleet's details would stall the loop.
+struct traits {
+    const char *rest; // of the details, or NULL
+    char text[TRAIT_BYTES];
+};
+
+static const char *skip_string(const char *quote)
 {
-    if (json_is_string(value) && strncmp(key, "actord-", strlen("actord-")) != 0) {
-        json_array_append_new(traits, json_sprintf("%s=%s", key, json_string_value(value)));
+    const char *at = quote + 1;
+    while (*at != '"' && *at != '\0') {
+        at += at[0] == '\\' && at[1] != '\0' ? 2 : 1;
     }
+    return *at == '"' ? at + 1 : at;
 }
 
-// Returns an array that lasts until the next call, or NULL.
-static const json_t *traits_of(struct survey *survey, const struct name_view *view)
+static bool begins_with(const char *text, const char *start)
 {
-    json_t *traits = json_object_get(survey->traits, view->details);
-    if (traits != NULL || view->details == NULL) {
-        return traits;
-    }
-    if (json_object_size(survey->traits) == PARSED_MAX) {
-        json_object_clear(survey->traits);
-    }
-    json_t *details = json_loads(view->details, 0, NULL), *value;
-    json_t *tags = json_object_get(details, "tags");
-    const json_t *version = json_object_get(details, "version");
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+// Returns false after the last one.
+static bool next_trait(struct traits *traits)
+{
     const char *key;
-    traits = json_array();
-    json_object_foreach(tags, key, value)
-    {
-        add_trait(traits, key, value);
+    while (traits->rest != NULL && (key = strchr(traits->rest, '"')) != NULL) {
+        traits->rest = skip_string(key);
+        if (!begins_with(traits->rest, ":\"")) {
+            continue;
+        }
+        traits->rest = skip_string(traits->rest + 1);
+        const size_t len = (size_t)(traits->rest - key);
+        if (len >= TRAIT_BYTES || begins_with(key, "\"ip\"") || begins_with(key, "\"actord-")) {
+            continue;
+        }
+        memcpy(traits->text, key, len);
+        traits->text[len] = '\0';
+        // A tag may repeat the version.
+        if (strstr(traits->rest, traits->text) == NULL) {
+            return true;
+        }
     }
-    if (!json_equal(version, json_object_get(tags, "version"))) {
-        add_trait(traits, "version", version);
-    }
-    json_decref(details);
-    return json_object_set_new(survey->traits, view->details, traits) == 0 ? traits : NULL;
+    return false;
 }
 
-static const char *trait_at(const json_t *traits, size_t i)
+static struct alert_text describe_trait(struct ranked trait)
 {
-    return json_string_value(json_array_get(traits, i));
+    struct alert_text json = {0}, item = {0};
+    alert_text_add(&json, "{%s}", trait.name);
+    json_t *object = json_loads(json.bytes, 0, NULL), *value;
+    const char *key;
+    json_object_foreach(object, key, value)
+    {
+        alert_text_add(&item, "all %" PRId64 " with %s=%s", trait.score, alert_word(key).text,
+                       alert_word(json_string_value(value)).text);
+    }
+    json_decref(object);
+    return item;
 }
 
 static void count_trait(json_t *counts, const char *trait)
 {
-    json_int_t count = json_integer_value(json_object_get(counts, trait));
-    json_object_set_new(counts, trait, json_integer(count + 1));
+    json_t *count = json_object_get(counts, trait);
+    if (count != NULL) {
+        json_integer_set(count, json_integer_value(count) + 1);
+    } else {
+        json_object_set_new(counts, trait, json_integer(1));
+    }
 }
 
 // Returns the traits of at least SHARED_MIN newly missing names, with their numbers.
-static json_t *find_frequent(struct survey *survey)
+static json_t *find_frequent(const struct survey *survey)
 {
     json_t *counts = json_object(), *count;
     struct name_view view;
     for (struct name_cursor at = {0}; register_walk(survey->request->group, &at, &view);) {
-        const json_t *traits = is_gone(survey->request, &view) ? traits_of(survey, &view) : NULL;
-        for (size_t i = 0; i < json_array_size(traits); i++) {
-            count_trait(counts, trait_at(traits, i));
+        struct traits traits = {.rest = is_gone(survey->request, &view) ? view.details : NULL};
+        while (next_trait(&traits)) {
+            count_trait(counts, traits.text);
         }
     }
     const char *trait;
@@ -176,15 +206,15 @@ static json_t *find_frequent(struct survey *survey)
 }
 
 // Returns those that no present name has, each with the number of all its missing names.
-static json_t *find_shared(struct survey *survey)
+static json_t *find_shared(const struct survey *survey)
 {
     json_t *counts = find_frequent(survey);
     struct name_cursor at = {0};
     struct name_view view;
     while (json_object_size(counts) > 0 && register_walk(survey->request->group, &at, &view)) {
-        const json_t *traits = is_gone(survey->request, &view) ? NULL : traits_of(survey, &view);
-        for (size_t i = 0; i < json_array_size(traits); i++) {
-            const char *trait = trait_at(traits, i);
+        struct traits traits = {.rest = is_gone(survey->request, &view) ? NULL : view.details};
+        while (next_trait(&traits)) {
+            const char *trait = traits.text;
             if (view.state != NAME_OFFLINE) {
                 json_object_del(counts, trait);
             } else if (view.is_missing && json_object_get(counts, trait) != NULL) {
@@ -196,7 +226,7 @@ static json_t *find_shared(struct survey *survey)
 }
 
 // Lists the largest shared traits, and returns an object whose keys are the listed ones.
-static json_t *list_shared(struct survey *survey, struct alert_list *list)
+static json_t *list_shared(const struct survey *survey, struct alert_list *list)
 {
     json_t *counts = find_shared(survey), *listed = json_object(), *count;
     struct ranking shared = {0};
@@ -206,23 +236,19 @@ static json_t *list_shared(struct survey *survey, struct alert_list *list)
         rank(&shared, trait, json_integer_value(count));
     }
     for (uint32_t i = 0; i < shared.count && i < SHARED_SHOWN; i++) {
-        struct alert_text item = {0};
-        trait = shared.items[i].name;
-        alert_text_add(&item, "all %" PRId64 " with %s", shared.items[i].score,
-                       alert_word(trait).text);
-        if (alert_list_add(list, item.bytes)) {
-            json_object_set_new(listed, trait, json_true());
+        if (alert_list_add(list, describe_trait(shared.items[i]).bytes)) {
+            json_object_set_new(listed, shared.items[i].name, json_true());
         }
     }
     json_decref(counts);
     return listed;
 }
 
-static bool has_any(struct survey *survey, const struct name_view *view, const json_t *listed)
+static bool has_any(const struct name_view *view, const json_t *listed)
 {
-    const json_t *traits = json_object_size(listed) > 0 ? traits_of(survey, view) : NULL;
-    for (size_t i = 0; i < json_array_size(traits); i++) {
-        if (json_object_get(listed, trait_at(traits, i)) != NULL) {
+    struct traits traits = {.rest = view->details};
+    while (next_trait(&traits)) {
+        if (json_object_get(listed, traits.text) != NULL) {
             return true;
         }
     }
@@ -247,7 +273,7 @@ static void write_gone(struct survey *survey)
     struct ranking others = {0};
     struct name_view view;
     for (struct name_cursor at = {0}; register_walk(survey->request->group, &at, &view);) {
-        if (is_gone(survey->request, &view) && !has_any(survey, &view, listed)) {
+        if (is_gone(survey->request, &view) && !has_any(&view, listed)) {
             rank(&others, view.name, view.since_ms);
         }
     }
@@ -328,13 +354,12 @@ static void write_text(struct survey *survey)
 
 json_t *alert_body(const struct alert_request *request)
 {
-    struct survey survey = {.request = request, .traits = json_object()};
+    struct survey survey = {.request = request};
     survey_register(&survey);
     if (shows_changes(request)) {
         survey_reported(&survey);
     }
     write_text(&survey);
-    json_decref(survey.traits);
     json_t *body = json_pack("{ss si si so so so}", "text", survey.text.bytes, "missing",
                              (int)survey.missing.count, "total", (int)survey.total, "names",
                              names_of(&survey.missing), "gone", names_of(&survey.gone), "back",

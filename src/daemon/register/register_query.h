@@ -12,7 +12,7 @@ struct name_view {
     const char *name;
     const char *reason; // why it is offline, as in a `leave` or "unseen"; otherwise NULL
     int64_t since_ms;
-    const char *details;   // a JSON object with some of `ip`, `version` and `tags`, or NULL
+    const char *details;   // compact JSON with some of `ip`, `version` and `tags`, or NULL
     enum name_state state; // online, asleep or offline
     bool is_station;
     // Offline, and not merely a program that has ended: one that is expected or has failed is
