@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The causes `certificate-expiring` and `tls-failing`, for the links and for each group's witness.
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/module.h"
-#include "daemon/output/events_link.h"
 #include "os/clock.h"
 #include "util/time_units.h"
 #include "verdict/verdict.h"

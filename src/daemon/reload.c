@@ -4,12 +4,12 @@
 #include "asyncactor/client.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/maintenance.h"
 #include "daemon/api/listener_check.h"
 #include "daemon/base/log.h"
 #include "daemon/config/named_files.h"
 #include "daemon/config/raw_values.h"
-#include "daemon/output/events_link.h"
 #include "groups.h"
 #include "mistakes.h"
 #include "modules.h"

@@ -3,8 +3,8 @@
 // leader and its turn holder, and each node is a device with a connectivity sensor.
 #include "homeassistant.h"
 
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/module.h"
-#include "events_link.h"
 #include "verdict_topic.h"
 
 #include "daemon/agent/agent.h"

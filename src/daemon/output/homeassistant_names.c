@@ -4,11 +4,11 @@
 // own, so that a broker that denies these topics delays no event.
 #include "homeassistant.h"
 
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/uv_handle.h"
 #include "daemon/base/log.h"
 #include "daemon/register/register_query.h"
 #include "daemon/register/summary_topic.h"
-#include "events_link.h"
 #include "os/clock.h"
 #include "retained.h"
 #include "util/hash.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Publishes events to MQTT topics: each node's events, and the retained state.
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/module.h"
 #include "daemon/agent/role_state.h"
-#include "events_link.h"
 #include "retained.h"
 
 #include "daemon/agent/uv_handle.h"

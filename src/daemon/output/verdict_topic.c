@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Publishes this node's verdict on each group as a retained MQTT message, at most once a second.
 #include "verdict_topic.h"
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/module.h"
-#include "events_link.h"
 #include "retained.h"
 
 #include "daemon/agent/agent.h"

@@ -5,7 +5,7 @@
 
 #include "asyncactor/presence.h"
 #include "daemon/agent/agent.h"
-#include "daemon/output/events_link.h"
+#include "daemon/agent/events_link.h"
 #include "register_query.h"
 #include "register_text.h"
 

@@ -3,7 +3,7 @@
 // topics of members, which use it.
 #include "group_register.h"
 
-#include "daemon/output/events_link.h"
+#include "daemon/agent/events_link.h"
 #include "presence/state_topics.h"
 
 #include <jansson.h>

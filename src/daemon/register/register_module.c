@@ -3,9 +3,9 @@
 #include "group_register.h"
 
 #include "daemon/agent/agent.h"
+#include "daemon/agent/events_link.h"
 #include "daemon/agent/file_wait.h"
 #include "daemon/agent/uv_handle.h"
-#include "daemon/output/events_link.h"
 #include "presence/state_topics.h"
 #include "util/hash.h"
 

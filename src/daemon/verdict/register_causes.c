@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "register_causes.h"
 
-#include "daemon/output/events_link.h"
+#include "daemon/agent/events_link.h"
 #include "daemon/register/group_register.h"
 #include "presence/state_topics.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// actor_follow(): drives presence/follower.c from a plain connection, in a thread of its own.
+// actor_follow(): drives presence/follow_rules.c from a plain connection, in a thread of its own.
 #include "asyncactor/follow.h"
 
 #include "follow_text.h"

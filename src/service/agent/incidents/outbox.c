@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 #include "outbox.h"
 
+#include "daemon/agent/events_link.h"
 #include "daemon/base/log.h"
 #include "daemon/hooks/hook_event.h"
 #include "daemon/hooks/notifier.h"
-#include "daemon/output/events_link.h"
 #include "daemon/output/retained.h"
 #include "format/exact_json.h"
 #include "os/clock.h"

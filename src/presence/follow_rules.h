@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A subscriber's copy of the register (doc/protocol/presence.md, "A follower"). This state machine
 // turns state topics into changes, and judges by the summary whether it has them all.
-#ifndef PRESENCE_FOLLOWER_H
-#define PRESENCE_FOLLOWER_H
+#ifndef PRESENCE_FOLLOW_RULES_H
+#define PRESENCE_FOLLOW_RULES_H
 
 #include "register.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A separate MQTT connection that only publishes events (--events-to), for groups whose own
 // transport is not MQTT.
-#ifndef DAEMON_OUTPUT_EVENTS_LINK_H
-#define DAEMON_OUTPUT_EVENTS_LINK_H
+#ifndef DAEMON_AGENT_EVENTS_LINK_H
+#define DAEMON_AGENT_EVENTS_LINK_H
 
 #include "daemon/agent/module.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-#include "follower.h"
+#include "follow_rules.h"
 
 #include "util/hash.h"
 #include "util/time_units.h"
