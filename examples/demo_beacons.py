@@ -186,7 +186,7 @@ def run(site: Site) -> None:
     site.expect("join", frozen)
     site.absent.remove(frozen)
 
-    announce("The broker restarts. Expect no event, neither on the topic nor in the program.")
+    announce("The broker restarts. Expect no event on the topic, and none in the program.")
     site.stop("broker", signal.SIGTERM)
     site.stop("subscriber", signal.SIGKILL)
     site.start_broker()
