@@ -39,10 +39,10 @@ def home_assistant_shows_a_station(world: World) -> None:
         last = dict(json.loads(line) for line in list(home.log) if line.startswith('["'))
         return {name: state for name, state in last.items() if state is not None}
 
-    def expect(pump, missing):
+    def expect(pump, missing, seconds=15):
         world.wait(
             f"{PUMP} {pump} and {MISSING} {missing}",
-            60,
+            seconds,
             lambda: [entities().get(name, {}).get("state") for name in (PUMP, MISSING)] == [pump, missing],
         )
         world.note(f"{pump} at {now() - world.start:.0f} s")
@@ -54,7 +54,7 @@ def home_assistant_shows_a_station(world: World) -> None:
         return world.node("pump7", "--profile=station", "--keepalive=5", "--disabled")
 
     first, station = start_agent("a"), start_station()
-    expect("on", "0")
+    expect("on", "0", 120)
     world.wait("states of all", 20, lambda: {one["state"] for one in entities().values()} == {"on", "0"})
     station.kill()
     expect("off", "1")

@@ -175,6 +175,8 @@ static void advance(struct name_sensors *self)
     const uint64_t revision = register_revision(self->group);
     if (self->owes_missing) {
         self->owes_missing = !describe_missing(self);
+        // After a new description, a sensor with an expiry is unavailable until its next message.
+        summary_renew_soon(self->group);
     }
     if (self->pass == PASS_NONE && (self->owes_pass || revision != self->revision)) {
         self->pass = PASS_ADDING;

@@ -91,6 +91,12 @@ bool summary_is_writer(const struct agent_group *group)
     return self->members.publisher.is_publisher && clock_boottime_ns() >= self->summary.yields_ns;
 }
 
+void summary_renew_soon(struct agent_group *group)
+{
+    struct summary_topic *summary = &group->names->summary;
+    summary->renew_ns = MIN(summary->renew_ns, clock_boottime_ns() + PAUSE_NS);
+}
+
 // An agent without `stations` learns only from the topic that there is one with them.
 bool summary_open(struct group_register *self)
 {

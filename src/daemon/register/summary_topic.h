@@ -26,6 +26,9 @@ bool summary_open(struct group_register *self);
 // Whether this agent writes the group's summary now.
 bool summary_is_writer(const struct agent_group *group);
 
+// Repeats the message in a few seconds. This agent must be the writer.
+void summary_renew_soon(struct agent_group *group);
+
 // Takes each event of the register's connection. Returns true if it was a message on the topic.
 bool summary_on_client(struct group_register *self, const struct actor_client_event *event);
 
