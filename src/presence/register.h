@@ -38,6 +38,14 @@ enum name_reason {
 };
 enum { NAME_REASONS = NAME_UNHEALTHY + 1 };
 
+enum absence_cause { ABSENCE_UNKNOWN, ABSENCE_REBOOTED, ABSENCE_RESTARTED, ABSENCE_NETWORK };
+
+// The absence that a station's return has ended; see station_absence.h.
+struct station_absence {
+    uint32_t seconds; // 0: none
+    enum absence_cause cause;
+};
+
 // What the topic says of a name. Rows are stored, and those of stations pass between agents.
 struct register_row {
     int64_t serial;   // grows with each change
@@ -47,7 +55,8 @@ struct register_row {
     uint32_t for_s;   // the time from `seen_ms` to the next report or the return; 0: no limit
     enum name_state state;
     enum name_reason reason;
-    bool is_doubted; // the topic may say something else
+    struct station_absence absence; // of the last event, if that is a join
+    bool is_doubted;                // the topic may say something else
     bool owes_event; // a station's join or leave, which the broker has yet to acknowledge
     bool is_repeat;  // a subscriber may have dropped the member's event
     bool is_agent;   // a member that may publish
@@ -62,8 +71,9 @@ struct observation {
     uint32_t session, for_s;
     uint32_t slept_s; // the length of a station's last sleep
     enum name_state state;
-    enum name_reason reason; // of the last change, or of the leave at `deadline_ns`
-    enum name_state word;    // what a station has last said of itself; unknown: as `state`
+    enum name_reason reason;        // of the last change, or of the leave at `deadline_ns`
+    enum name_state word;           // what a station has last said of itself; unknown: as `state`
+    struct station_absence absence; // for the join that is not in the row yet
     uint16_t source; // the subscription whose messages keep its timeout from ending; 0: unknown
     uint8_t graces;  // full timeouts since the name last showed itself
     bool is_present; // a member of the engine, or a station heard since the interruption

@@ -102,6 +102,7 @@ static void excuse(struct station_register *s, struct register_entry *entry, int
 static void end_observation(struct observation *observed)
 {
     observed->state = NAME_OFFLINE;
+    observed->absence = (struct station_absence){0};
     observed->deadline_ns = REGISTER_NEVER;
 }
 
@@ -191,11 +192,32 @@ static void check_session(struct station_register *s, struct register_entry *ent
     }
 }
 
+static struct station_absence explain_return(const struct station_register *s,
+                                             const struct register_entry *entry,
+                                             const struct station_message *report)
+{
+    if (entry->row.state != NAME_OFFLINE) {
+        return (struct station_absence){0};
+    }
+    // Only the first report has the ages, and others may follow it before the join.
+    if (entry->observed.absence.seconds != 0) {
+        return entry->observed.absence;
+    }
+    struct station_absence absence =
+        absence_explain(entry, report->ages, s->now, s->leave_after_ns);
+    // A battery device starts for each report, so that is no cause.
+    if (report->state == NAME_ASLEEP && absence.cause != ABSENCE_NETWORK) {
+        absence.cause = ABSENCE_UNKNOWN;
+    }
+    return absence;
+}
+
 static void on_report(struct station_register *s, struct register_entry *entry,
                       const struct station_message *report)
 {
     struct observation *observed = &entry->observed;
     const struct observation old = *observed;
+    const struct station_absence absence = explain_return(s, entry, report);
     check_session(s, entry, report);
     *observed = (struct observation){.seen_ms = s->now.ms,
                                      .session = report->session,
@@ -204,6 +226,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
                                      .state = report->state,
                                      .reason = NAME_EXPIRED,
                                      .word = old.word,
+                                     .absence = absence,
                                      .source = report->source,
                                      .is_present = true};
     if (report->keeps_timeout && report->for_s == 0 && report->source != old.source) {

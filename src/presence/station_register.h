@@ -5,6 +5,7 @@
 #define PRESENCE_STATION_REGISTER_H
 
 #include "memo.h"
+#include "station_absence.h"
 
 enum { STATION_FOR_DEFAULT_S = 120, STATION_FOR_MAX_S = 604800 };
 
@@ -13,11 +14,12 @@ struct station_message {
     enum name_reason reason; // of a will
     uint32_t session;        // a hash; 0: none
     uint32_t for_s;          // 0: the message stands until the next one
-    uint16_t source;         // identifies the subscription; 0: unknown
-    bool is_old;             // it was retained, and so may be of any age
-    bool is_last_word;       // a watched device's will, which also counts for an unknown name
-    bool is_telemetry;       // a sign of life, as opposed to a word that names the device's state
-    bool keeps_timeout;      // without `for_s`, it restarts the timeout of another source
+    struct station_ages ages;
+    uint16_t source;    // identifies the subscription; 0: unknown
+    bool is_old;        // it was retained, and so may be of any age
+    bool is_last_word;  // a watched device's will, which also counts for an unknown name
+    bool is_telemetry;  // a sign of life, as opposed to a word that names the device's state
+    bool keeps_timeout; // without `for_s`, it restarts the timeout of another source
 };
 
 // Initialize with zeros and `names`, and restore the stored rows.

@@ -86,6 +86,8 @@ static void adopt_observation(struct station_publisher *p, struct register_entry
     if (old.is_doubted || is_event(old.state, row.state)) {
         begin_event(p, &row);
         row.reason = observed->reason;
+        row.absence = observed->absence;
+        entry->observed.absence = (struct station_absence){0};
         if (name_is_joined(row.state)) {
             row.reason = is_new ? NAME_NEW : NAME_RETURNED;
         }

@@ -181,9 +181,13 @@ struct register_topic register_topic(const struct group_register *self, const ch
 // The event points into `change`.
 struct actor_event register_event(const struct group_register *self, const struct change *change);
 
-// Publishes on the event topic. Returns false if the connection has not taken the event.
+// Returns a new object with the `absent` and `cause` of a station's event, if it has them.
+struct json_t *register_absence_json(const struct register_row *row);
+
+// Publishes on the event topic. `station` is NULL for a member. Returns false if the connection has
+// not taken the event.
 bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
-                      bool is_station);
+                      const struct register_row *station);
 
 // Returns `state`, `since`, `seen`, `reason` and `until`, as on the state topic.
 struct json_t *register_describe(const struct register_entry *entry);

@@ -33,10 +33,10 @@ static void publish(void *context, const struct change *change)
     if (!change->is_join && change->reason == NAME_DEAF) {
         struct actor_event deaf = event;
         deaf.type = ACTOR_EVENT_DEAF;
-        register_publish(self, &deaf, change->id + 1, false);
+        register_publish(self, &deaf, change->id + 1, NULL);
     }
     self->published_ns = clock_boottime_ns();
-    register_publish(self, &event, change->id, false);
+    register_publish(self, &event, change->id, NULL);
 }
 
 static bool is_listed(const struct register_entry *entry)
@@ -312,7 +312,7 @@ static void publish_turn_event(struct group_register *self, const struct actor_e
     }
     bool is_own = event->leader != NULL && strcmp(event->leader, event->node) == 0;
     if (is_own || event->type == ACTOR_EVENT_ROSTER) {
-        register_publish(self, event, publisher_new_id(&self->members.publisher), false);
+        register_publish(self, event, publisher_new_id(&self->members.publisher), NULL);
     }
 }
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { EXTRA_BYTES = 64 };
+enum { EXTRA_BYTES = 128 };
 
 struct register_topic register_topic(const struct group_register *self, const char *level,
                                      const char *name)
@@ -32,28 +32,46 @@ struct actor_event register_event(const struct group_register *self, const struc
                                 .reason = name_reason_text(change->reason)};
 }
 
+json_t *register_absence_json(const struct register_row *row)
+{
+    json_t *object = json_object();
+    if (row->absence.seconds != 0) {
+        json_object_set_new(object, "absent", json_integer(row->absence.seconds));
+    }
+    if (row->absence.cause != ABSENCE_UNKNOWN) {
+        json_object_set_new(object, "cause", json_string(absence_cause_text(row->absence.cause)));
+    }
+    return object;
+}
+
 // Writes the event with further keys. Returns false if it is too long.
-static bool encode(const struct actor_event *event, bool is_station, const char *more,
+static bool encode(const struct actor_event *event, uint64_t id, const struct register_row *station,
                    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES])
 {
+    char absence[EXTRA_BYTES / 2] = "";
+    if (station != NULL && station->absence.seconds != 0) {
+        json_t *keys = register_absence_json(station);
+        json_dumpb(keys, absence, sizeof absence - 1, JSON_EMBED);
+        json_decref(keys);
+    }
     int len = actor_event_json(event, json, ACTOR_EVENT_JSON_MAX);
     if (len > 0) {
-        snprintf(json + len - 1, EXTRA_BYTES, "%s%s}", is_station ? ", \"station\": true" : "",
-                 more);
+        snprintf(json + len - 1, EXTRA_BYTES, "%s, \"id\": \"%016" PRIx64 "\"%s%s}",
+                 station != NULL ? ", \"station\": true" : "", id, absence[0] != '\0' ? ", " : "",
+                 absence);
     }
     return len > 0;
 }
 
 bool register_publish(struct group_register *self, const struct actor_event *event, uint64_t id,
-                      bool is_station)
+                      const struct register_row *station)
 {
     const struct register_topic topic = register_topic(self, "event", NULL);
-    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES], more[EXTRA_BYTES / 2];
-    snprintf(more, sizeof more, ", \"id\": \"%016" PRIx64 "\"", id);
-    if (!encode(event, is_station, more, json)) {
+    char json[ACTOR_EVENT_JSON_MAX + EXTRA_BYTES];
+    if (!encode(event, id, station, json)) {
         return false;
     }
-    if (is_station) {
+    if (station != NULL) {
         return register_send(self, topic.text, json, strlen(json), 0) == ACTOR_OK;
     }
     return actor_link_publish(self->link, topic.text, json, strlen(json), false) == ACTOR_OK;

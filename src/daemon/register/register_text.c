@@ -150,6 +150,8 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
                 row->is_agent * ROW_AGENT + row->is_repeat * ROW_REPEAT +
                 row->is_silent * ROW_SILENT + row->is_actord * ROW_ACTORD;
     struct extras extras = {0};
+    add_number(&extras, "absent", row->absence.seconds, 0);
+    add_word(&extras, "cause", absence_cause_text(row->absence.cause), "");
     if (memo != NULL) {
         add_memo(&extras, row, memo);
     }
@@ -201,7 +203,11 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
                                         .is_silent = (flags & ROW_SILENT) != 0,
                                         .is_actord = (flags & ROW_ACTORD) != 0,
                                         .is_agent = (flags & ROW_AGENT) != 0};
-    parsed->memo = get_memo(json_array_get(array, EXTRAS_INDEX), &parsed->row);
+    const json_t *extras = json_array_get(array, EXTRAS_INDEX);
+    parsed->row.absence.seconds = (uint32_t)get_number(extras, "absent", UINT32_MAX, 0);
+    parsed->row.absence.cause =
+        (enum absence_cause)get_word(extras, "cause", absence_cause_parse, ABSENCE_UNKNOWN);
+    parsed->memo = get_memo(extras, &parsed->row);
     return register_parse_details(details, parsed->details) == NULL;
 }
 

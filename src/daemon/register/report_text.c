@@ -150,6 +150,16 @@ static bool read_seconds(const struct reading *r, const char *key, uint32_t min,
     return true;
 }
 
+// Returns 0 only for a field that is absent or was skipped.
+static uint32_t read_age(const struct reading *r, const char *key)
+{
+    uint32_t seconds = 0;
+    if (!read_seconds(r, key, 0, UINT32_MAX, &seconds)) {
+        return 0;
+    }
+    return seconds > 0 ? seconds : 1;
+}
+
 static bool read_flag(const struct reading *r, const char *key)
 {
     const char *text = read_text(r, key);
@@ -352,6 +362,8 @@ const char *register_parse_report(const void *payload, size_t len, const char *o
     read_seconds(&r, "for", 1, STATION_FOR_MAX_S, &message->for_s);
     message->state = read_flag(&r, "asleep") ? NAME_ASLEEP : NAME_ONLINE;
     message->session = read_session(&r);
+    message->ages.uptime_s = read_age(&r, "uptime");
+    message->ages.running_s = read_age(&r, "running");
     bool is_readable = read_will(&r, message);
     read_details(&r, old_details, report);
     json_decref(r.details);

@@ -26,7 +26,7 @@ static bool publish(void *context, const struct register_entry *entry)
 {
     const struct change change = change_of(context, entry);
     const struct actor_event event = register_event(context, &change);
-    return register_publish(context, &event, station_event_id(entry), true);
+    return register_publish(context, &event, station_event_id(entry), &entry->row);
 }
 
 static void announce(void *context, const struct register_entry *entry, bool is_initial)
@@ -35,7 +35,8 @@ static void announce(void *context, const struct register_entry *entry, bool is_
     const struct register_news news = {.change = &change,
                                        .id = station_event_id(entry),
                                        .is_station = true,
-                                       .is_initial = is_initial};
+                                       .is_initial = is_initial,
+                                       .more = register_absence_json(&entry->row)};
     register_record(context, entry, &news);
 }
 
