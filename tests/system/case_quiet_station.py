@@ -5,12 +5,13 @@ import os
 import re
 import signal
 import subprocess
+import time
 
 import manual
 from case_station import TOPIC, await_report, await_verdict, reports
 from cases import case
-from clock import check, deadline, now
-from ctl import start_agent
+from clock import Skip, check, deadline, now
+from ctl import ctl, start_agent
 from processes import ACTORD
 from proxy import Proxy
 from station_crowd import COUNT, TIMING
@@ -117,6 +118,46 @@ def hung_program_leaves(world: World) -> None:
     check("cause" not in subscriber.expect("join", ["s"])[0], "a hang has the cause of another failure")
     device.terminate()
     check(device.wait(3) == 0 and device.said("has not called actor_alive"), device.log)
+
+
+@case(seconds=25, timing=TIMING, long_lease=True)
+def return_explains_the_absence(world: World) -> None:
+    """The topic, the alert and both agents' outages tell a reboot, a restart and a cut link apart."""
+    unshare = ("unshare", "--time", "--kill-child", *(("--map-root-user",) if os.geteuid() else ()))
+    if run(*unshare, "true").returncode != 0:
+        raise Skip("no time namespace can be created")
+    world.start_broker()
+    subscriber, proxy, alerts = Subscriber(world, stations=True), start_proxy(world), world.dir / "alerts"
+    alerts.touch()
+    settings = "--stations", "--leave-after=3", "--alert-wait=1", "--alert-interval=1", f"--on=alert=cat >>{alerts}"
+    agents = [stored_agent(world, name, *settings) for name in "ab"]
+    world.await_turns(1)
+    options = (*QUIET, "--listen", "none", "--keepalive", "4")
+    causes = {"p": "rebooted", "q": "restarted", "r": "network"}
+    stations = [world.node(name, *options) for name in "pq"]
+    tap = world.tap("actor/g/station/r")
+    world.node("r", *options, url=proxy.url)
+    check(not any("absent" in event for event in subscriber.expect("join", causes)), "a new station was absent")
+    world.wait("a report well after the start", 10, lambda: len(tap.heard) >= 3)
+
+    began = now()
+    proxy.cut()
+    proxy.forget()
+    for station in stations:
+        station.kill()
+    subscriber.expect("leave", causes, 15)
+    world.wait("the alert", 15, lambda: "3 of 5 are missing" in alerts.read_text())
+    ended = now()
+    world.node("p", *options, prefix=(*unshare, f"--boottime=-{int(time.clock_gettime(time.CLOCK_BOOTTIME)) - 1}"))
+    world.node("q", *options)
+    proxy.heal()
+    joins = {event["member"]: event for event in subscriber.expect("join", causes, 15)}
+    check({name: event.get("cause") for name, event in joins.items()} == causes, joins)
+    world.check_unless_stalled(ended - began - 2 <= joins["q"]["absent"] <= now() - began + 1, joins)
+    world.wait("the causes in an alert", 15, lambda: all(
+        re.search(rf"{name} after [^,(]+\({cause}\)", alerts.read_text()) for name, cause in causes.items()))
+    world.wait("the causes in the outages", 10, lambda: all(
+        cause in ctl(agent, "outages", name).stdout for agent in agents for name, cause in causes.items()))
 
 
 @case(seconds=55, timing=TIMING, long_lease=True)

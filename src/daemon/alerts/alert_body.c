@@ -3,6 +3,7 @@
 
 #include "alert_text.h"
 #include "daemon/register/register_query.h"
+#include "presence/station_absence.h"
 #include "util/time_units.h"
 
 #include <inttypes.h>
@@ -290,6 +291,13 @@ static struct alert_text describe_return(const struct alert_request *request, st
     // Anything else comes from a step of the clock.
     if (seconds >= 0 && seconds < 1e9) {
         alert_text_add(&item, " after %s", alert_duration((int64_t)seconds).text);
+    }
+    struct name_view view;
+    if (register_look_up(request->group, back.name, &view) && view.entry != NULL) {
+        const enum absence_cause cause = view.entry->row.absence.cause;
+        if (cause != ABSENCE_UNKNOWN) {
+            alert_text_add(&item, " (%s)", absence_cause_text(cause));
+        }
     }
     return item;
 }
