@@ -1,0 +1,425 @@
+// SPDX-License-Identifier: MIT
+#include "watch_spec.h"
+
+#include "format/duration.h"
+#include "util/hash.h"
+#include "util/time_units.h"
+#include "watch_families.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum { EVERY_MAX_S = 604800, NAME_MAX_BYTES = 64, TAGS_MAX_BYTES = 400, PLACEHOLDER_BYTES = 3 };
+
+const char *const watch_keys[] = {"topic", "family", "every", "online", "offline",
+                                  "wills", "name",   "tag",   NULL};
+
+bool watch_key_is_list(const char *key)
+{
+    return strcmp(key, "online") == 0 || strcmp(key, "offline") == 0 || strcmp(key, "tag") == 0;
+}
+
+// --- Filters and patterns ------------------------------------------------------------------------
+
+bool watch_matches(const struct watch *watch, const char *topic)
+{
+    const char *filter = watch->topic;
+    if (*topic == '$' && *filter != '$') {
+        return false; // as at the broker
+    }
+    while (*filter != '#') {
+        if (*filter == '+') {
+            topic += strcspn(topic, "/");
+            filter++;
+        } else if (*topic == '\0') {
+            return *filter == '\0' || strcmp(filter, "/#") == 0;
+        } else if (*filter++ != *topic++) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const struct watch *watches_find(const struct watches *watches, const char *topic)
+{
+    for (int i = 0; i < watches->count; i++) {
+        if (watch_matches(&watches->all[i], topic)) {
+            return &watches->all[i];
+        }
+    }
+    return NULL;
+}
+
+static int count_wildcards(const char *filter)
+{
+    int count = 0;
+    for (; *filter != '\0'; filter++) {
+        count += *filter == '+';
+    }
+    return count;
+}
+
+// Returns the number of the placeholder that begins at `at`, or 0.
+static int placeholder(const char *at)
+{
+    bool is_placeholder = at[0] == '{' && at[1] >= '1' && at[1] <= '9' && at[2] == '}';
+    return is_placeholder ? at[1] - '0' : 0;
+}
+
+// Returns the part of a matching topic that begins at the filter's + of that number.
+static const char *find_level(const char *filter, const char *topic, int number)
+{
+    for (; *filter != '+' || --number > 0; filter++) {
+        topic += *filter == '+' ? strcspn(topic, "/") : 1;
+    }
+    return topic;
+}
+
+bool watch_expand(const struct watch *watch, const char *pattern, const char *topic,
+                  char text[WATCH_TEXT_BYTES])
+{
+    size_t used = 0;
+    while (*pattern != '\0') {
+        const char *part = pattern;
+        size_t len = 1;
+        if (placeholder(pattern) != 0) {
+            part = find_level(watch->topic, topic, placeholder(pattern));
+            len = strcspn(part, "/");
+            pattern += PLACEHOLDER_BYTES;
+        } else {
+            pattern += 1;
+        }
+        if (used + len >= WATCH_TEXT_BYTES) {
+            return false;
+        }
+        memcpy(text + used, part, len);
+        used += len;
+    }
+    text[used] = '\0';
+    return true;
+}
+
+bool watch_has_state_topic(const struct watch *watch)
+{
+    return watch->every_s == 0 && strchr(watch->topic, '#') == NULL;
+}
+
+bool watch_is_ambiguous(const struct watch *watch)
+{
+    return watch->name == NULL && count_wildcards(watch->topic) > 1;
+}
+
+static uint64_t hash_list(uint64_t hash, const struct watch_list *list)
+{
+    for (const char *const *item = list->items; *item != NULL; item++) {
+        hash = fnv1a(hash, *item, strlen(*item) + 1);
+    }
+    return splitmix_mix(hash);
+}
+
+uint64_t watch_hash(const struct watch *watch)
+{
+    char rules[32];
+    snprintf(rules, sizeof rules, "%u %d %d", (unsigned)watch->every_s, watch->ignores_wills,
+             watch->is_auto);
+    const struct watch_list texts = {
+        {rules, watch->topic, watch->name != NULL ? watch->name : "{1}"}};
+    return hash_list(hash_list(hash_list(FNV1A_BASIS, &texts), &watch->online), &watch->offline);
+}
+
+// --- Checks, which return NULL or what is wrong --------------------------------------------------
+
+static bool is_control(char c)
+{
+    return (unsigned char)c < ' ' || c == '\x7f';
+}
+
+static const char *filter_error(const char *filter)
+{
+    if (*filter == '\0' || strlen(filter) >= WATCH_TEXT_BYTES) {
+        return "the topic must have at least one and at most 255 bytes";
+    }
+    for (const char *at = filter; *at != '\0'; at++) {
+        bool begins_level = at == filter || at[-1] == '/';
+        bool ends_level = at[1] == '\0' || at[1] == '/';
+        if (is_control(*at)) {
+            return "the topic must have no control characters";
+        }
+        if (*at == '+' && !(begins_level && ends_level)) {
+            return "a + must be a whole level of the topic";
+        }
+        if (*at == '#' && !(begins_level && at[1] == '\0')) {
+            return "a # must be the whole last level of the topic";
+        }
+    }
+    return NULL;
+}
+
+static const char *pattern_error(const char *pattern, int wildcards)
+{
+    for (const char *at = pattern; *at != '\0'; at++) {
+        if (is_control(*at)) {
+            return "`name` and `tag` must have no control characters";
+        }
+        if (*at == '{' && (placeholder(at) == 0 || placeholder(at) > wildcards)) {
+            return "a placeholder is {1} to {9}, and needs a `topic` with that many +";
+        }
+    }
+    return NULL;
+}
+
+static const char *name_error(const char *name, int wildcards)
+{
+    if (name == NULL) {
+        return wildcards > 0 ? NULL
+                             : "the topic needs a + in the place of the device's name, as in "
+                               "tele/+/LWT, or the watch needs a `name`";
+    }
+    if (*name == '\0' || strlen(name) > NAME_MAX_BYTES || strpbrk(name, "/+#") != NULL) {
+        return "`name` must have 1 to 64 bytes, without /, + or #";
+    }
+    return pattern_error(name, wildcards);
+}
+
+static const char *tags_error(const struct watch *watch, int wildcards)
+{
+    size_t bytes = 0;
+    for (const char *const *tag = watch->tags.items; *tag != NULL; tag++) {
+        const size_t key_len = strcspn(*tag, "={");
+        if (key_len == 0 || (*tag)[key_len] != '=') {
+            return "a `tag` must be KEY=TEXT, as in \"site={1}\"";
+        }
+        if (watch->family != NULL && strncmp(*tag, "family=", key_len + 1) == 0) {
+            return "a family sets the tag `family` itself";
+        }
+        if (pattern_error(*tag, wildcards) != NULL) {
+            return pattern_error(*tag, wildcards);
+        }
+        bytes += strlen(*tag);
+    }
+    return bytes > TAGS_MAX_BYTES ? "the tags must have at most 400 bytes together" : NULL;
+}
+
+static const char *words_error(const struct watch *watch)
+{
+    for (const char *const *a = watch->online.items; *a != NULL; a++) {
+        for (const char *const *b = watch->offline.items; *b != NULL; b++) {
+            if (strcasecmp(*a, *b) == 0) {
+                return "a word must not be in both `online` and `offline`";
+            }
+        }
+    }
+    return NULL;
+}
+
+// --- Sections ------------------------------------------------------------------------------------
+
+// These accept NULL for an absent key, and return false for a bad value.
+static bool parse_list(const json_t *value, struct watch_list *list)
+{
+    if (value == NULL || json_is_string(value)) {
+        list->items[0] = json_string_value(value);
+        return true;
+    }
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        if (i == WATCH_LIST_MAX || !json_is_string(json_array_get(value, i))) {
+            return false;
+        }
+        list->items[i] = json_string_value(json_array_get(value, i));
+    }
+    return json_array_size(value) > 0;
+}
+
+static bool parse_every(const json_t *value, uint32_t *every_s)
+{
+    double seconds = json_number_value(value);
+    int64_t every_ns;
+    if (json_is_string(value) && duration_parse(json_string_value(value), &every_ns)) {
+        seconds = (double)every_ns / NS_PER_S;
+    }
+    if (value != NULL && (seconds < 1 || seconds > EVERY_MAX_S)) {
+        return false;
+    }
+    *every_s = (uint32_t)seconds;
+    *every_s += *every_s < seconds; // rounded up
+    return true;
+}
+
+static const char *parse_section(struct watch *watch)
+{
+    json_t *every = NULL, *online = NULL, *offline = NULL, *wills = NULL, *tags = NULL;
+    int error =
+        json_unpack(watch->section, "{s?s s?s s?s s?o s?o s?o s?o s?o !}", "topic", &watch->topic,
+                    "family", &watch->family, "name", &watch->name, "every", &every, "online",
+                    &online, "offline", &offline, "wills", &wills, "tag", &tags);
+    if (error != 0 || (watch->topic == NULL) == (watch->family == NULL)) {
+        return "needs a `topic` or else a `family`, and may have `every`, `online`, `offline`, "
+               "`wills`, `name` and `tag`";
+    }
+    if (!parse_every(every, &watch->every_s)) {
+        return "`every` must be 1 to 604800 seconds";
+    }
+    if (!parse_list(online, &watch->online) || !parse_list(offline, &watch->offline) ||
+        !parse_list(tags, &watch->tags)) {
+        return "`online`, `offline` and `tag` must have 1 to 16 strings";
+    }
+    if (wills != NULL && !json_is_boolean(wills)) {
+        return "`wills` must be true or false";
+    }
+    watch->ignores_wills = json_is_false(wills);
+    if (watch->ignores_wills && watch->every_s == 0) {
+        return "`wills = false` needs `every`, since no device could leave otherwise";
+    }
+    if (words_error(watch) != NULL) {
+        return words_error(watch);
+    }
+    return tags_error(watch, watch->topic != NULL ? count_wildcards(watch->topic) : 0);
+}
+
+static int rank(const struct watch *watch)
+{
+    return (watch->family != NULL) + watch->is_auto;
+}
+
+static void insert(struct watches *watches, const struct watch *watch)
+{
+    int at = watches->count++;
+    for (; at > 0 && rank(&watches->all[at - 1]) > rank(watch); at--) {
+        watches->all[at] = watches->all[at - 1];
+    }
+    watches->all[at] = *watch;
+    json_incref(watch->section);
+}
+
+static const char *add_topic(struct watches *watches, const struct watch *watch)
+{
+    const char *error = filter_error(watch->topic);
+    if (error == NULL) {
+        error = name_error(watch->name, count_wildcards(watch->topic));
+    }
+    if (error != NULL) {
+        return error;
+    }
+    if (watches->count >= WATCH_SECTIONS_MAX &&
+        watches->all[WATCH_SECTIONS_MAX - 1].family == NULL) {
+        return "a group has at most 16 watches, apart from families";
+    }
+    insert(watches, watch);
+    return NULL;
+}
+
+// --- Families ------------------------------------------------------------------------------------
+
+static const char *unknown_family(void)
+{
+    static char text[2 * WATCH_TEXT_BYTES];
+    snprintf(text, sizeof text, "a topic needs a +, as in tele/+/LWT, and a family is one of auto");
+    for (int i = 0; i < family_row_count; i++) {
+        if (i == 0 || strcmp(family_rows[i].family, family_rows[i - 1].family) != 0) {
+            snprintf(text + strlen(text), sizeof text - strlen(text), ", %s",
+                     family_rows[i].family);
+        }
+    }
+    return text;
+}
+
+// Returns the watch that the row has become, or NULL.
+static struct watch *find_row(const struct watches *watches, const struct family_row *row)
+{
+    for (int i = 0; i < watches->count; i++) {
+        if (watches->all[i].topic == row->topic || watches->all[i].topic == row->telemetry) {
+            return &watches->all[i];
+        }
+    }
+    return NULL;
+}
+
+// `watch` has the keys of the section.
+static const char *add_row(struct watches *watches, struct watch watch,
+                           const struct family_row *row)
+{
+    struct watch *old = find_row(watches, row);
+    if (watch.every_s != 0 && row->telemetry == NULL) {
+        return "this family has no regular messages; put `every` into a watch with a `topic`";
+    }
+    if (old != NULL && old->is_auto == watch.is_auto) {
+        return "the group has this family twice";
+    }
+    // A family's own section takes it out of `auto`.
+    if (old != NULL && watch.is_auto) {
+        return NULL;
+    }
+    if (old != NULL) {
+        json_decref(old->section);
+        watches->count--;
+        memmove(old, old + 1, (size_t)(watches->all + watches->count - old) * sizeof *old);
+    }
+    watch.family = row->family;
+    watch.topic = watch.every_s != 0 ? row->telemetry : row->topic;
+    watch.name = row->name;
+    watch.asleep = row->words->asleep;
+    if (watch.online.items[0] == NULL) {
+        watch.online = row->words->online;
+    }
+    if (watch.offline.items[0] == NULL) {
+        watch.offline = row->words->offline;
+    }
+    watch.has_bare_words = !row->words->may_be_json;
+    watch.is_optional = watch.is_auto || row->use == FAMILY_MAY_USE;
+    insert(watches, &watch);
+    return NULL;
+}
+
+static const char *add_family(struct watches *watches, struct watch watch)
+{
+    const bool has_words = watch.online.items[0] != NULL || watch.offline.items[0] != NULL;
+    bool is_known = false;
+    watch.is_auto = strcasecmp(watch.family, "auto") == 0;
+    if (watch.name != NULL) {
+        return "`name` needs a `topic`, since the filters of a family differ in their +";
+    }
+    if (watch.is_auto && (has_words || watch.every_s != 0)) {
+        return "auto takes only `tag`; add a watch for the family that needs more";
+    }
+    for (int i = 0; i < family_row_count; i++) {
+        if (watch.is_auto || strcasecmp(watch.family, family_rows[i].family) == 0) {
+            const char *error = add_row(watches, watch, &family_rows[i]);
+            if (error != NULL) {
+                return error;
+            }
+            is_known = true;
+        }
+    }
+    return is_known ? NULL : unknown_family();
+}
+
+const char *watches_add(struct watches *watches, const char *text)
+{
+    if (watches->all == NULL) {
+        watches->all = calloc(WATCHES_MAX, sizeof *watches->all);
+    }
+    if (watches->all == NULL) {
+        return "out of memory";
+    }
+    const char *key = strpbrk(text, "/+#") != NULL ? "topic" : "family";
+    struct watch watch = {.section = text[0] == '{' ? json_loads(text, 0, NULL)
+                                                    : json_pack("{s:s}", key, text)};
+    const char *error = parse_section(&watch);
+    if (error == NULL) {
+        error = watch.topic != NULL ? add_topic(watches, &watch) : add_family(watches, watch);
+    }
+    json_decref(watch.section);
+    return error;
+}
+
+void watches_free(struct watches *watches)
+{
+    for (int i = 0; i < watches->count; i++) {
+        json_decref(watches->all[i].section);
+    }
+    free(watches->all);
+    *watches = (struct watches){0};
+}

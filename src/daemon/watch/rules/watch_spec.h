@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: MIT
+// The setting `watch`: which topics belong to devices, and how their names and words are read.
+#ifndef DAEMON_WATCH_RULES_WATCH_SPEC_H
+#define DAEMON_WATCH_RULES_WATCH_SPEC_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    WATCH_SECTIONS_MAX = 16, // with a `topic`
+    WATCHES_MAX = 64,        // with the filters of all families
+    WATCH_LIST_MAX = 16,
+    WATCH_TEXT_BYTES = 256,
+};
+
+struct watch_list {
+    const char *items[WATCH_LIST_MAX + 1]; // ends with NULL
+};
+
+// One filter. A section with a `family` stands for several.
+struct watch {
+    const char *topic;
+    const char *name;                          // a pattern; NULL: the first +
+    const char *family;                        // or NULL
+    struct watch_list online, asleep, offline; // empty: the usual words
+    struct watch_list tags;                    // KEY=PATTERN
+    uint32_t every_s;                          // 0: the device's last word stands
+    bool ignores_wills;
+    bool has_bare_words;    // they are never inside JSON
+    bool is_optional;       // a refusal of the filter is no fault
+    bool is_auto;           // other programs may use its topics
+    struct json_t *section; // owns the texts that the user has written
+};
+
+// In the order of precedence: sections with a topic, named families, and those of `auto`.
+struct watches {
+    struct watch *all;
+    int count;
+};
+
+extern const char *const watch_keys[];
+bool watch_key_is_list(const char *key);
+
+// `text` is a filter, a family, or a JSON object with `watch_keys`. Returns NULL, or a static
+// description of what is wrong.
+const char *watches_add(struct watches *watches, const char *text);
+void watches_free(struct watches *watches);
+
+// Returns the first watch that matches, or NULL.
+const struct watch *watches_find(const struct watches *watches, const char *topic);
+bool watch_matches(const struct watch *watch, const char *topic);
+
+// Replaces {1} to {9} by the levels of a matching topic. Returns false if the result is too long.
+bool watch_expand(const struct watch *watch, const char *pattern, const char *topic,
+                  char text[WATCH_TEXT_BYTES]);
+
+// Whether each message is expected to name the device's state.
+bool watch_has_state_topic(const struct watch *watch);
+
+// Whether the name ignores a + without the user having said so.
+bool watch_is_ambiguous(const struct watch *watch);
+
+// Covers all that decides about names and states.
+uint64_t watch_hash(const struct watch *watch);
+
+#endif
