@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// The device families that `watch` knows by name.
+#ifndef DAEMON_WATCH_RULES_WATCH_FAMILIES_H
+#define DAEMON_WATCH_RULES_WATCH_FAMILIES_H
+
+#include "watch_spec.h"
+
+struct family_words {
+    struct watch_list online, asleep, offline;
+    bool may_be_json;
+};
+
+struct family_row {
+    const char *family, *topic, *name;
+    const struct family_words *words;
+    enum { FAMILY_NEEDS, FAMILY_MAY_USE } use; // of the topic
+    const char *telemetry; // replaces `topic` if the section has `every`; NULL: it must not
+};
+
+// The rows of a family are adjacent.
+extern const struct family_row family_rows[];
+extern const int family_row_count;
+
+#endif

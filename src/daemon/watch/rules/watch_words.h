@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: MIT
+// What the payload of a watched device says (doc/devices.md). Any client may have written it.
+#ifndef DAEMON_WATCH_RULES_WATCH_WORDS_H
+#define DAEMON_WATCH_RULES_WATCH_WORDS_H
+
+#include "presence/register.h"
+#include "watch_spec.h"
+
+enum { WATCH_PAYLOAD_MAX_BYTES = 16384 };
+
+// Returns online, asleep or offline for a word, forgotten for a payload that only clears its topic,
+// and unknown for any other. A payload that is too large is not read, and may be NULL.
+enum name_state watch_read_word(const struct watch *watch, const char *payload, size_t len);
+
+// Returns the state that every payload means, as on a topic for deaths, or else unknown.
+enum name_state watch_fixed_word(const struct watch *watch);
+
+#endif
