@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: MIT
+#include "watch_reading.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+// What the register has stored of the name, as far as the present watches can have caused it.
+struct origin {
+    const char *topic;  // of its last word, or NULL
+    const char *family; // or NULL
+};
+
+static bool is_same(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+static const char *text_at(const json_t *object, const char *key)
+{
+    return json_string_value(json_object_get(object, key));
+}
+
+static struct origin find_origin(const struct watches *watches, const json_t *details)
+{
+    const char *topic = text_at(details, "topic");
+    const char *family = text_at(json_object_get(details, "tags"), "family");
+    struct origin origin = {0};
+    if (topic != NULL && watches_find(watches, topic) != NULL) {
+        origin.topic = topic;
+    }
+    for (int i = 0; i < watches->count && origin.family == NULL; i++) {
+        if (is_same(watches->all[i].family, family)) {
+            origin.family = watches->all[i].family;
+        }
+    }
+    return origin;
+}
+
+// --- Evidence ------------------------------------------------------------------------------------
+
+static bool is_word(enum name_state word)
+{
+    return word != NAME_UNKNOWN && word != NAME_FORGOTTEN;
+}
+
+static bool is_of_other_family(const struct watched *w, struct origin origin)
+{
+    return w->watch->family != NULL && origin.family != NULL &&
+           !is_same(w->watch->family, origin.family);
+}
+
+static bool is_on_other_topic(const struct watched *w, struct origin origin)
+{
+    return origin.topic != NULL && !is_same(origin.topic, w->topic);
+}
+
+static bool ignores_will(const struct watched *w, struct origin origin)
+{
+    // A retained one still shows that the device exists, and so starts its timeout.
+    if (w->watch->ignores_wills) {
+        return !w->is_retained;
+    }
+    if (!w->is_retained || w->entry == NULL || !name_is_joined(w->entry->observed.state)) {
+        return false;
+    }
+    // A return replaces neither a message on a topic for deaths, nor the will of former firmware.
+    return watch_fixed_word(w->watch) == NAME_OFFLINE || is_of_other_family(w, origin);
+}
+
+static bool is_ignored(const struct watched *w, struct origin origin)
+{
+    // Under `auto`, anything but a word may come from an unrelated program.
+    if (w->watch->is_auto && !is_word(w->word) && !is_same(origin.topic, w->topic)) {
+        return true;
+    }
+    // Only the topic that has the name's state can remove it.
+    if (w->word == NAME_FORGOTTEN) {
+        return !watch_has_state_topic(w->watch) || is_on_other_topic(w, origin);
+    }
+    return w->word == NAME_OFFLINE && ignores_will(w, origin);
+}
+
+// Whether a sign of life leaves the device's last word as it is.
+static bool is_telemetry(const struct watched *w, struct origin origin)
+{
+    // The device will report by itself if it lives.
+    if (w->is_retained && w->watch->every_s != 0) {
+        return true;
+    }
+    // Nothing else would ever list this name.
+    if (w->is_retained && w->entry == NULL) {
+        return false;
+    }
+    // Whatever replaces the last word on its topic is the new one.
+    if (w->word == NAME_UNKNOWN) {
+        return origin.topic != NULL ? is_on_other_topic(w, origin)
+                                    : !watch_has_state_topic(w->watch);
+    }
+    // A will on one topic leaves a retained "online" on another.
+    return w->is_retained && is_on_other_topic(w, origin) && !is_of_other_family(w, origin);
+}
+
+static struct station_message message_of(const struct watched *w, struct origin origin)
+{
+    struct station_message message = {
+        .state = w->word, .for_s = w->watch->every_s, .is_old = w->is_retained};
+    if (w->word == NAME_OFFLINE && !w->watch->ignores_wills) {
+        message.reason = NAME_LOST;
+        message.is_last_word = true;
+    } else if (w->word != NAME_FORGOTTEN) {
+        message.state = w->word == NAME_ASLEEP ? NAME_ASLEEP : NAME_ONLINE;
+        message.is_telemetry = is_telemetry(w, origin);
+    }
+    return message;
+}
+
+// Without `every`, nothing else would show that a filter with # misses the will.
+static bool expects_word(const struct watched *w)
+{
+    static const char *const levels[] = {"/LWT", "/online", "/connected", "/availability"};
+    const char *last = strrchr(w->topic, '/');
+    for (size_t i = 0; last != NULL && i < sizeof levels / sizeof *levels; i++) {
+        if (strcasecmp(last, levels[i]) == 0) {
+            return w->watch->every_s == 0;
+        }
+    }
+    return watch_has_state_topic(w->watch);
+}
+
+// --- Details -------------------------------------------------------------------------------------
+
+static bool is_configured_tag(const struct watches *watches, const char *key)
+{
+    const size_t len = strlen(key);
+    for (int i = 0; i < watches->count; i++) {
+        if (watches->all[i].family != NULL && strcmp(key, "family") == 0) {
+            return true;
+        }
+        for (const char *const *tag = watches->all[i].tags.items; *tag != NULL; tag++) {
+            if (strncmp(*tag, key, len) == 0 && (*tag)[len] == '=') {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+// These functions return whether they have changed the object.
+static bool drop_former_tags(const struct watches *watches, json_t *tags)
+{
+    const size_t count = json_object_size(tags);
+    for (void *at = json_object_iter(tags); at != NULL;) {
+        const char *key = json_object_iter_key(at);
+        at = json_object_iter_next(tags, at);
+        if (!is_configured_tag(watches, key)) {
+            json_object_del(tags, key);
+        }
+    }
+    return json_object_size(tags) != count;
+}
+
+static bool set_text(json_t *object, const char *key, const char *text)
+{
+    return !is_same(text_at(object, key), text) &&
+           json_object_set_new(object, key, json_string(text)) == 0;
+}
+
+static bool set_tag(json_t *details, const char *key, const char *text)
+{
+    if (json_object_get(details, "tags") == NULL) {
+        json_object_set_new(details, "tags", json_object());
+        json_object_set_new(details, "watch_tags", json_true());
+    }
+    return set_text(json_object_get(details, "tags"), key, text);
+}
+
+static bool has_last_word(const struct watched *w, const struct station_message *message)
+{
+    if (w->watch->every_s != 0 || message->is_telemetry || strlen(w->topic) >= WATCH_TEXT_BYTES) {
+        return false;
+    }
+    // No will can follow there.
+    if (watch_fixed_word(w->watch) == NAME_ONLINE) {
+        return false;
+    }
+    return is_word(w->word) || watch_has_state_topic(w->watch);
+}
+
+static void describe(const struct watched *w, json_t *details, struct watch_reading *reading)
+{
+    bool has_changed = false;
+    // Tags that have come with a report are the station's own.
+    if (json_is_true(json_object_get(details, "watch_tags"))) {
+        has_changed = drop_former_tags(w->watches, json_object_get(details, "tags"));
+    }
+    if (w->watch->family != NULL) {
+        has_changed |= set_tag(details, "family", w->watch->family);
+    }
+    for (const char *const *tag = w->watch->tags.items; *tag != NULL; tag++) {
+        const size_t key_len = strcspn(*tag, "=");
+        char text[WATCH_TEXT_BYTES];
+        if (watch_expand(w->watch, *tag, w->topic, text)) {
+            text[key_len] = '\0';
+            has_changed |= set_tag(details, text, text + key_len + 1);
+        } else {
+            reading->lacks_room = true;
+        }
+    }
+    if (has_last_word(w, &reading->message)) {
+        has_changed |= set_text(details, "topic", w->topic);
+    }
+    if (has_changed) {
+        size_t len = json_dumpb(details, reading->details, REPORT_MAX_BYTES, JSON_COMPACT);
+        reading->details[len <= REPORT_MAX_BYTES ? len : 0] = '\0';
+        reading->lacks_room |= len > REPORT_MAX_BYTES;
+    }
+}
+
+void watch_read(const struct watched *w, struct watch_reading *reading)
+{
+    const bool has_details = w->entry != NULL && w->entry->details != NULL;
+    json_t *details = has_details ? json_loads(w->entry->details, 0, NULL) : json_object();
+    struct origin origin = {0};
+    if (has_details && w->entry->row.state != NAME_FORGOTTEN) {
+        origin = find_origin(w->watches, details);
+    }
+    *reading = (struct watch_reading){.is_ignored = is_ignored(w, origin)};
+    if (is_word(w->word) && is_of_other_family(w, origin)) {
+        reading->other_family = origin.family;
+    }
+    if (!reading->is_ignored) {
+        reading->message = message_of(w, origin);
+        reading->is_misunderstood = w->word == NAME_UNKNOWN && expects_word(w);
+        describe(w, details, reading);
+    }
+    json_decref(details);
+}
+
+bool watch_word_topic(const struct watch *watch, const char *name, const json_t *details,
+                      char topic[WATCH_TEXT_BYTES])
+{
+    const char *stored = text_at(details, "topic");
+    const char *plus = strchr(watch->topic, '+');
+    if (watch->every_s != 0 || watch_fixed_word(watch) != NAME_UNKNOWN) {
+        return false;
+    }
+    if (stored != NULL) {
+        return watch_matches(watch, stored) &&
+               snprintf(topic, WATCH_TEXT_BYTES, "%s", stored) < WATCH_TEXT_BYTES;
+    }
+    // A row of release 0.6.0 has no topic, but its name is the first +.
+    if (watch->name != NULL || plus == NULL || strpbrk(plus + 1, "+#") != NULL) {
+        return false;
+    }
+    return snprintf(topic, WATCH_TEXT_BYTES, "%.*s%s%s", (int)(plus - watch->topic), watch->topic,
+                    name, plus + 1) < WATCH_TEXT_BYTES;
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: MIT
+// Decides which evidence a watched message is. presence/station_register.h then weighs it.
+#ifndef DAEMON_WATCH_RULES_WATCH_READING_H
+#define DAEMON_WATCH_RULES_WATCH_READING_H
+
+#include "daemon/register/report_text.h"
+#include "watch_words.h"
+
+struct watched {
+    const struct watches *watches;
+    const struct watch *watch; // the first of them that matches
+    const char *topic;
+    enum name_state word; // from watch_read_word()
+    bool is_retained;
+    const struct register_entry *entry; // of the name; NULL: it is unknown
+};
+
+struct watch_reading {
+    struct station_message message; // without `source` and `keeps_timeout`
+    bool is_ignored;
+    bool is_misunderstood;    // the payload should have been a word
+    const char *other_family; // that has the name too, or NULL
+    // The name's details, with the watch's tags and the `topic` of its last word. "": no change.
+    char details[REPORT_MAX_BYTES + 1];
+    bool lacks_room; // for those
+};
+
+void watch_read(const struct watched *watched, struct watch_reading *reading);
+
+// Writes the topic on which the broker may have a retained word of the name for this watch. Returns
+// false if none is known.
+bool watch_word_topic(const struct watch *watch, const char *name, const struct json_t *details,
+                      char topic[WATCH_TEXT_BYTES]);
+
+#endif
