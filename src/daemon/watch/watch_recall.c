@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: MIT
+#include "watch_recall.h"
+
+#include "daemon/watch/rules/watch_reading.h"
+#include "util/time_units.h"
+
+#include <jansson.h>
+#include <string.h>
+
+enum {
+    WILDCARD_WAIT_MS = 2000, // for the retained messages that a wildcard does get
+    BATCH_MS = 500,
+    ENTRIES_PER_BATCH = 4096,
+};
+
+void watch_recall_start(struct watch_recall *recall, int64_t now_ns)
+{
+    recall->due_ns = now_ns + WILDCARD_WAIT_MS * NS_PER_MS;
+    recall->next = 0;
+}
+
+bool watch_recall_has(const struct watch_recall *recall, const char *topic)
+{
+    for (int i = 0; i < recall->count; i++) {
+        if (strcmp(recall->topics[i], topic) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool lacks_word(const struct register_entry *entry)
+{
+    if (entry->key == 0 || entry->row.state == NAME_FORGOTTEN || entry->observed.for_s != 0) {
+        return false;
+    }
+    return !entry->observed.is_present && entry->station.retained == NAME_UNKNOWN;
+}
+
+// Unsubscribing from it would end that watch.
+static bool is_filter(const struct watches *watches, const char *topic)
+{
+    for (int i = 0; i < watches->count; i++) {
+        if (strcmp(watches->all[i].topic, topic) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+// Adds the stored topic, or at most one for each section.
+static void add_topics(struct watch_recall *recall, const struct watches *watches, uint64_t granted,
+                       const struct register_entry *entry)
+{
+    json_t *details = entry->details != NULL ? json_loads(entry->details, 0, NULL) : NULL;
+    char topic[WATCH_TEXT_BYTES];
+    for (int i = 0; i < watches->count; i++) {
+        if ((granted >> i & 1) == 0 ||
+            !watch_word_topic(&watches->all[i], entry->name, details, topic)) {
+            continue;
+        }
+        if (!is_filter(watches, topic) && !watch_recall_has(recall, topic)) {
+            memcpy(recall->topics[recall->count++], topic, strlen(topic) + 1);
+        }
+    }
+    json_decref(details);
+}
+
+int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watches,
+                         uint64_t granted, const struct name_register *names,
+                         struct actor_client *client, int64_t now_ns)
+{
+    if (recall->due_ns == 0) {
+        return REGISTER_NEVER;
+    }
+    if (now_ns < recall->due_ns) {
+        return recall->due_ns;
+    }
+    while (recall->count > 0) {
+        actor_client_unsubscribe(client, recall->topics[--recall->count]);
+    }
+    if (recall->next >= names->used) {
+        recall->due_ns = 0;
+        return REGISTER_NEVER;
+    }
+    const uint32_t end = recall->next + ENTRIES_PER_BATCH;
+    while (recall->next < names->used && recall->next < end && recall->count < RECALL_BATCH) {
+        const struct register_entry *entry = &names->entries[recall->next++];
+        if (lacks_word(entry)) {
+            add_topics(recall, watches, granted, entry);
+        }
+    }
+    for (int i = 0; i < recall->count; i++) {
+        actor_client_subscribe(client, recall->topics[i]);
+    }
+    recall->due_ns = now_ns + BATCH_MS * NS_PER_MS;
+    return recall->due_ns;
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Some brokers give a wildcard no retained messages, or only a limited number. After each
+// connection, this file therefore subscribes briefly to the full topic of each known device whose
+// retained word has not arrived.
+#ifndef DAEMON_WATCH_WATCH_RECALL_H
+#define DAEMON_WATCH_WATCH_RECALL_H
+
+#include "asyncactor/client.h"
+#include "daemon/watch/rules/watch_spec.h"
+#include "presence/register.h"
+
+enum { RECALL_BATCH = 16 }; // brokers also limit the subscriptions of a connection
+
+// Initialize with zeros, also when the connection ends.
+struct watch_recall {
+    int64_t due_ns; // of the next batch; 0: there is none
+    uint32_t next;  // the index of an entry
+    int count;      // of the topics that are subscribed
+    char topics[RECALL_BATCH + WATCH_SECTIONS_MAX][WATCH_TEXT_BYTES];
+};
+
+// Begins again, after a wildcard was granted or messages were dropped.
+void watch_recall_start(struct watch_recall *recall, int64_t now_ns);
+
+// `granted` has a bit for each watch that is subscribed. Returns when to call it again.
+int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watches,
+                         uint64_t granted, const struct name_register *names,
+                         struct actor_client *client, int64_t now_ns);
+
+bool watch_recall_has(const struct watch_recall *recall, const char *topic);
+
+#endif
