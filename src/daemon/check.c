@@ -177,6 +177,35 @@ static void print_values(const struct raw_values *raw_values, const char *group)
     }
 }
 
+static void print_watch_list(const char *key, const struct watch_list *list)
+{
+    for (int i = 0; list->items[i] != NULL; i++) {
+        if (i == 0) {
+            printf(", %s", key);
+        }
+        printf("%c%s", i == 0 ? ' ' : '|', printable_text(list->items[i]).text);
+    }
+}
+
+static void print_watch(const struct watch *watch)
+{
+    printf("  watch %s", printable_text(watch->topic).text);
+    if (watch->family != NULL) {
+        printf(", family %s", watch->family);
+    }
+    if (watch->every_s != 0) {
+        printf(", every %u s", (unsigned)watch->every_s);
+    }
+    if (watch->name != NULL) {
+        printf(", name %s", printable_text(watch->name).text);
+    }
+    print_watch_list("online", &watch->online);
+    print_watch_list("asleep", &watch->asleep);
+    print_watch_list("offline", &watch->offline);
+    print_watch_list("tag", &watch->tags);
+    puts(watch->ignores_wills ? ", no wills" : "");
+}
+
 // Prints the action of a hook or health check. A program's arguments may be secret, so only their
 // number is printed.
 static void print_action(const struct hook_action *task, const char *name)
@@ -213,12 +242,8 @@ static void print_actions(const struct group_settings *group)
         fputs(check->is_optional ? ", optional" : "", stdout);
         print_action(&check->task, hook_action_name(&check->task).text);
     }
-    for (int i = 0; i < group->watch_count; i++) {
-        printf("  watch %s", printable_text(group->watches[i].topic).text);
-        if (group->watches[i].every_s != 0) {
-            printf(", every %u s", (unsigned)group->watches[i].every_s);
-        }
-        putchar('\n');
+    for (int i = 0; i < group->watches.count; i++) {
+        print_watch(&group->watches.all[i]);
     }
 }
 

@@ -369,6 +369,14 @@ static void review_group(const struct review *review, const struct group_setting
     for (int i = 0; i < group->hook_count; i++) {
         review_program(review, where, &group->hooks[i].task);
     }
+    for (int i = 0; i < group->watches.count; i++) {
+        if (watch_is_ambiguous(&group->watches.all[i])) {
+            diagnostics_add(review->warnings, where,
+                            "only the first + of the watch %s is the name, so a living device can "
+                            "hide a dead one; set name = \"{1}-{2}\", or \"{1}\" to keep the names",
+                            printable_text(group->watches.all[i].topic).text);
+        }
+    }
     actor_config_times(group->config, &times);
     if (starts_with(review->transport, "serf:") && !group->is_strict &&
         times.gap_ns < SERF_GAP_MIN_NS) {

@@ -115,6 +115,7 @@ struct register_entry {
             int64_t replaced_ns;  // when `old_session` last gave way to another
             int64_t duplicate_ns; // two devices count as using the name until this time
             int64_t replay_ns;    // until then, a bridge may be repeating its retained messages
+            uint64_t watches;     // for the caller: a bit for each watch that has given this name
             uint32_t old_session;
             enum name_state retained; // its retained word, unless a message has followed that
             bool is_witnessed;        // this agent has published its event since taking over

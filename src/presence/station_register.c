@@ -229,7 +229,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
                                      .absence = absence,
                                      .source = report->source,
                                      .is_present = true};
-    if (report->keeps_timeout && report->for_s == 0 && report->source != old.source) {
+    if (report->keeps_timeout && report->for_s == 0 && old.for_s != 0) {
         observed->for_s = old.for_s;
         observed->source = old.source;
     }
@@ -261,8 +261,8 @@ static bool accepts_will(const struct station_register *s, const struct register
     if (!name_is_joined(observed->state)) {
         return false;
     }
-    // A sleeper may switch off without closing its connection.
-    if (observed->state == NAME_ASLEEP && will->reason == NAME_LOST) {
+    // A sleeper may switch off without closing its connection. Its due time will tell.
+    if (observed->state == NAME_ASLEEP && observed->for_s != 0 && will->reason == NAME_LOST) {
         return false;
     }
     // The end of one device says nothing about another with the same name.
@@ -384,9 +384,6 @@ static bool is_new_word(const struct register_entry *entry, enum name_state word
     if (observed->state == NAME_OFFLINE) {
         return has_will(observed) && name_is_joined(word);
     }
-    if (observed->state == NAME_ASLEEP && word == NAME_OFFLINE) {
-        return false;
-    }
     return word != (observed->word != NAME_UNKNOWN ? observed->word : observed->state);
 }
 
@@ -436,11 +433,10 @@ static bool take_old(struct station_register *s, struct register_entry *entry,
         observed->reason = NAME_EXPIRED;
         observed->source = message->source;
     }
-    // It may start a timeout. It ends only one that the same watch no longer has.
-    bool is_same_source = message->source != 0 && message->source == observed->source;
+    // It may start a timeout. It ends only one that no watch has any longer.
     if (observed->for_s == 0 && message->for_s != 0) {
         start_timeout(s, entry, message);
-    } else if (is_same_source && message->for_s == 0 && !has_will(observed)) {
+    } else if (!message->keeps_timeout && message->for_s == 0 && !has_will(observed)) {
         observed->for_s = 0;
         observed->deadline_ns = REGISTER_NEVER;
     }

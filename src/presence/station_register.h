@@ -19,7 +19,7 @@ struct station_message {
     bool is_old;        // it was retained, and so may be of any age
     bool is_last_word;  // a watched device's will, which also counts for an unknown name
     bool is_telemetry;  // a sign of life, as opposed to a word that names the device's state
-    bool keeps_timeout; // without `for_s`, it restarts the timeout of another source
+    bool keeps_timeout; // without `for_s`, it keeps the timeout that the name has
 };
 
 // Initialize with zeros and `names`, and restore the stored rows.

@@ -3,6 +3,7 @@
 // taken as a report, a watched device's message, and another agent's header and row. Whatever the
 // register then holds must be a row that it can read again.
 #include "daemon/register/register_text.h"
+#include "daemon/watch/rules/watch_reading.h"
 #include "util/time_units.h"
 
 #include <assert.h>
@@ -57,6 +58,47 @@ static void probe(void *context, int64_t now_ns)
     *(int64_t *)context = now_ns;
 }
 
+static const struct watches *all_watches(void)
+{
+    static const char *const sections[] = {
+        "s/+", "r/+/#", "auto", "{\"topic\": \"t/+\", \"every\": 2, \"wills\": false}",
+        "{\"topic\": \"o/+/+\", \"offline\": \"a b\", \"online\": \"*\", \"tag\": \"k={2}{1}\"}"};
+    static struct watches watches;
+    if (watches.count == 0) {
+        for (size_t i = 0; i < sizeof sections / sizeof *sections; i++) {
+            const char *error = watches_add(&watches, sections[i]);
+            assert(error == NULL);
+        }
+    }
+    return &watches;
+}
+
+// The line is a topic, a blank and a payload, or else the payload of a state topic.
+static void feed_watch(struct station_register *stations, const char *name, const char *line,
+                       size_t len)
+{
+    char topic[2 * WATCH_TEXT_BYTES] = "";
+    const char *blank = memchr(line, ' ', len < sizeof topic ? len : sizeof topic);
+    struct watched watched = {.watches = all_watches(),
+                              .topic = "s/x",
+                              .is_retained = len % 2 == 0,
+                              .entry = register_find(&stations->names, name)};
+    const char *payload = line;
+    if (blank != NULL &&
+        watches_find(watched.watches, memcpy(topic, line, (size_t)(blank - line))) != NULL) {
+        watched.topic = topic;
+        payload = blank + 1;
+    }
+    watched.watch = watches_find(watched.watches, watched.topic);
+    watched.word = watch_read_word(watched.watch, payload, (size_t)(line + len - payload));
+    struct watch_reading reading;
+    watch_read(&watched, &reading);
+    if (!reading.is_ignored) {
+        assert(reading.message.state != NAME_UNKNOWN);
+        station_register_receive(stations, name, &reading.message);
+    }
+}
+
 static void feed(struct station_publisher *publisher, const char *line, size_t len)
 {
     char name[REGISTER_NAME_BYTES] = {(char)('a' + len % (CAPACITY + 2))};
@@ -68,10 +110,7 @@ static void feed(struct station_publisher *publisher, const char *line, size_t l
         assert(report.message.for_s >= 1 && report.message.for_s <= STATION_FOR_MAX_S);
         station_register_receive(&publisher->stations, name, &report.message);
     }
-    if (register_is_device_will(line, len)) {
-        const struct station_message will = {NAME_OFFLINE, NAME_LOST, .is_last_word = true};
-        station_register_receive(&publisher->stations, name, &will);
-    }
+    feed_watch(&publisher->stations, name, line, len);
     if (register_parse_header(line, len, &header, name)) {
         station_publisher_receive(publisher, &header);
     }

@@ -26,6 +26,7 @@ struct args {
     const char *name; // of the command
     int count;        // number of entries in `arguments`, which follow the command name
     char **arguments;
+    bool lists_watches;
 };
 
 #endif

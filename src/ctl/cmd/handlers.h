@@ -15,6 +15,8 @@ command_fn cmd_status, cmd_members, cmd_watch;
 command_fn cmd_stations, cmd_all_members;
 // Defined in cmd_outages.c.
 command_fn cmd_outages;
+// Defined in cmd_watches.c.
+command_fn cmd_watches;
 // Defined in cmd_check.c.
 command_fn cmd_check;
 // Defined in cmd_control.c.

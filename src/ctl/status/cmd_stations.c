@@ -126,6 +126,9 @@ static int print_members(const struct args *args, const json_t *page, json_t *me
 
 int cmd_stations(const struct agent *agent, const struct args *args)
 {
+    if (args->lists_watches) {
+        return cmd_watches(agent, args);
+    }
     return paged_list(agent, args, args->is_for_all ? ALL_STATIONS : MISSING_STATIONS, "stations",
                       print_register);
 }

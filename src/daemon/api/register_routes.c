@@ -72,6 +72,21 @@ void register_routes_names(struct agent_group *group, const struct request *requ
     list(group, filter, request, response);
 }
 
+void register_routes_watches(struct agent_group *group, const struct request *request,
+                             struct response *response)
+{
+    json_t *watches = register_list_watches(group);
+    (void)request;
+    if (watches == NULL) {
+        response_error(
+            response, 409,
+            "this node follows no devices in the group %s: ask an agent that has a `watch`",
+            group->settings->name);
+        return;
+    }
+    api_send_json(response, json_pack("{s:o}", "watches", watches));
+}
+
 void register_routes_forget(struct agent_group *group, const json_t *body,
                             struct response *response)
 {

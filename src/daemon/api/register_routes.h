@@ -11,6 +11,9 @@ void register_routes_stations(struct agent_group *group, const struct request *r
 void register_routes_names(struct agent_group *group, const struct request *request,
                            struct response *response);
 
+void register_routes_watches(struct agent_group *group, const struct request *request,
+                             struct response *response);
+
 void register_routes_forget(struct agent_group *group, const struct json_t *body,
                             struct response *response);
 

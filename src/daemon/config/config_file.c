@@ -3,6 +3,7 @@
 
 #include "config_scan.h"
 #include "service_section.h"
+#include "spelling.h"
 
 #include <confuse.h>
 #include <errno.h>
@@ -64,6 +65,7 @@ static const char *advice_on(const char *name)
         const char *name, *advice;
     } known[] = {
         {"service", "service belongs in a group"},
+        {"name", "name belongs in a group's section watch { }; this agent's name is node"},
         {"peer", "unknown setting peer; " OTHER_HOSTS_ADVICE},
         {"key", "key belongs in a section tls { }; the key that encrypts the group is key-file"},
     };
@@ -264,17 +266,35 @@ static int on_section_key(cfg_t *cfg, cfg_opt_t *opt)
     return 0;
 }
 
+// The words and names of a watch stay text, even if they look like numbers.
+static json_t *json_watch_item(cfg_opt_t *item)
+{
+    const char *key = cfg_opt_name(item), *text = cfg_opt_getnstr(item, 0);
+    bool is_on;
+    if (watch_key_is_list(key)) {
+        return json_list(item);
+    }
+    if (strcmp(key, "wills") == 0 && spelling_parse_switch(text, &is_on)) {
+        return json_boolean(is_on);
+    }
+    return strcmp(key, "every") == 0 ? json_word(text) : json_string(text);
+}
+
 // Returns an error message, or NULL.
 static const char *add_item(const struct option_def *setting, json_t *object, cfg_opt_t *item)
 {
+    static const char not_text[] = "the value must be UTF-8";
     const char *key = cfg_opt_name(item);
+    if (setting->section == watch_keys) {
+        return json_object_set_new(object, key, json_watch_item(item)) < 0 ? not_text : NULL;
+    }
     json_t *value = strcmp(key, "exec") == 0 || cfg_opt_size(item) > 1
                         ? json_list(item)
                         : json_word(cfg_opt_getnstr(item, 0));
     if (json_object_set_new(object, key, value) < 0) {
-        return strcmp(key, "exec") == 0 ? "exec must be UTF-8" : "the value must be UTF-8";
+        return strcmp(key, "exec") == 0 ? "exec must be UTF-8" : not_text;
     }
-    return setting->section == watch_keys ? NULL : hook_action_key_error(object, key);
+    return hook_action_key_error(object, key);
 }
 
 static int on_section(cfg_t *cfg, cfg_opt_t *opt)
@@ -316,15 +336,15 @@ static int on_service(cfg_t *cfg, cfg_opt_t *opt)
 
 // --- File schema ---------------------------------------------------------------------------------
 
-// Builds the libconfuse options for a hook or check section. `exec` (a command with its arguments)
-// and `event` are lists, and all other keys are strings.
+// Builds the libconfuse options for a hook, check or watch. A key is a list or a string.
 static void make_section(const struct option_def *setting, cfg_opt_t *opts)
 {
     int count = 0;
     for (const char *const *key = setting->section; *key != NULL; key++) {
-        opts[count++] = strcmp(*key, "exec") == 0 || strcmp(*key, "event") == 0
-                            ? (cfg_opt_t)CFG_STR_LIST(*key, NULL, CFGF_NODEFAULT)
-                            : (cfg_opt_t)CFG_STR(*key, NULL, CFGF_NODEFAULT);
+        opts[count++] =
+            strcmp(*key, "exec") == 0 || strcmp(*key, "event") == 0 || watch_key_is_list(*key)
+                ? (cfg_opt_t)CFG_STR_LIST(*key, NULL, CFGF_NODEFAULT)
+                : (cfg_opt_t)CFG_STR(*key, NULL, CFGF_NODEFAULT);
     }
     opts[count] = (cfg_opt_t)CFG_END();
 }

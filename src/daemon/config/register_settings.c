@@ -2,102 +2,20 @@
 #include "register_settings.h"
 
 #include "asyncactor/transport.h"
-#include "format/duration.h"
 #include "options.h"
-#include "util/time_units.h"
 
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { EVERY_MAX_S = 604800, STATIONS_LIMIT = 1000000, EXPECTED_MAX_BYTES = 64 };
-
-const char *const watch_keys[] = {"topic", "every", NULL};
-
-// --- Filters -------------------------------------------------------------------------------------
-
-const char *watch_match(const struct watch *watch, const char *topic)
-{
-    const char *filter = watch->topic, *name = NULL;
-    while (*filter != '#') {
-        if (*filter == '+') {
-            name = name != NULL ? name : topic;
-            topic += strcspn(topic, "/");
-            filter++;
-        } else if (*topic == '\0') {
-            return *filter == '\0' || strcmp(filter, "/#") == 0 ? name : NULL;
-        } else if (*filter++ != *topic++) {
-            return NULL;
-        }
-    }
-    return name;
-}
-
-static const char *filter_error(const char *filter)
-{
-    if (strchr(filter, '+') == NULL) {
-        return "the topic needs a + in the place of the device's name, as in tele/+/LWT";
-    }
-    for (const char *at = filter; *at != '\0'; at++) {
-        bool begins_level = at == filter || at[-1] == '/';
-        bool ends_level = at[1] == '\0' || at[1] == '/';
-        if ((unsigned char)*at < ' ' || *at == '\x7f') {
-            return "the topic must have no control characters";
-        }
-        if (*at == '+' && !(begins_level && ends_level)) {
-            return "a + must be a whole level of the topic";
-        }
-        if (*at == '#' && !(begins_level && at[1] == '\0')) {
-            return "a # must be the whole last level of the topic";
-        }
-    }
-    return NULL;
-}
+enum { STATIONS_LIMIT = 1000000, EXPECTED_MAX_BYTES = 64 };
 
 // --- Setters -------------------------------------------------------------------------------------
 
-static const char *parse_watch(json_t *object, struct watch *watch)
-{
-    const char *topic;
-    json_t *every = NULL;
-    int64_t every_ns;
-    if (json_unpack(object, "{ss s?o !}", "topic", &topic, "every", &every) != 0) {
-        return "needs a `topic`, and may have `every`";
-    }
-    double seconds = json_number_value(every);
-    if (json_is_string(every) && duration_parse(json_string_value(every), &every_ns)) {
-        seconds = (double)every_ns / NS_PER_S;
-    }
-    if (every != NULL && (seconds < 1 || seconds > EVERY_MAX_S)) {
-        return "`every` must be 1 to 604800 seconds";
-    }
-    watch->every_s = (uint32_t)seconds;
-    watch->every_s += watch->every_s < seconds; // rounded up
-    if (snprintf(watch->topic, sizeof watch->topic, "%s", topic) >= (int)sizeof watch->topic) {
-        return "the topic must have at most 255 bytes";
-    }
-    return filter_error(topic);
-}
-
 const char *option_add_watch(const struct option_value *value)
 {
-    struct group_settings *group = value->group;
-    if (group->watch_count == WATCHES_MAX) {
-        return "a group has at most 16 watches";
-    }
-    if (group->watches == NULL) {
-        group->watches = calloc(WATCHES_MAX, sizeof *group->watches);
-    }
-    if (group->watches == NULL) {
-        return "out of memory";
-    }
-    json_t *object = value->text[0] == '{' ? json_loads(value->text, 0, NULL)
-                                           : json_pack("{s:s}", "topic", value->text);
-    const char *error = parse_watch(object, &group->watches[group->watch_count]);
-    json_decref(object);
-    group->watch_count += error == NULL;
-    return error;
+    return watches_add(&value->group->watches, value->text);
 }
 
 const char *option_set_stations_max(const struct option_value *value)
@@ -168,13 +86,13 @@ static bool matches_own_topics(const struct settings *settings, const char *pref
     for (int i = 0; i < settings->group_count; i++) {
         for (size_t j = 0; j < sizeof endings / sizeof *endings; j++) {
             snprintf(topic, sizeof topic, "%s/%s%s", prefix, settings->groups[i].name, endings[j]);
-            if (watch_match(watch, topic) != NULL) {
+            if (watch_matches(watch, topic)) {
                 return true;
             }
         }
     }
     snprintf(topic, sizeof topic, "%s/@/\1", prefix); // \1 stands for any name
-    return watch_match(watch, topic) != NULL;
+    return watch_matches(watch, topic);
 }
 
 const char *register_settings_complete(const struct settings *settings, const char *url,
@@ -182,7 +100,7 @@ const char *register_settings_complete(const struct settings *settings, const ch
 {
     const struct actor_transport_info *info = actor_transport_describe(url);
     bool is_mqtt = info != NULL && info->ops->publish != NULL;
-    group->has_stations |= group->watch_count > 0;
+    group->has_stations |= group->watches.count > 0;
     group->has_summary |= settings->homeassistant_names;
     group->has_states |= group->has_stations || group->has_summary;
     // A station refuses these settings for a reason of its own.
@@ -209,8 +127,10 @@ const char *register_settings_complete(const struct settings *settings, const ch
         return "`stations` and `watch` cannot be used with a key, since stations have none; remove "
                "`key-file`, and protect the broker with logins";
     }
-    for (int i = 0; i < group->watch_count; i++) {
-        if (matches_own_topics(settings, prefix != NULL ? prefix : "actor", &group->watches[i])) {
+    for (int i = 0; i < group->watches.count; i++) {
+        const struct watch *watch = &group->watches.all[i];
+        if (!watch->is_auto &&
+            matches_own_topics(settings, prefix != NULL ? prefix : "actor", watch)) {
             return "a `watch` matches the agent's own topics; name the devices' topics more "
                    "exactly";
         }

@@ -3,6 +3,8 @@
 #ifndef DAEMON_CONFIG_REGISTER_SETTINGS_H
 #define DAEMON_CONFIG_REGISTER_SETTINGS_H
 
+#include "daemon/watch/rules/watch_spec.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,20 +12,9 @@ struct group_settings;
 struct option_value;
 struct settings;
 
-enum { WATCHES_MAX = 16, STATIONS_MAX_DEFAULT = 100000 };
+enum { STATIONS_MAX_DEFAULT = 100000 };
 
-struct watch {
-    char topic[256];  // an MQTT filter, whose first + is a station's name
-    uint32_t every_s; // 0: the device's last word stands
-};
-
-extern const char *const watch_keys[];
-
-// Returns the level of `topic` that is the station's name, with what follows it, or NULL if the
-// watch does not match.
-const char *watch_match(const struct watch *watch, const char *topic);
-
-// Setters for the table of options. A watch is a filter, or a JSON object with `watch_keys`.
+// Setters for the table of options.
 const char *option_add_watch(const struct option_value *value);
 const char *option_set_stations_max(const struct option_value *value);
 const char *option_add_expected(const struct option_value *value);

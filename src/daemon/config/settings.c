@@ -274,7 +274,7 @@ static void free_group(struct group_settings *group)
     }
     free(group->hooks);
     free(group->checks);
-    free(group->watches);
+    watches_free(&group->watches);
     free(group->expected);
     actor_config_free(group->config);
     actor_strict_config_free(group->strict);

@@ -63,6 +63,7 @@ struct group_register {
     int64_t echoed_ns;     // when this agent last received its own message to the other agents
     size_t rows_max_bytes; // of such a message
     uint16_t reports_source;
+    struct watch_driver *watching; // NULL without watches
     struct {
         const char *setting; // in which another agent differs from this one; NULL: none
         char node[REGISTER_NAME_BYTES];
@@ -140,6 +141,8 @@ int64_t register_write_member_states(struct group_register *self); // returns wh
 // --- watch_driver.c ---
 
 bool watch_driver_open(struct group_register *self); // false: out of memory
+void watch_driver_event(struct group_register *self, const struct actor_client_event *event);
+int64_t watch_driver_run(struct group_register *self); // returns when to call it again
 
 // A hash of the watches in any order, by which agents compare their settings.
 uint32_t watch_driver_digest(const struct group_register *self);

@@ -58,6 +58,7 @@ static void on_timer(uv_timer_t *timer)
     }
     if (self->has_stations) {
         wake_by(self, station_driver_run(self));
+        wake_by(self, watch_driver_run(self));
     }
     wake_by(self, member_driver_run(self));
     wake_by(self, register_write_member_states(self));
@@ -79,6 +80,7 @@ static void on_client(void *context, const struct actor_client_event *event)
     register_connection_event(self, event);
     if (self->has_stations) {
         station_driver_event(self, event);
+        watch_driver_event(self, event);
         wake_by(self, station_publisher_deadline(&self->stations));
         wake_by(self, register_store_deadline(&self->station_store));
     }
@@ -223,6 +225,7 @@ static void on_part(void *module, struct agent_group *group)
     if (self != NULL) {
         close_client(self);
         subscriptions_free(&self->subscriptions);
+        free(self->watching);
         register_journal_close(self);
         stored_record_close(&self->hearing.record);
         uv_close((uv_handle_t *)&self->timer, free_handle_data);

@@ -94,4 +94,7 @@ enum forget_result { FORGET_DONE, FORGET_UNKNOWN, FORGET_NOT_OFFLINE, FORGET_DIS
 // Makes all agents drop an offline member or station, with its state topic.
 enum forget_result register_forget(struct agent_group *group, const char *name);
 
+// Returns what each watch has done, or NULL if the group has none.
+struct json_t *register_list_watches(const struct agent_group *group);
+
 #endif

@@ -334,6 +334,10 @@ const char *register_parse_details(json_t *object, char details[REPORT_MAX_BYTES
         return "`tags` must be an object of strings";
     }
     json_t *kept = json_pack("{s:s*, s:s*, s:O*}", "ip", ip, "version", version, "tags", tags);
+    json_object_set_new(kept, "topic", json_string(text_of(json_object_get(object, "topic"))));
+    if (json_is_true(json_object_get(object, "watch_tags"))) {
+        json_object_set_new(kept, "watch_tags", json_true());
+    }
     copy_skipped(kept, object, false);
     write_details(kept, details);
     json_decref(kept);
@@ -369,30 +373,4 @@ const char *register_parse_report(const void *payload, size_t len, const char *o
     json_decref(r.details);
     json_decref(object);
     return is_readable ? NULL : "`gone` must be lost, left or unhealthy";
-}
-
-static bool is_will_word(const char *text, size_t len)
-{
-    static const char *const words[] = {"offline", "lost", "disconnected"};
-    while (len > 0 && isspace((unsigned char)text[len - 1])) {
-        len--;
-    }
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strlen(words[i]) == len && strncasecmp(text, words[i], len) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool register_is_device_will(const void *payload, size_t len)
-{
-    if (len == 0 || len > REPORT_MAX_BYTES) {
-        return false;
-    }
-    json_t *object = json_loadb(payload, len, 0, NULL);
-    const char *state = json_string_value(json_object_get(object, "state"));
-    bool is_will = state != NULL ? strcasecmp(state, "offline") == 0 : is_will_word(payload, len);
-    json_decref(object);
-    return is_will;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What stations and watched devices send (doc/fleet.md). Any client may have written it.
+// What stations send (doc/fleet.md). Any client may have written it.
 #ifndef DAEMON_REGISTER_REPORT_TEXT_H
 #define DAEMON_REGISTER_REPORT_TEXT_H
 
@@ -22,9 +22,6 @@ struct parsed_report {
 // is not read.
 const char *register_parse_report(const void *payload, size_t len, const char *old_details,
                                   struct parsed_report *report);
-
-// Whether a watched device's payload says that the device is gone.
-bool register_is_device_will(const void *payload, size_t len);
 
 // Reads the details in a row. Returns NULL, or a static description of what is wrong.
 const char *register_parse_details(struct json_t *object, char details[REPORT_MAX_BYTES + 1]);

@@ -102,6 +102,9 @@ static void on_row(struct group_register *self, const struct station_header *hea
     }
     // The tags come first, because the row's event has them.
     bool has_fresh_details = entry->details != NULL && entry->observed.is_present;
+    if (entry->station.watches != 0 && entry->details != NULL) {
+        has_fresh_details = true; // from this agent's settings
+    }
     if (parsed->row.serial >= entry->row.serial && !has_fresh_details) {
         station_driver_describe(self, entry, parsed->details);
     }

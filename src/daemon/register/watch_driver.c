@@ -1,71 +1,225 @@
 // SPDX-License-Identifier: MIT
-// Turns the messages of watched devices into reports and wills of stations.
+// Connects the watches (daemon/watch) to the register and its connection.
 #include "group_register.h"
 
+#include "daemon/watch/rules/watch_reading.h"
+#include "daemon/watch/watch_recall.h"
+#include "daemon/watch/watch_tally.h"
+#include "register_query.h"
 #include "register_text.h"
-#include "util/hash.h"
 
+#include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
-static bool is_birth(const struct actor_client_event *event)
+enum { IDLE_WARNING_S = 300 };
+
+struct watch_driver {
+    uint64_t granted; // a bit for each watch that is subscribed
+    bool has_judged_idleness;
+    bool has_recalled; // a retained word that its wildcard did not get
+    struct log_failure families, recall_refusal;
+    struct watch_recall recall;
+    struct watch_tally tallies[];
+};
+
+static const struct watches *watches_of(const struct group_register *self)
 {
-    return event->len == strlen("online") && strncasecmp(event->payload, "online", event->len) == 0;
+    return &self->group->settings->watches;
 }
 
-static const char *on_watched(struct group_register *self, const struct watch *watch,
-                              const char *level, const struct actor_client_event *event)
+// --- Messages ------------------------------------------------------------------------------------
+
+// Whether the name's timeout can come from its reports or from a watch that still has `every`.
+static bool has_timed_source(const struct group_register *self, const struct register_entry *entry)
 {
-    char name[REGISTER_NAME_BYTES];
-    struct station_message message = {.state = NAME_ONLINE,
-                                      .for_s = watch->every_s,
-                                      .source = subscription_source(watch->topic),
-                                      .is_old = event->is_retained};
-    if (!register_parse_name(level, strcspn(level, "/"), name)) {
-        return BAD_STATION_NAME;
+    const struct watches *watches = watches_of(self);
+    if (entry == NULL || entry->observed.for_s == 0) {
+        return false;
     }
-    if (event->len == 0) {
-        return NULL; // this only clears a retained message
+    const uint16_t source = entry->observed.source;
+    for (int i = 0; i < watches->count; i++) {
+        const struct watch *watch = &watches->all[i];
+        if (watch->every_s != 0 && (source == 0 || source == subscription_source(watch->topic))) {
+            return true;
+        }
     }
-    if (register_is_device_will(event->payload, event->len)) {
-        message.state = NAME_OFFLINE;
-        message.reason = NAME_LOST;
-        message.is_last_word = true;
-    } else if (watch->every_s != 0) {
-        message.is_telemetry = !is_birth(event);
+    return source == self->reports_source;
+}
+
+static void warn(struct group_register *self, const struct watch *watch, struct watch_tally *tally,
+                 const char *name, const struct watch_reading *reading)
+{
+    const char *group = self->group->settings->name;
+    if (reading->is_misunderstood) {
+        log_failure_warn(&tally->log,
+                         "group %s: the watch %s does not understand '%s' on %s -> it counts as a "
+                         "sign of life, so a dead device may stay online (list the words in "
+                         "`online` and `offline`, or watch regular messages with `every`)",
+                         group, watch->topic, tally->payload.text, tally->topic.text);
     }
-    return station_driver_receive(self, name, &message, "");
+    if (reading->other_family != NULL) {
+        log_failure_warn(
+            &self->watching->families,
+            "group %s: the name %s is in the families %s and %s -> a living device can hide a dead "
+            "one (rename one, or clear the retained word of one that no longer exists)",
+            group, name, reading->other_family, watch->family);
+    }
+    if (reading->lacks_room) {
+        log_failure_warn(&self->details,
+                         "group %s: the watch %s gives %s tags that are too long -> they are left "
+                         "out (shorten its `tag`)",
+                         group, watch->topic, name);
+    }
+}
+
+static void note_recall(struct group_register *self, const char *topic)
+{
+    struct watch_driver *driver = self->watching;
+    if (!driver->has_recalled && watch_recall_has(&driver->recall, topic)) {
+        driver->has_recalled = true;
+        log_printf(ACTOR_LOG_WARNING,
+                   "group %s: the wildcard of a watch has not received the retained message on %s "
+                   "-> asking the broker for each known device; others appear with their next "
+                   "message (list those in `expected`)",
+                   self->group->settings->name, printable_text(topic).text);
+    }
 }
 
 const char *watch_driver_message(struct group_register *self,
                                  const struct actor_client_event *event)
 {
-    const struct group_settings *settings = self->group->settings;
-    for (int i = 0; i < settings->watch_count; i++) {
-        const char *level = watch_match(&settings->watches[i], event->topic);
-        if (level != NULL) {
-            return on_watched(self, &settings->watches[i], level, event);
+    const struct name_register *names = &self->stations.stations.names;
+    const struct watch *watch = watches_find(watches_of(self), event->topic);
+    if (watch == NULL) {
+        return NULL;
+    }
+    const ptrdiff_t index = watch - watches_of(self)->all;
+    struct watch_tally *tally = &self->watching->tallies[index];
+    tally->messages++;
+    if (event->is_retained) {
+        note_recall(self, event->topic);
+    }
+
+    char text[WATCH_TEXT_BYTES], name[REGISTER_NAME_BYTES];
+    const bool has_name =
+        watch_expand(watch, watch->name != NULL ? watch->name : "{1}", event->topic, text) &&
+        register_parse_name(text, strlen(text), name);
+    const struct register_entry *known = has_name ? register_find(names, name) : NULL;
+    const struct watched watched = {.watches = watches_of(self),
+                                    .watch = watch,
+                                    .topic = event->topic,
+                                    .word = watch_read_word(watch, event->payload, event->len),
+                                    .is_retained = event->is_retained,
+                                    .entry = known};
+    struct watch_reading reading;
+    watch_read(&watched, &reading);
+    // The list also explains why `auto` lacks a device.
+    if (reading.is_misunderstood || (watch->is_auto && watched.word == NAME_UNKNOWN)) {
+        watch_tally_misunderstood(tally, event->topic, event->payload, event->len);
+    }
+    if (!has_name) {
+        return reading.is_ignored ? NULL : BAD_STATION_NAME;
+    }
+    warn(self, watch, tally, name, &reading);
+    if (reading.is_ignored) {
+        return NULL;
+    }
+
+    reading.message.source = subscription_source(watch->topic);
+    reading.message.keeps_timeout = has_timed_source(self, known);
+    const char *error = station_driver_receive(self, name, &reading.message, reading.details);
+    struct register_entry *entry = register_find(names, name);
+    if (entry != NULL) {
+        entry->station.watches |= UINT64_C(1) << index;
+    }
+    return error;
+}
+
+// --- The connection ------------------------------------------------------------------------------
+
+static void on_granted(struct group_register *self, const char *filter)
+{
+    const struct watches *watches = watches_of(self);
+    for (int i = 0; i < watches->count; i++) {
+        if (strcmp(watches->all[i].topic, filter) == 0) {
+            self->watching->granted |= UINT64_C(1) << i;
+            watch_recall_start(&self->watching->recall, self->stations.stations.now.ns);
         }
     }
-    return NULL;
+}
+
+void watch_driver_event(struct group_register *self, const struct actor_client_event *event)
+{
+    struct watch_driver *driver = self->watching;
+    if (driver == NULL) {
+        return;
+    }
+    if (event->type == ACTOR_CLIENT_DOWN) {
+        driver->granted = 0;
+        driver->recall = (struct watch_recall){0};
+    } else if (event->type == ACTOR_CLIENT_OVERRUN) {
+        watch_recall_start(&driver->recall, self->stations.stations.now.ns);
+    } else if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
+        on_granted(self, event->topic);
+    } else if (event->is_subscription && watch_recall_has(&driver->recall, event->topic)) {
+        log_failure_warn(&driver->recall_refusal,
+                         "group %s: %s -> the state of that watched device may be outdated (allow "
+                         "the full topics in the broker's ACL)",
+                         self->group->settings->name, printable_text(event->reason).text);
+    }
+}
+
+// --- Life cycle ----------------------------------------------------------------------------------
+
+int64_t watch_driver_run(struct group_register *self)
+{
+    struct watch_driver *driver = self->watching;
+    const struct station_register *stations = &self->stations.stations;
+    if (driver == NULL) {
+        return REGISTER_NEVER;
+    }
+    if (!driver->has_judged_idleness && self->hearing.total_ns >= IDLE_WARNING_S * NS_PER_S) {
+        driver->has_judged_idleness = true;
+        watch_tally_warn_idle(driver->tallies, watches_of(self), self->group->settings->name);
+    }
+    return watch_recall_run(&driver->recall, watches_of(self), driver->granted, &stations->names,
+                            self->client, stations->now.ns);
+}
+
+json_t *register_list_watches(const struct agent_group *group)
+{
+    const struct group_register *self = group->names;
+    if (self == NULL || self->watching == NULL) {
+        return NULL;
+    }
+    return watch_tally_list(self->watching->tallies, watches_of(self), self->watching->granted,
+                            &self->stations.stations.names);
 }
 
 uint32_t watch_driver_digest(const struct group_register *self)
 {
-    const struct group_settings *settings = self->group->settings;
+    const struct watches *watches = watches_of(self);
     uint64_t sum = 0;
-    for (int i = 0; i < settings->watch_count; i++) {
-        sum += splitmix_mix(fnv1a_text(settings->watches[i].topic) ^ settings->watches[i].every_s);
+    for (int i = 0; i < watches->count; i++) {
+        sum += watch_hash(&watches->all[i]);
     }
     return (uint32_t)sum;
 }
 
 bool watch_driver_open(struct group_register *self)
 {
-    const struct group_settings *settings = self->group->settings;
-    for (int i = 0; i < settings->watch_count; i++) {
-        if (!subscriptions_add(&self->subscriptions, settings->watches[i].topic, false)) {
+    const struct watches *watches = watches_of(self);
+    if (watches->count == 0) {
+        return true;
+    }
+    for (int i = 0; i < watches->count; i++) {
+        if (!subscriptions_add(&self->subscriptions, watches->all[i].topic,
+                               watches->all[i].is_optional)) {
             return false;
         }
     }
-    return true;
+    self->watching =
+        calloc(1, sizeof *self->watching + (size_t)watches->count * sizeof(struct watch_tally));
+    return self->watching != NULL;
 }
