@@ -1,0 +1,369 @@
+// SPDX-License-Identifier: MIT
+// Watches: their settings, their words, and what a register makes of their messages. In these
+// tables, ' stands for ".
+#include "daemon/watch/rules/watch_reading.h"
+#include "daemon/watch/watch_tally.h"
+#include "util/time_units.h"
+
+#include <check.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define COUNT(table) ((int)(sizeof(table) / sizeof *(table)))
+
+struct text {
+    char bytes[REPORT_MAX_BYTES + 1];
+};
+
+static struct text quoted(const char *source)
+{
+    struct text text = {""};
+    for (size_t i = 0; source[i] != '\0'; i++) {
+        text.bytes[i] = (char)(source[i] == '\'' ? '"' : source[i]);
+    }
+    return text;
+}
+
+static struct watches watches;
+
+static void add(const char *section)
+{
+    const char *error = watches_add(&watches, quoted(section).bytes);
+    ck_assert_msg(error == NULL, "%s: %s", section, error);
+}
+
+// --- Settings ------------------------------------------------------------------------------------
+
+static const struct {
+    const char *section, *error;
+} refusals[] = {
+    {"tasmato", "auto, tasmota, esphome"},
+    {"a/b", "needs a +"},
+    {"{'topic':'a/+','family':'wled'}", "or else"},
+    {"{'topic':'a/+','name':'{2}'}", "placeholder"},
+    {"{'topic':'a/+','name':'x{'}", "placeholder"},
+    {"{'topic':'a/+','name':'x/{1}'}", "without /"},
+    {"{'topic':'a/+','tag':'site'}", "KEY=TEXT"},
+    {"{'topic':'a/+','tag':'{1}=x'}", "KEY=TEXT"},
+    {"{'topic':'a/+','wills':false}", "needs `every`"},
+    {"{'topic':'a/+','online':'x','offline':['y','X']}", "both"},
+    {"{'topic':'a/+','online':[]}", "1 to 16"},
+    {"{'family':'auto','every':5}", "only `tag`"},
+    {"{'family':'wled','every':5}", "no regular messages"},
+    {"{'family':'zigbee2mqtt','tag':'room={1}'}", "placeholder"},
+};
+
+START_TEST(bad_section_is_refused_with_its_cause)
+{
+    const char *error = watches_add(&watches, quoted(refusals[_i].section).bytes);
+    ck_assert_ptr_nonnull(error);
+    ck_assert_msg(strstr(error, refusals[_i].error) != NULL, "%s", error);
+}
+END_TEST
+
+START_TEST(families_come_last_and_do_not_count)
+{
+    add(_i == 0 ? "auto" : "wled");
+    add(_i == 0 ? "wled" : "auto");
+    for (int i = 0; i < WATCH_SECTIONS_MAX; i++) {
+        add("tele/+/#");
+    }
+    ck_assert_ptr_nonnull(watches_add(&watches, "x/+"));
+    ck_assert_ptr_nonnull(watches_add(&watches, "wled"));
+    ck_assert_ptr_null(watches_find(&watches, "tele/x/LWT")->family);
+    ck_assert(!watches_find(&watches, "wled/x/status")->is_auto);
+    ck_assert(watches_find(&watches, "x/status")->is_auto);
+}
+END_TEST
+
+// --- Words ---------------------------------------------------------------------------------------
+
+#define TIMED "{'topic':'+/t','every':10}"
+
+static const struct {
+    const char *section, *payload;
+    enum name_state word;
+} words[] = {
+    {"+/s", "\xef\xbb\xbf FALSE\r\n", NAME_OFFLINE},
+    {"+/s", "not_connected", NAME_OFFLINE},
+    {"+/s", "'down'", NAME_OFFLINE},
+    {"+/s", "{'connectionState':'CONNECTIONBROKEN'}", NAME_OFFLINE},
+    {"+/s", "{'Online':0,'sim':89490200001234567890}", NAME_OFFLINE},
+    {"+/s", "{'status':0,'online':true}", NAME_ONLINE},
+    {"+/s", "{'connected':true,'state':'offline'}", NAME_OFFLINE},
+    {"+/s", "{'value':true,'status':'Asleep'}", NAME_ASLEEP},
+    {"+/s", "{'state':'OFF','power':0}", NAME_UNKNOWN},
+    {"+/s", "0.0", NAME_UNKNOWN},
+    {"+/s", "", NAME_FORGOTTEN},
+    {"+/#", "0", NAME_UNKNOWN},
+    {"+/#", "{'state':'Offline'}", NAME_OFFLINE},
+    {"+/#", "{'state':'disconnected'}", NAME_UNKNOWN},
+    {TIMED, "false", NAME_UNKNOWN},
+    {TIMED, "Lost\n", NAME_OFFLINE},
+    {"{'topic':'+/s','offline':'weg'}", "{'status':'WEG'}", NAME_OFFLINE},
+    {"{'topic':'+/s','offline':'weg'}", "offline", NAME_UNKNOWN},
+    {"{'topic':'+/s','offline':'weg'}", "online", NAME_ONLINE},
+    {"{'topic':'+/s','online':'0'}", "0", NAME_ONLINE},
+    {"{'topic':'+/s','offline':'*'}", "true", NAME_OFFLINE},
+    {"{'topic':'+/s','offline':'*'}", "", NAME_OFFLINE},
+    {"{'topic':'+/s','offline':'*','online':'ok'}", "ok", NAME_ONLINE},
+    {"{'topic':'+/s','offline':'','online':'*'}", "", NAME_OFFLINE},
+    {"esphome", "{'state':'online'}", NAME_UNKNOWN},
+    {"esphome", "sleeping", NAME_UNKNOWN},
+};
+
+START_TEST(payload_has_its_word)
+{
+    const struct text payload = quoted(words[_i].payload);
+    add(words[_i].section);
+    ck_assert_int_eq(watch_read_word(watches.all, payload.bytes, strlen(payload.bytes)),
+                     words[_i].word);
+}
+END_TEST
+
+START_TEST(only_the_star_matches_what_is_no_text)
+{
+    add("+/s");
+    add("{'topic':'+/b','online':'*'}");
+    ck_assert_int_eq(watch_read_word(&watches.all[0], "0\0", 2), NAME_OFFLINE);
+    ck_assert_int_eq(watch_read_word(&watches.all[0], "0\0x", 3), NAME_UNKNOWN);
+    ck_assert_int_eq(watch_read_word(&watches.all[0], NULL, 1 << 20), NAME_UNKNOWN);
+    ck_assert_int_eq(watch_read_word(&watches.all[1], NULL, 1 << 20), NAME_ONLINE);
+}
+END_TEST
+
+// --- Evidence ------------------------------------------------------------------------------------
+
+static struct station_register stations;
+static struct text details;
+static struct watch_reading reading;
+static void *memory;
+
+static void set_up(void)
+{
+    static const struct register_ops ops = {0};
+    memory = calloc(1, register_size(2));
+    stations = (struct station_register){.now = {NS_PER_S, 1}, .leave_after_ns = NS_PER_S};
+    register_init(&stations.names, memory, 2, 0, &ops, NULL);
+}
+
+static void tear_down(void)
+{
+    watches_free(&watches);
+    free(memory);
+}
+
+static struct register_entry *device(void)
+{
+    return register_find(&stations.names, "x");
+}
+
+static void receive(const char *topic, const char *payload, bool is_retained)
+{
+    const struct watch *watch = watches_find(&watches, topic);
+    const struct watched watched = {.watches = &watches,
+                                    .watch = watch,
+                                    .topic = topic,
+                                    .word = watch_read_word(watch, payload, strlen(payload)),
+                                    .is_retained = is_retained,
+                                    .entry = device()};
+    watch_read(&watched, &reading);
+    reading.message.source = (uint16_t)(watch - watches.all + 1);
+    reading.message.keeps_timeout = watches.count > 1;
+    if (reading.is_ignored) {
+        return;
+    }
+    struct register_entry *entry = station_register_receive(&stations, "x", &reading.message);
+    if (entry != NULL && reading.details[0] != '\0') {
+        entry->details = memcpy(details.bytes, reading.details, sizeof details.bytes);
+    }
+}
+
+// Lets time pass, and then changes the row as the publisher would.
+static void pass(int seconds)
+{
+    stations.names.heard_ns = stations.now.ns += seconds * NS_PER_S;
+    station_register_expire(&stations);
+    struct register_entry *entry = device();
+    if (entry != NULL && station_change_ns(entry) != REGISTER_NEVER) {
+        const struct register_row row = {.state = entry->observed.state,
+                                         .reason = entry->observed.reason};
+        register_set_row(&stations.names, entry, &row, stations.now);
+    }
+}
+
+// Steps: TOPIC=PAYLOAD is a live message, and TOPIC:PAYLOAD a retained one. A number is a pause in
+// seconds, and ! a new connection of the agent.
+static void play(const char *story)
+{
+    struct text text = quoted(story);
+    for (char *rest = text.bytes; rest != NULL;) {
+        char *step = strsep(&rest, " "), *mark = strpbrk(step, "=:");
+        if (mark != NULL) {
+            const bool is_retained = *mark == ':';
+            *mark = '\0';
+            receive(step, mark + 1, is_retained);
+        } else if (*step == '!') {
+            station_register_excuse(&stations, 0, true);
+        } else {
+            pass((int)strtol(step, NULL, 10));
+        }
+    }
+}
+
+#define SLEEPER "{'topic':'+/#','every':10,'wills':false}"
+#define BIRTH "{'topic':'+/b','online':'*'}"
+#define DEATH "{'topic':'+/d','offline':'*'}"
+
+static const struct {
+    const char *sections[2], *story;
+    enum name_state state;
+} stories[] = {
+    // An unknown payload is a report, but ends no timeout of another watch.
+    {{"+/s"}, "x/s:hello 1", NAME_ONLINE},
+    {{"+/s"}, "x/s=0 2 ! x/s:hello 2", NAME_ONLINE},
+    {{"+/#"}, "x/s=lost 2 ! x/s:hello 2", NAME_ONLINE},
+    {{"+/s", TIMED}, "x/t=5 x/s=hello 1 30", NAME_OFFLINE},
+    {{"+/s", TIMED}, "x/t=5 x/s=1 1 30 ! x/s:1 x/t:5 2", NAME_OFFLINE},
+    // Retained messages list a device, and revive none.
+    {{"+/#"}, "x/t:5 1", NAME_ONLINE},
+    {{"+/#"}, "x/t:5 x/s:lost 1", NAME_OFFLINE},
+    {{"+/#"}, "x/s=lost 2 ! x/s:lost x/wifi:connected x/t:5 2", NAME_OFFLINE},
+    {{"+/s", "+/t"}, "x/s=0 2 ! x/t:5 x/s:0 2", NAME_OFFLINE},
+    {{TIMED}, "x/t:online 1", NAME_UNKNOWN},
+    {{TIMED}, "x/t:online 60", NAME_OFFLINE},
+    {{BIRTH, DEATH}, "x/b=a 1 ! x/b:a x/d:a 60", NAME_ONLINE},
+    {{BIRTH, DEATH}, "x/d=a 2 ! x/d:a x/b:a 60", NAME_OFFLINE},
+    // A sleeper without a due time can die.
+    {{"+/s"}, "x/s=asleep 9999", NAME_ASLEEP},
+    {{"+/s"}, "x/s=asleep 1 x/s=dead 2", NAME_OFFLINE},
+    {{"+/s"}, "x/s=asleep 1 ! x/s:dead 6", NAME_OFFLINE},
+    {{SLEEPER}, "x/t=5 x/s=offline 20", NAME_ONLINE},
+    {{SLEEPER}, "x/t=5 20 x/s=offline 4", NAME_OFFLINE},
+    {{SLEEPER}, "x/s:offline 20", NAME_UNKNOWN},
+    {{SLEEPER}, "x/s:offline 60", NAME_OFFLINE},
+    // Only the state topic removes a name.
+    {{"+/s"}, "x/s=1 1 x/s= 1", NAME_FORGOTTEN},
+    {{"+/s", "+/t"}, "x/s=1 1 x/t= 1", NAME_ONLINE},
+    {{"+/#"}, "x/s=online 1 x/s= 1", NAME_ONLINE},
+    // Other programs and former firmware use the topics of `auto` too.
+    {{"auto"}, "x/status=1 x/online=online 2", NAME_UNKNOWN},
+    {{"auto"}, "x/online=false 2 x/status={} 2", NAME_OFFLINE},
+    {{"auto"}, "tele/x/LWT:Offline x/status:online 60", NAME_ONLINE},
+    {{"auto"}, "x/status:online tele/x/LWT:Offline 1 tele/x/LWT= 60", NAME_ONLINE},
+};
+
+START_TEST(story_ends_in_its_state)
+{
+    add(stories[_i].sections[0]);
+    if (stories[_i].sections[1] != NULL) {
+        add(stories[_i].sections[1]);
+    }
+    play(stories[_i].story);
+    ck_assert_int_eq(device() != NULL ? device()->row.state : NAME_UNKNOWN, stories[_i].state);
+}
+END_TEST
+
+static bool has_details(const char *part)
+{
+    return strstr(details.bytes, quoted(part).bytes) != NULL;
+}
+
+START_TEST(tags_add_up_and_follow_the_settings)
+{
+    add("{'topic':'+/+/t','every':10,'tag':['site={1}','old=1']}");
+    add("wled");
+    play("north/x/t=5 wled/x/status=online");
+    ck_assert(has_details("{'site':'north','old':'1','family':'wled'}"));
+    play("north/x/t=6");
+    ck_assert_str_eq(reading.details, "");
+    watches_free(&watches);
+    add("{'topic':'+/+/t','every':10,'tag':'site=far {1}'}");
+    play("north/x/t=5");
+    ck_assert(has_details("{'site':'far north'}"));
+}
+END_TEST
+
+START_TEST(tags_of_a_report_stay)
+{
+    add("wled");
+    play("wled/x/status=online");
+    details = quoted("{'tags':{'own':'1'}}");
+    play("wled/x/status=online wled/x/status=online");
+    ck_assert(has_details("{'own':'1','family':'wled'}"));
+}
+END_TEST
+
+START_TEST(unread_will_among_readings_is_reported)
+{
+    add("+/#");
+    play("x/relay=false");
+    ck_assert(!reading.is_misunderstood);
+    play("x/online=false");
+    ck_assert(reading.is_misunderstood);
+}
+END_TEST
+
+START_TEST(name_without_a_stored_topic_fills_the_filter)
+{
+    char topic[WATCH_TEXT_BYTES];
+    add("a/+/s");
+    add("a/+/+");
+    ck_assert(!watch_word_topic(&watches.all[1], "x", NULL, topic));
+    ck_assert(watch_word_topic(&watches.all[0], "x", NULL, topic));
+    ck_assert_str_eq(topic, "a/x/s");
+}
+END_TEST
+
+// --- Warnings ------------------------------------------------------------------------------------
+
+static struct text warning;
+static int warnings;
+
+void log_printf(enum actor_log_level level, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    vsnprintf(warning.bytes, sizeof warning.bytes, format, args);
+    va_end(args);
+    warnings += level == ACTOR_LOG_WARNING;
+}
+
+START_TEST(only_a_section_without_any_message_is_idle)
+{
+    static struct watch_tally tallies[WATCHES_MAX];
+    add("typo/+");
+    add("shelly");
+    add("auto");
+    tallies[watches_find(&watches, "x/online") - watches.all].messages = 1;
+    watch_tally_warn_idle(tallies, &watches, "g");
+    ck_assert_int_eq(warnings, 1);
+    ck_assert_ptr_nonnull(strstr(warning.bytes, "typo/+"));
+    ck_assert_ptr_nonnull(strstr(warning.bytes, "ACL"));
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("watch");
+    TCase *tests = tcase_create("watch");
+    tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_loop_test(tests, bad_section_is_refused_with_its_cause, 0, COUNT(refusals));
+    tcase_add_loop_test(tests, families_come_last_and_do_not_count, 0, 2);
+    tcase_add_loop_test(tests, payload_has_its_word, 0, COUNT(words));
+    tcase_add_test(tests, only_the_star_matches_what_is_no_text);
+    tcase_add_loop_test(tests, story_ends_in_its_state, 0, COUNT(stories));
+    tcase_add_test(tests, tags_add_up_and_follow_the_settings);
+    tcase_add_test(tests, tags_of_a_report_stay);
+    tcase_add_test(tests, unread_will_among_readings_is_reported);
+    tcase_add_test(tests, name_without_a_stored_topic_fills_the_filter);
+    tcase_add_test(tests, only_a_section_without_any_message_is_idle);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
