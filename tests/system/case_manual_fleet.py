@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""`actorctl stations` and `forget`, and the `watch` recipes of doc/fleet.md. tests/systemd types the rest of the page.
+"""`actorctl stations` and `forget`, and the watches that the manual of 0.6.0 advised. tests/systemd types doc/fleet.md.
 
 The recipes get the topics and payloads that the firmware uses by default; no real device takes part."""
 
@@ -32,6 +32,10 @@ def start_keeper(world: World, group: str, settings: str) -> Node:
     agent = start_agent(world, "a", "--config", str(file), groups=(group,))
     world.await_event("tag", 10)
     return agent
+
+
+def recipe(line: int) -> str:
+    return (manual.ROOT / f"tests/compat/0.6.0/manual/fleet-{line}.conf").read_text()
 
 
 def report(tap: Tap, name: str, **payload: object) -> None:
@@ -87,7 +91,7 @@ def recipe_tasmota(world: World) -> None:
     tap = world.tap("none")
     for name in ("dead", "lamp"):
         tap.publish(f"tele/{name}/LWT", b"Online", retain=True)
-    agent = start_keeper(world, "plugs", manual.block("fleet-tasmota"))
+    agent = start_keeper(world, "plugs", recipe(187))
     tap.publish("cmnd/other/POWER", b"ON")
     tap.publish("tele/lamp/STATE", b'{"Uptime":"0T01:00:00","POWER":"OFF","Wifi":{"RSSI":70}}')
     await_states(world, agent, {"lamp": "online"})
@@ -102,7 +106,7 @@ def recipe_esphome(world: World) -> None:
     world.start_broker()
     tap = world.tap("actor/sensors/event")
     tap.publish("porch/status", b"online", retain=True)
-    agent = start_keeper(world, "sensors", manual.block("fleet-esphome"))
+    agent = start_keeper(world, "sensors", recipe(196))
     world.wait("the join", 10, lambda: any(b"porch" in heard.payload for heard in tap.heard))
     tap.publish("porch/status", b"offline", retain=True)
     tap.publish("porch/sensor/temperature/state", b"21.5")
@@ -118,7 +122,7 @@ def recipe_zigbee2mqtt(world: World) -> None:
     topics = {"hall light": "zigbee2mqtt/hall light/availability", "bridge": "zigbee2mqtt/bridge/state"}
     for topic in topics.values():
         tap.publish(topic, b'{"state":"online"}', retain=True)
-    agent = start_keeper(world, "zigbee", manual.block("fleet-zigbee2mqtt"))
+    agent = start_keeper(world, "zigbee", recipe(206))
     states = dict.fromkeys(topics, "online")
     await_states(world, agent, states)
     for name, topic in topics.items():

@@ -1,0 +1,202 @@
+# SPDX-License-Identifier: MIT
+"""doc/devices.md, with a real broker and emulated devices. tests/unit/test_watch.c has the single rules."""
+
+import contextlib
+import re
+import shlex
+
+import api
+import family_table
+import manual
+from bridge import start_site
+from case_records import NO_RETAINED
+from cases import case
+from clock import check
+from ctl import ask, ctl
+from processes import ACTORD, free_port
+from proxy import Proxy
+from subscriber import Subscriber, stored_agent
+from world import TOLERANT
+
+PAGE = manual.ROOT / "doc/devices.md"
+# The family, the name and the topic, in which % varies, and the payloads of life and death.
+DEVICES = (
+    ("tasmota", "kettle%", "tele/kettle%/LWT", "Online", "Offline"),
+    ("tasmota", "fan%", "fan%/tele/LWT", "Online", "Offline"),
+    ("esphome", "well%", "well%/status", "online", "offline"),
+    ("zigbee2mqtt", "Tür %", "zigbee2mqtt/Tür %/availability", "online", "offline"),
+    ("zigbee2mqtt", "a-b-c%", "zigbee2mqtt/a/b/c%/availability", '{"state":"online"}', '{"state":"offline"}'),
+    ("shelly", "blind%", "shellies/blind%/online", "true", "false"),
+    ("shelly", "meter%", "meter%/online", "true", "false"),
+    ("wled", "stairs%", "wled/stairs%/status", "online", "offline"),
+    ("homie", "mower%", "homie/mower%/$state", "alert", "lost"),
+    ("homie", "scale%", "homie/5/scale%/$state", "ready", "disconnected"),
+    ("zwave-js-ui", "hub%", "zwave/_CLIENTS/hub%/status", '{"value":true}', '{"value":false}'),
+    ("zwave-js-ui", "loft-lock%", "zwave/loft/lock%/status", '{"status":"Awake"}', '{"status":"Dead"}'),
+)
+UNRELATED = {"printer/status": "ready", "backup/status": '{"state":"offline"}', "players/online": "0",
+             "meter0/status": '{"sys":{}}', "tele/other/STATE": "{}", "zigbee2mqtt/group": '{"state":"ON"}'}
+
+
+def retain(tap, messages):
+    for topic, payload in messages.items():
+        tap.publish(topic, payload.encode(), retain=True)
+
+
+def await_states(world, place, states, group="g"):
+    """Returns the rows by name."""
+    rows = {}
+
+    def is_listed():
+        rows.clear()
+        with contextlib.suppress(ConnectionError):
+            rows.update((row["name"], row) for row in api.ask(place, f"/v1/groups/{group}/stations")[1]["stations"])
+        return {name: row["state"] for name, row in rows.items()} == states
+
+    world.wait(f"the states {states}", 20, is_listed)
+    return rows
+
+
+def start_watcher(world, *options, **how):
+    agent = stored_agent(world, "a", "--leave-after", "0", *options, **how)
+    world.wait("the subscriptions", 10,
+               lambda: all(watch["subscribed"] for watch in ask(agent, "stations", "--watches")["watches"]))
+    return agent
+
+
+def start_recipe(world, group, text):
+    file = world.dir / "actord.conf"
+    file.write_text(text)
+    return start_watcher(world, "--config", str(file), groups=(group,))
+
+
+def stop(agent):
+    agent.terminate()
+    agent.wait(10)
+
+
+@case(seconds=1)
+def watch_table_is_current(_world):
+    """The manual has the families of the program."""
+    check(family_table.table(str(ACTORD)) + "\n" in PAGE.read_text(), "paste the output of family_table.py")
+
+
+@case(seconds=10)
+def watch_auto_lists_all_families(world):
+    """The manual's command lists each living and dead device once, and nothing else."""
+    world.start_broker()
+    tap, port = world.tap("none"), free_port()
+    states, families = {"mill-saw": "offline", "mill-belt": "online", "gauge": "asleep"}, {}
+    retain(tap, {**UNRELATED, "homie/gauge/$state": "sleeping",
+                 "spBv1.0/mill/NDEATH/saw": "\b\0", "spBv1.0/mill/NBIRTH/belt": "\b\0"})
+    for family, name, topic, life, death in DEVICES:
+        for digit, payload, state in (("1", life, "online"), ("0", death, "offline")):
+            retain(tap, {topic.replace("%", digit): payload})
+            states[name.replace("%", digit)], families[name.replace("%", digit)] = state, family
+    command = manual.block("devices-auto").replace("mqtt://broker.example", world.url).replace("8080", str(port))
+    agent = world.spawn("a", [str(ACTORD), *shlex.split(command)[1:]])
+    rows = await_states(world, port, states, "default")
+    check(all(rows[name]["tags"] == {"family": family} for name, family in families.items()), rows)
+    retain(tap, {**UNRELATED, "zigbee2mqtt/bridge/state": "online"})
+    await_states(world, port, {**states, "bridge": "online"}, "default")
+    check(not agent.said("warning.*(watch|famil|ignored)"), agent.log)
+    retain(tap, {"kettle1/status": "online"})
+    world.wait("the warning", 10, lambda: agent.said("kettle1 is in the families tasmota and esphome"))
+
+
+@case(seconds=6, timing=TOLERANT, long_lease=True)
+def watch_auto_follows_a_bridge(world):
+    """A real bridge leaves and returns, beside a family that has its own section."""
+    world.start_broker()
+    agent, tap = start_recipe(world, "home", manual.block("devices-families")), world.tap("$SYS/broker/connection/#")
+    site = start_site(world)
+    tap.publish("tele/plug/SENSOR", b"0")
+    world.wait("the bridge's word", 10, lambda: tap.heard)
+    name = tap.heard[0].topic.split("/")[3]
+    await_states(world, agent.socket, {"plug": "online", name: "online"}, "home")
+    site.kill()
+    site.wait(10)
+    await_states(world, agent.socket, {"plug": "online", name: "offline"}, "home")
+    site.start()
+    await_states(world, agent.socket, {"plug": "online", name: "online"}, "home")
+
+
+@case(seconds=5, timing=TOLERANT, long_lease=True)
+def watch_knows_the_usual_words(world):
+    """Each word of the manual counts. Another payload is logged and shown, and an empty one removes the name."""
+    world.start_broker()
+    agent, tap = start_recipe(world, "gateways", manual.block("devices-topic")), world.tap("none")
+    lines = re.findall(r"^\| (online|asleep|offline) \|(.*)", PAGE.read_text(), re.MULTILINE)
+    states = {word: state for state, line in lines for word in re.findall("`(.+?)`", line)}
+    retain(tap, {**{f"home/{word}/LWT": word.title() for word in states}, "home/odd/LWT": "\x1b[2Jgone"})
+    await_states(world, agent.socket, {**states, "odd": "online"}, "gateways")
+    world.wait("the warning", 10, lambda: agent.said(r"\\x1b\[2Jgone' on home/odd/LWT.*`offline`"))
+    check(ask(agent, "stations", "--watches")["watches"][0]["unknown"] == 1, "a word of the manual is unknown")
+    row, count = ctl(agent, *manual.block("devices-watches").split()[1:]).stdout.split("\t"), str(len(states) + 1)
+    check(row[:5] == ["home/+/LWT", "-", "yes", count, count] and row[6].startswith("home/odd/LWT: "), row)
+    retain(tap, {"home/odd/LWT": "", "home/dead/LWT": ""})
+    del states["dead"]
+    await_states(world, agent.socket, states, "gateways")
+
+
+@case(seconds=5, timing=TOLERANT, long_lease=True)
+def watch_takes_own_words(world):
+    """The manual's sections for words, names and tags."""
+    world.start_broker()
+    agent, tap = start_recipe(world, "plant", manual.block("devices-own")), world.tap("none")
+    retain(tap, {"tele/lamp/LWT": "Aktivní", "clients/car/connected": "0", "probes/soil/moisture": "0",
+                 "sites/north/pump1/status": "up", "sites/south/pump1/status": "up", "frigate/available": "online"})
+    states = dict.fromkeys(("lamp", "car", "soil", "north-pump1", "south-pump1", "frigate"), "online")
+    await_states(world, agent.socket, states, "plant")
+    retain(tap, {"probes/soil/LWT": "Offline", "tele/lamp/LWT": "Neaktivní", "clients/car/disconnected": "1",
+                 "sites/south/pump1/status": "down"})
+    states.update(dict.fromkeys(("lamp", "car", "south-pump1"), "offline"))
+    rows = await_states(world, agent.socket, states, "plant")
+    check(rows["south-pump1"]["tags"] == {"site": "south"} and not agent.said("warning.*watch "), (rows, agent.log))
+    done = world.run("--check", "-t", world.url, "--watch", "sites/+/+/status")
+    check(done.returncode == 0 and "hide a dead one" in done.stderr, done)
+
+
+class Unretained(Proxy):
+    """Makes mosquitto send no retained messages to the wildcards of Zigbee2MQTT."""
+
+    def forward(self, pair, source, sink):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                sink.sendall(re.sub(rb"(?s)(?<=\+/availability).", lambda at: bytes([at[0][0] | NO_RETAINED]), data))
+        pair.close()
+
+
+@case(seconds=10, timing=TOLERANT, long_lease=True)
+def watch_asks_for_withheld_words(world):
+    """Deaths during the agent's restart are found, although a wildcard gets no retained message."""
+    world.start_broker()
+    proxy, topic = Unretained(world.broker.port), Subscriber(world, stations=True)
+    world.stack.callback(proxy.close)
+    topics = {f"a-b-{number}": f"zigbee2mqtt/a-b/{number}/availability" for number in range(20)}
+    agent = start_watcher(world, "--watch", "zigbee2mqtt", url=proxy.url)
+    retain(topic.tap, dict.fromkeys(topics.values(), "online"))
+    topic.expect("join", topics, 20)
+    stop(agent)
+    del topics["a-b-7"]
+    retain(topic.tap, dict.fromkeys(topics.values(), "offline"))
+    agent = start_watcher(world, "--watch", "zigbee2mqtt", url=proxy.url)
+    topic.expect("leave", topics, 20)
+    world.wait("the warning", 10, lambda: agent.said("has not received the retained message"))
+
+
+@case(seconds=12, timing=TOLERANT, long_lease=True)
+def watch_removed_ends_its_timeouts(world):
+    """A device whose readings are no longer watched does not expire, unlike one with another watch's timeout."""
+    world.start_broker()
+    topic = Subscriber(world, stations=True)
+    kept = ("--watch", "esphome", "--watch", '{"topic": "+/new", "every": 2}')
+    agent = start_watcher(world, *kept, "--watch", '{"topic": "+/old", "every": 1}', "--leave-after", "600")
+    retain(topic.tap, {"x/old": "5", "x/status": "online"})
+    topic.expect("join", "x", 20)
+    stop(agent)
+    start_watcher(world, *kept)
+    retain(topic.tap, {"x/status": "online", "y/status": "online"})
+    topic.expect("join", "y", 20)
+    retain(topic.tap, {"y/new": "5", "y/status": "hello"})
+    topic.expect("leave", "y", 30)
