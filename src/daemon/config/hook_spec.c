@@ -233,7 +233,7 @@ struct printable hook_receiver_name(const struct hook_action *task)
         host += strlen("://");
         const char *login_end = memrchr(host, '@', strcspn(host, "/?# "));
         if (login_end != NULL) {
-            memmove(host, login_end + 1, strlen(login_end));
+            memmove(host, login_end + 1, strlen(login_end + 1) + 1);
         }
         char *path = host + strcspn(host, "/?# ");
         const char *rest = path + strcspn(path, " ");
