@@ -322,7 +322,7 @@ static uint64_t setting(const char *name, uint64_t otherwise)
 
 START_TEST(last_message_becomes_true)
 {
-    const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 200);
+    const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 1000);
     int late = 0, messages = 0, repeats = 0;
     for (uint64_t seed = first; seed < first + seeds; seed++) {
         play(_i, seed);
@@ -408,10 +408,13 @@ END_TEST
 START_TEST(holder_that_was_cut_off_asks_first)
 {
     struct agent *holder = settle(_i, 2);
-    holder->cut = holder->mute = world.now + QUIET;
+    holder->cut = world.now + 5;
+    run_for(WAIT);
     world.dead = STATION;
+    run_for(WAIT + WAIT / 3);
+    expect(world.messages == 1, "the post has ended, since a receipt may have been missed");
     run_for(2 * QUIET);
-    expect(is_true() && world.repeats == 0, "two agents do not both hold the post");
+    expect(is_true() && world.repeats == 0, "one agent takes the post");
 }
 END_TEST
 
@@ -444,7 +447,8 @@ END_TEST
 
 START_TEST(agent_that_is_catching_up_is_silent)
 {
-    settle(_i, 1)->caught_up = world.now + QUIET;
+    struct agent *a = settle(_i, 1);
+    a->caught_up = world.now + QUIET;
     run_for(2 * QUIET);
     expect(world.messages == 1, "an outdated set is not sent");
 }
