@@ -96,7 +96,8 @@ enum actor_delivery {
     ACTOR_DELIVERY_SENT, // but a denial would go unseen, as with MQTT 3.1.1 or QoS 0
     ACTOR_DELIVERY_ACCEPTED
 };
-// Returns the outcome of the last actor_link_publish() to `topic`. Await it before the next.
+// Returns the outcome of the last actor_link_publish() to `topic`. Messages that are on their way
+// together share one outcome, which is a failure if any of them fails.
 enum actor_delivery actor_link_delivery(const struct actor_link *link, const char *topic);
 
 // Saves traffic while a broker fails: the delay between connection attempts grows to the keepalive,

@@ -11,6 +11,7 @@ enum {
     BATCHES_PER_GAP = 2, // limits the notices of a group in which many members change
     SUMMARY_CHANGES_MIN = 4,
     ACK_POLLS_PER_GAP = 32,
+    GIVE_WAY_GAPS = RECEIPT_GAPS + 3, // longer than the others wait after this agent's claim
 };
 
 static bool knows_other(const struct publisher *p)
@@ -46,6 +47,7 @@ void publisher_interrupt(struct publisher *p)
     // Another agent may have taken the post, so ask before taking it.
     p->owes_claim |= !knows_other(p);
     p->is_publisher = p->owes_receipt = false;
+    p->pace.waiting_ns = 0;
     p->owes_list = true; // the broker may have lost it
     p->pause_ns = p->facts.now.ns + RECEIPT_GAPS * p->facts.gap_ns;
 }
@@ -301,7 +303,8 @@ static int notice_room(const struct publisher *p)
 static int batch_size(const struct publisher *p)
 {
     int size = 0;
-    while (size < MIN(p->count, notice_room(p)) && changes_find(p, p->changes[size].key) == size) {
+    const int room = pace_size(&p->pace, notice_room(p));
+    while (size < MIN(p->count, room) && changes_find(p, p->changes[size].key) == size) {
         size++;
     }
     return size;
@@ -440,9 +443,39 @@ static int64_t turn_ns(const struct publisher *p)
     return at_ns + (int64_t)(splitmix_mix(p->seed ^ (uint64_t)at_ns) % (uint64_t)long_gap_ns(p));
 }
 
+// The link reports one outcome for a whole batch.
+static void note_outcome(struct publisher *p)
+{
+    pace_send(&p->pace, !p->facts.has_failed, p->facts.now.ns);
+    pace_settle(&p->pace, 1, p->facts.now.ns);
+}
+
+// Rule R12: what has failed stays owed. The broker may have taken a part, so the identifiers stay.
+static void retry_batch(struct publisher *p)
+{
+    for (int i = 0; i < p->batch; i++) {
+        p->changes[i].key |= KEY_REPEAT;
+    }
+    changes_abandon_batch(p);
+    p->pause_ns = MAX(p->pace.next_ns, p->facts.now.ns + p->facts.gap_ns / BATCHES_PER_GAP);
+    // Rule R14: let another agent try.
+    if (pace_is_stuck(&p->pace, p->facts.now.ns)) {
+        p->is_publisher = false;
+        p->pause_ns = MAX(p->pause_ns, p->facts.now.ns + GIVE_WAY_GAPS * long_gap_ns(p));
+    }
+}
+
 static void advance(struct publisher *p)
 {
-    if (p->phase == PHASE_PUBLISHED && p->facts.is_acked) {
+    // Another agent may have published what this one could not.
+    if (p->count == 0) {
+        p->pace.waiting_ns = 0;
+    }
+    if (p->phase == PHASE_PUBLISHED && p->facts.has_failed) {
+        note_outcome(p);
+        retry_batch(p);
+    } else if (p->phase == PHASE_PUBLISHED && p->facts.is_acked) {
+        note_outcome(p);
         send_receipt(p);
     } else if (p->phase == PHASE_WAITING && p->facts.now.ns >= turn_ns(p)) {
         if (p->count == 0 && p->owes_receipt) {
@@ -458,6 +491,7 @@ static void advance(struct publisher *p)
     }
     if (p->batch > 0) {
         p->phase = PHASE_PUBLISHED;
+        pace_wait(&p->pace, p->facts.now.ns);
         publish(p, 0, p->batch);
         return;
     }
@@ -496,6 +530,10 @@ int64_t publisher_run(struct publisher *p)
 static bool stops_silently(const struct publisher *p)
 {
     if (!p->facts.is_connected) {
+        return true;
+    }
+    // A receipt without an acknowledgement would hide changes that the broker is refusing.
+    if (p->pace.waiting_ns != 0 && p->phase != PHASE_PUBLISHED) {
         return true;
     }
     // A publisher that missed the receipt would repeat the leave, maybe after the next join.

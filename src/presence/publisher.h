@@ -33,6 +33,7 @@ struct publisher_facts {
     bool is_observer;  // a message would make this agent a member, so it sends none
     bool is_connected; // to the broker
     bool is_acked;     // the broker has acknowledged all published changes
+    bool has_failed;   // it has refused or dropped one of them
 };
 
 struct publisher_ops {
@@ -59,6 +60,7 @@ struct publisher {
     bool has_overflowed;             // a change was dropped
     int64_t pause_ns;                // this agent claims nothing before this time
     int64_t unsure_ns;               // until then, a notice may have crossed this agent's receipt
+    struct pace pace;
     enum publisher_phase phase;
     int batch; // the number of changes, from the first, that `phase` applies to
     int count;

@@ -16,6 +16,7 @@ enum {
     TRIAL_MS = 5000,         // for the trial's connect, and for each answer
     LINGER_MS = 300,         // time for the broker to close a connection after its last answer
     SUSPECT_MS = 2000,       // a later loss of the connection is not the answer to a publish
+    BURST_MS = 4000,         // after this time, an unanswered message no longer counts for new ones
     DENIED_MS = 3600 * 1000, // until a denied topic gets another trial
 };
 
@@ -26,7 +27,9 @@ struct guarded {
     unsigned held;    // messages in `held`
     uint64_t sent_ns; // uv_hrtime() of the oldest unacknowledged publish on the link; 0: none
     uint64_t struck_ms;
-    enum actor_delivery delivery; // of the last message that is no longer held
+    enum actor_delivery delivery; // of the last burst: messages that were on their way together
+    unsigned unanswered;          // messages of that burst
+    uint64_t burst_ns;            // uv_hrtime() of its first
     char name[];
 };
 
@@ -114,8 +117,13 @@ static int publish_on_link(const struct mqtt_guard *guard, struct guarded *topic
     if (topic->sent_ns == 0) {
         topic->sent_ns = uv_hrtime();
     }
-    topic->delivery =
-        guard->transport->limits.qos > 0 ? ACTOR_DELIVERY_PENDING : ACTOR_DELIVERY_SENT;
+    if (topic->unanswered == 0 || (uv_hrtime() - topic->burst_ns) / NS_PER_MS >= BURST_MS) {
+        topic->unanswered = 0;
+        topic->burst_ns = uv_hrtime();
+        topic->delivery =
+            guard->transport->limits.qos > 0 ? ACTOR_DELIVERY_PENDING : ACTOR_DELIVERY_SENT;
+    }
+    topic->unanswered++;
     return mqtt_publish(guard->transport, topic->name, bytes, len, options);
 }
 
@@ -380,7 +388,12 @@ int mqtt_guard_publish(struct mqtt_guard *guard, const char *topic, const void *
 void mqtt_guard_published(struct mqtt_guard *guard, const char *topic)
 {
     struct guarded *known = (struct guarded *)channel_table_find(&guard->topics, topic);
-    if (known != NULL) {
+    if (known == NULL) {
+        return;
+    }
+    acquit(known);
+    known->unanswered -= known->unanswered > 0;
+    if (known->unanswered == 0 && known->delivery == ACTOR_DELIVERY_PENDING) {
         note_acknowledgement(known, guard->transport);
     }
 }
@@ -391,6 +404,7 @@ void mqtt_guard_refused(struct mqtt_guard *guard, const char *topic, int code)
     bool is_denial =
         code == MQTTREASONCODE_NOT_AUTHORIZED || code == MQTTREASONCODE_TOPIC_NAME_INVALID;
     if (known != NULL) {
+        known->unanswered -= known->unanswered > 0;
         known->delivery = is_denial ? ACTOR_DELIVERY_DENIED : ACTOR_DELIVERY_LOST;
     }
 }
@@ -470,6 +484,7 @@ void mqtt_guard_down(struct mqtt_guard *guard)
     CHANNEL_LIST_EACH(topic, guard->list)
     {
         topic->sent_ns = 0;
+        topic->unanswered = 0;
         topic->delivery = ACTOR_DELIVERY_LOST;
     }
     for (struct held *message = TAILQ_FIRST(&guard->held), *next; message != NULL; message = next) {

@@ -38,15 +38,18 @@ struct group_register {
     struct log_failure refusal;
 
     struct register_store member_store;
-    int64_t members_ns;   // the next step of `members`
-    int64_t polled_ns;    // when the engine's members were last read
-    int64_t published_ns; // when the last change was passed to the link
-    uint64_t outages;     // of the brokers, at the last step
-    bool is_member;       // this agent has joined, and does not only listen
-    bool is_initial;      // the join that is being handled; see register_is_initial()
-    bool is_described;    // its own entry has its last announcement
-    int64_t linked_ns;    // when the link first came up; 0: it has not
-    uint64_t revision;    // counts what changes a reader's view without changing a row
+    int64_t members_ns;         // the next step of `members`
+    int64_t polled_ns;          // when the engine's members were last read
+    int64_t published_ns;       // when the last change was passed to the link
+    int64_t nudged_ns;          // when the link was last asked whether the broker has dropped it
+    bool is_unsent;             // the link has not taken a change of that batch
+    const char *member_failure; // what the broker has done with the last batch that failed
+    uint64_t outages;           // of the brokers, at the last step
+    bool is_member;             // this agent has joined, and does not only listen
+    bool is_initial;            // the join that is being handled; see register_is_initial()
+    bool is_described;          // its own entry has its last announcement
+    int64_t linked_ns;          // when the link first came up; 0: it has not
+    uint64_t revision;          // counts what changes a reader's view without changing a row
 
     struct {
         struct stored_record record;

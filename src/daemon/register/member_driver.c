@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { MEMBER_NAMES_MAX = 4096, ABOUT_MAX_BYTES = 4200 };
+enum { MEMBER_NAMES_MAX = 4096, OVERDUE_S = 2, ABOUT_MAX_BYTES = 4200 };
 
 static const char forget_prefix[] = "forget:";
 
@@ -36,7 +36,7 @@ static void publish(void *context, const struct change *change)
         register_publish(self, &deaf, change->id + 1, NULL);
     }
     self->published_ns = clock_boottime_ns();
-    register_publish(self, &event, change->id, NULL);
+    self->is_unsent |= !register_publish(self, &event, change->id, NULL);
 }
 
 static bool is_listed(const struct register_entry *entry)
@@ -120,6 +120,51 @@ static int64_t timeout_ns(const struct agent_group *group, uint32_t members)
     return member_register_timeout_ns(retry_ns, discovery_ns);
 }
 
+// Returns what the broker has done wrong with the published batch, or NULL.
+static const char *check_batch(struct group_register *self, struct publisher_facts *facts)
+{
+    const enum actor_delivery delivery =
+        actor_link_delivery(self->link, register_topic(self, "event", NULL).text);
+    // Without `states`, an ACL may deny the topic on purpose. The link logs that.
+    if (delivery == ACTOR_DELIVERY_DENIED) {
+        facts->is_acked = true;
+        return self->group->settings->has_states ? "does not allow publishing" : NULL;
+    }
+    if (delivery == ACTOR_DELIVERY_LOST || self->is_unsent) {
+        return "refuses messages";
+    }
+    if (delivery != ACTOR_DELIVERY_PENDING) {
+        return NULL;
+    }
+    // A message counts as dropped only if the broker has answered a later request.
+    const bool is_overtaken = facts->is_acked;
+    facts->is_acked = false;
+    if (facts->now.ns - MAX(self->published_ns, self->nudged_ns) < OVERDUE_S * NS_PER_S) {
+        return NULL;
+    }
+    if (is_overtaken) {
+        return "does not acknowledge messages";
+    }
+    self->nudged_ns = facts->now.ns;
+    actor_link_prove(self->link);
+    return NULL;
+}
+
+static void update_outcome(struct group_register *self)
+{
+    struct publisher *publisher = &self->members.publisher;
+    if (publisher->phase != PHASE_PUBLISHED) {
+        self->is_unsent = false;
+        return;
+    }
+    const char *failure = check_batch(self, &publisher->facts);
+    if (failure != NULL) {
+        self->member_failure = failure;
+        publisher->facts.has_failed = true;
+        publisher->facts.is_acked = false;
+    }
+}
+
 // Call this before step().
 static void update_facts(struct group_register *self)
 {
@@ -141,6 +186,7 @@ static void update_facts(struct group_register *self)
                                  .is_observer = !self->is_member,
                                  .is_connected = brokers.is_up,
                                  .is_acked = acked_ns == 0 || acked_ns >= self->published_ns};
+    update_outcome(self);
     facts->proven_ns = proven_ns(link, self->members.publisher.facts.now.ns);
     facts->timeout_ns = timeout_ns(group, counts[NAME_ONLINE]);
     facts->leave_after_ns = MAX(group->settings->leave_after_ns, 0);

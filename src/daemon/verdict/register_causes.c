@@ -36,6 +36,11 @@ static void add_stuck(const struct group_register *self, int64_t now_ns, struct 
     if (self->has_left || !events_link_brokers(self->link).is_up) {
         return;
     }
+    if (self->member_failure != NULL && pace_is_stuck(&self->members.publisher.pace, now_ns)) {
+        causes_add(causes, CAUSE_CHANGES_STUCK,
+                   "the members' events wait: the broker %s to %s/event", self->member_failure,
+                   self->topic);
+    }
     if (self->has_stations && !self->is_connected) {
         return; // see add_blindness()
     }
