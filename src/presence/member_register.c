@@ -9,6 +9,7 @@
 enum {
     EARLY_GAPS = 8, // how much sooner another agent may see the same change
     PROOF_POLL_MS = 2,
+    REMINDERS_MAX = 4, // in one step, since every member receives them
 };
 
 static struct register_time now_of(const struct member_register *m)
@@ -113,6 +114,51 @@ static void decide_leave(struct member_register *m, struct register_entry *entry
     submit(m, entry, is_reported(entry->observed.reason) && !entry->member.is_missed);
 }
 
+// Whether this agent has the lowest name among those that have stayed.
+static bool is_first_agent(const struct member_register *m)
+{
+    FOR_ENTRIES (entry, &m->publisher.names) {
+        if (entry->row.is_actord && entry->observed.is_present &&
+            strcmp(entry->name, m->publisher.facts.self) < 0) {
+            return false;
+        }
+    }
+    return !m->is_starting && !m->publisher.facts.is_observer;
+}
+
+// Rule R9: an agent that returns is told which names were forgotten during its absence.
+static void owe_reminders(struct member_register *m, const struct register_entry *agent)
+{
+    int64_t absent_ns = agent->row.state == NAME_OFFLINE ? agent->ended_ns : now_of(m).ns;
+    absent_ns -= m->facts.timeout_ns + m->facts.leave_after_ns; // its leave has taken that long
+    // An agent that was forgotten itself has been away for an unknown time.
+    if (agent->row.state == NAME_FORGOTTEN) {
+        absent_ns = INT64_MIN;
+    }
+    FOR_ENTRIES (entry, &m->publisher.names) {
+        entry->member.owes_forget |=
+            entry->row.state == NAME_FORGOTTEN && entry->ended_ns >= absent_ns;
+    }
+}
+
+static void send_reminders(struct member_register *m)
+{
+    const size_t skip = strlen(MEMBER_FORGET_PREFIX);
+    uint8_t notice[sizeof MEMBER_FORGET_PREFIX + REGISTER_NAME_BYTES] = MEMBER_FORGET_PREFIX;
+    int count = 0;
+    FOR_ENTRIES (entry, &m->publisher.names) {
+        bool is_gone = entry->row.state == NAME_FORGOTTEN && !entry->observed.is_present;
+        if (entry->member.owes_forget && is_gone) {
+            if (count++ == REMINDERS_MAX) {
+                return;
+            }
+            memcpy(notice + skip, entry->name, sizeof entry->name);
+            m->publisher.ops->tell(m->publisher.names.context, notice, skip + strlen(entry->name));
+        }
+        entry->member.owes_forget = false;
+    }
+}
+
 static void on_join(struct member_register *m, const struct member_input *in)
 {
     struct register_entry *entry = register_find(&m->publisher.names, in->name);
@@ -126,6 +172,9 @@ static void on_join(struct member_register *m, const struct member_input *in)
     if (entry == NULL) {
         m->publisher.has_overflowed = true;
         return;
+    }
+    if (entry->row.is_actord && !entry->observed.is_present && is_first_agent(m)) {
+        owe_reminders(m, entry);
     }
     entry->observed = (struct observation){.deadline_ns = REGISTER_NEVER,
                                            .seen_ms = now_of(m).ms,
@@ -359,6 +408,12 @@ static void review_difference(struct member_register *m, struct register_entry *
 static void on_forget(struct member_register *m, struct register_entry *entry)
 {
     struct register_row row = entry->row;
+    // The member has left while this agent was away, and the sender has seen that on the topic.
+    if (is_pending(entry) && entry->member.is_missed) {
+        entry->observed.state = row.state = NAME_OFFLINE;
+        entry->observed.deadline_ns = REGISTER_NEVER;
+        announce(m, entry);
+    }
     if (row.state == NAME_OFFLINE) {
         row.state = NAME_FORGOTTEN;
         row.is_agent = false;
@@ -393,6 +448,7 @@ static int64_t on_timer(struct member_register *m)
         if (m->is_starting && now_ns >= m->settled_ns) {
             end_start(m);
         }
+        send_reminders(m);
         FOR_ENTRIES (entry, &m->publisher.names) {
             if (is_pending(entry)) {
                 int64_t at_ns = review_pending(m, entry);

@@ -8,6 +8,9 @@
 
 #include "publisher.h"
 
+// An application message with this text and a name is a MEMBER_INPUT_FORGET.
+#define MEMBER_FORGET_PREFIX "forget:"
+
 // The agent's situation, beside `publisher.facts`.
 struct member_facts {
     bool is_linked;     // to the group
@@ -43,7 +46,7 @@ enum member_input_type {
     MEMBER_INPUT_STATUS,  // of a member of the engine; fields: name, heard_ns, back_by_ns
     MEMBER_INPUT_RECORD,  // the broker has a presence record; field: name
     MEMBER_INPUT_STATION, // the name is a station's, and has no events as a member; field: name
-    MEMBER_INPUT_FORGET,  // ignored unless the name is offline; field: name
+    MEMBER_INPUT_FORGET,  // ignored if the name may be there; field: name
     MEMBER_INPUT_NOTICE,  // any application message; fields: name, notice, len
     MEMBER_INPUT_OUTAGE,  // a connection to the broker was lost
     MEMBER_INPUT_STOP,    // this agent leaves the group; the last input; field: back_by_ns

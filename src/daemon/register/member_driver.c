@@ -16,7 +16,7 @@
 
 enum { MEMBER_NAMES_MAX = 4096, OVERDUE_S = 2, ABOUT_MAX_BYTES = 4200 };
 
-static const char forget_prefix[] = "forget:";
+static const char forget_prefix[] = MEMBER_FORGET_PREFIX;
 
 // --- Effects -------------------------------------------------------------------------------------
 
