@@ -5,6 +5,8 @@
 
 #include <sys/param.h>
 
+enum { STALE_PROMISES = 3 }; // about a full timeout
+
 static int64_t span_ms(int64_t span_ns)
 {
     return MIN(MAX(span_ns, 0) / NS_PER_MS + 1, MEMO_SPAN_MAX_MS);
@@ -105,6 +107,11 @@ void memo_restore_station(struct register_entry *entry, const struct register_me
         return;
     }
     *observed = memo_resume(memo, now.ns);
+    // After a long absence, or from a backup, the name's earlier silence says nothing.
+    if (now.ms - memo->heard_ms >
+        STALE_PROMISES * MS_PER_S * MAX(observed->for_s, observed->slept_s)) {
+        observed->graces = MIN(observed->graces, REGISTER_GRACES_MAX - 1);
+    }
     if (!was_orderly) {
         restore_after_crash(observed, memo, now);
     } else if (observation_has_due_time(observed) && !keep_due_time(observed, memo, now)) {

@@ -95,6 +95,10 @@ static void excuse(struct station_register *s, struct register_entry *entry, int
     if (observed->for_s != 0 && observed->reason == NAME_LOST) {
         observed->reason = NAME_EXPIRED;
     }
+    // The next interruption may hide the waking too, and find no grace left.
+    if (observation_has_due_time(observed)) {
+        observed->deadline_ns += observed->for_s * NS_PER_S;
+    }
     register_excuse(observed, grace_ns(s, observed), outage_ns);
     register_touch(&s->names, entry);
 }
