@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-enum { STALE_PROMISES = 3 }; // about a full timeout
+enum { STALE_PROMISES = 4 }; // longer than a full timeout
 
 static int64_t span_ms(int64_t span_ns)
 {

@@ -165,6 +165,11 @@ static bool note_number(struct station_publisher *p, const struct station_header
     return false;
 }
 
+bool station_publisher_is_relieved(const struct station_publisher *p)
+{
+    return p->follows && p->followed_ns >= p->relieved_ns;
+}
+
 void station_publisher_receive(struct station_publisher *p, const struct station_header *header)
 {
     struct name_register *names = &p->stations.names;
@@ -189,9 +194,15 @@ void station_publisher_receive(struct station_publisher *p, const struct station
         p->owes_question = true;
         share_all(p);
     }
+    if (!p->follows || now_of(p) - p->followed_ns > VACANCY_GAPS * p->gap_ns) {
+        p->relieved_ns = now_of(p) + PACE_STUCK_S * NS_PER_S;
+    }
     step_back(p);
     p->follows = true;
-    state_topics_hand_over(names);
+    p->followed_ns = now_of(p);
+    if (station_publisher_is_relieved(p)) {
+        state_topics_hand_over(names);
+    }
 }
 
 // --- The timer -----------------------------------------------------------------------------------

@@ -65,12 +65,14 @@ struct station_publisher {
     int64_t progress_ns; // when the last message of that step came
 
     bool publishes;
-    bool follows;       // another agent has published since the last interruption
-    int64_t vacant_ns;  // when this agent takes over, or has done so
-    int64_t pause_ns;   // it changes and sends no rows before this time
-    int64_t sent_ns;    // when it last sent a message
-    int64_t cleaned_ns; // when it last dropped old names
-    int64_t number;     // of its last message
+    bool follows;        // another agent has published since the last interruption
+    int64_t followed_ns; // its last message
+    int64_t relieved_ns; // when it will have kept the post for PACE_STUCK_S
+    int64_t vacant_ns;   // when this agent takes over, or has done so
+    int64_t pause_ns;    // it changes and sends no rows before this time
+    int64_t sent_ns;     // when it last sent a message
+    int64_t cleaned_ns;  // when it last dropped old names
+    int64_t number;      // of its last message
     unsigned peers_met;
     struct {
         uint64_t key;
@@ -125,6 +127,10 @@ void station_publisher_refuse_event(struct station_publisher *publisher,
 
 // Whether the broker has accepted none of this agent's events, or of its rows, for PACE_STUCK_S.
 bool station_publisher_is_stuck(const struct station_publisher *publisher);
+
+// Whether another agent has published for so long that it would report stuck state topics itself.
+// Agents whose connections end at a state topic take turns sooner than that.
+bool station_publisher_is_relieved(const struct station_publisher *publisher);
 
 // Whether events are about to be published, and so go before state topics (rule R13).
 bool station_publisher_has_news(const struct station_publisher *publisher);

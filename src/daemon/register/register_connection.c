@@ -133,7 +133,8 @@ int64_t register_write_member_states(struct group_register *self)
     }
     // The members' publisher may lack `states` in a group where only some agents keep stations.
     names->is_writer = self->has_stations ? self->stations.publishes : publisher->is_publisher;
-    bool follows = self->has_stations ? self->stations.follows : !publisher->is_publisher;
+    bool follows = self->has_stations ? station_publisher_is_relieved(&self->stations)
+                                      : !publisher->is_publisher;
     if (follows || !events_link_brokers(self->link).is_up) {
         state_topics_hand_over(names);
     } else if (!self->is_connected && state_topics_deadline(names) != REGISTER_NEVER) {
