@@ -17,10 +17,10 @@ from world import STEADY, TOLERANT, World
 COUNT = int(os.environ.get("FLEET_STATIONS", "300"))
 
 
-def start_keeper(world, *options, name="a"):
+def start_keeper(world, *options, name="a", **how):
     """Returns an agent once it publishes."""
     tap = world.tap("actor/g/register")
-    agent = stored_agent(world, name, "--stations", *options)
+    agent = stored_agent(world, name, "--stations", *options, **how)
     world.wait("a publisher", 15, lambda: any(b'"publishes":true' in heard.payload for heard in list(tap.heard)))
     return agent
 

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: MIT
+"""The register beside a broker that refuses, and after its files were lost. sim/test_months.c has the rules."""
+
+import json
+import shutil
+
+import api
+from case_station_register import await_cause, report, start_keeper, stations
+from cases import case
+from clock import check
+from policy_relay import DROP, PASS, PUBLISH, REFUSE, SUBSCRIBE, PolicyRelay
+from subscriber import Subscriber, read_state, stored_agent
+from world import TOLERANT
+
+
+def verdict(agent):
+    return json.dumps(api.ask(agent.socket, "/v1/groups/g")[1]["verdict"])
+
+
+def knows_member(agent):
+    return '"x"' in json.dumps(api.ask(agent.socket, "/v1/groups/g/names")[1])
+
+
+@case(seconds=25, timing=TOLERANT, long_lease=True)
+def refused_events_stay_owed(world):
+    """Events of stations and members that the broker refuses reach the verdict, and follow once it takes them."""
+    world.start_broker()
+    relay, members, topic = PolicyRelay(world), Subscriber(world), Subscriber(world, stations=True)
+    agent = start_keeper(world, "--topics", "members", url=relay.url)
+    members.expect("join", "a")
+    relay.policy = lambda _, kind, name: REFUSE if (kind, name) == (PUBLISH, "actor/g/event") else PASS
+    report(topic.tap, "s")
+    world.node("m", "--topics", "none")
+    await_cause(world, agent, "members' events wait")
+    await_cause(world, agent, "Quota exceeded")
+    check(stations(agent)["counts"]["online"] == 1, "the list waits for the broker")
+    relay.policy = lambda *_: PASS
+    topic.expect("join", "s", 15)
+    members.expect("join", "m", 15)
+    read_state(world, "s", "online")
+    world.wait("the end of the cause", 20, lambda: "changes-stuck" not in verdict(agent))
+
+
+@case(seconds=15, timing=TOLERANT, long_lease=True)
+def dropped_and_large_messages_stop_nothing(world):
+    """A dropped event and state, a refused filter and a small packet limit each only delay, and the link stays up."""
+    world.start_broker("allow_anonymous true", "max_packet_size 2048")
+    relay, members, topic = PolicyRelay(world), Subscriber(world), Subscriber(world, stations=True)
+    faults = {(PUBLISH, "actor/g/event"): DROP, (PUBLISH, "actor/g/state/plug"): DROP, (SUBSCRIBE, "+/status"): REFUSE}
+    relay.policy = lambda _, kind, name: faults.pop((kind, name), PASS)
+    topic.tap.publish("plug/status", b"online", retain=True)
+    agent = stored_agent(world, "a", "--watch", "+/status", "--topics", "members", url=relay.url)
+    members.expect("join", "a", 20)
+    topic.expect("join", ["plug"], 20)
+    read_state(world, "plug", "online")
+    names = [f"pump{number}" for number in range(40)]
+    for name in names:
+        report(topic.tap, name, tags={"note": "x" * 600})
+    report(topic.tap, "pump/example/org")  # as RabbitMQ delivers a name with dots
+    topic.expect("join", [*names, "pump.example.org"], 20)
+    check(not faults and not world.events("link-down"), f"the link has failed, or {faults} have not happened")
+    other = stored_agent(world, "b", "--stations", "--topics", "members")
+    world.wait("all rows", 20, lambda: stations(other)["counts"]["online"] == len(names) + 2)
+    world.await_word(agent, "the agent b has another `watch`")
+    await_cause(world, other, "agents-differ")
+
+
+@case(seconds=12, timing=TOLERANT, long_lease=True)
+def register_returns_from_the_state_topics(world):
+    """A restart keeps `seen` and a removal. A reinstalled agent learns the stations from their state topics."""
+    world.start_broker()
+    topic, options = Subscriber(world, stations=True), ("--leave-after", "0", "--forget", "never")
+    topic.tap.publish("plug/status", b"online", retain=True)
+    agent = start_keeper(world, *options, "--watch", "+/status")
+    report(topic.tap, "s")
+    topic.expect("join", ["plug", "s"])
+    joined = read_state(world, "s", "online")["seen"]
+    report(topic.tap, "s")
+    statuses = [api.ask(agent.socket, "/v1/groups/g/forget", "POST", {"name": name})[0] for name in ("s", "plug")]
+    check(statuses == [409, 200], f"only a name without a timeout can be forgotten while it is online: {statuses}")
+    states = world.tap("actor/g/state/plug")
+    check(topic.expect("leave", ["plug"])[0]["reason"] == "left", "the removal has another reason")
+    world.wait("the cleared topic", 10, lambda: not states.heard or not states.heard[-1].payload)
+    world.wait("the second report", 10, lambda: stations(agent)["stations"][0]["seen"] > joined)
+    before = stations(agent)["stations"]
+    agent.terminate()
+    agent.wait(15)
+    agent = start_keeper(world, *options, "--watch", "+/status")
+    check(stations(agent)["stations"] == before, f"a restart has changed {before} to {stations(agent)}")
+    agent.terminate()
+    agent.wait(15)
+    shutil.rmtree(world.dir / "a")
+    start_keeper(world, *options)
+    report(topic.tap, "s", gone="lost")
+    topic.expect("leave", "s")
+
+
+@case(seconds=20, timing=TOLERANT, long_lease=True)
+def dropped_member_stays_gone_for_a_returning_agent(world):
+    """An agent that has missed the leave and the removal of a member does not bring it back."""
+    world.start_broker()
+    topic = Subscriber(world)
+    a, b = stored_agent(world, "a", "--forget", "4"), stored_agent(world, "b")
+    member = world.node("x", "--topics", "none")
+    topic.expect("join", "abx")
+    world.wait("the member on both agents", 10, lambda: knows_member(b))
+    b.terminate()
+    topic.expect("leave", "b")
+    b.wait(15)
+    member.kill()
+    topic.expect("leave", "x")
+    world.wait("the removal", 40, lambda: not knows_member(a) and a.said("dropped the missing name"))
+    b = stored_agent(world, "b")
+    topic.expect("join", "b")
+    world.wait("the removal on the returning agent", 15, lambda: not knows_member(b))
+    topic.expect_nothing()
