@@ -48,8 +48,9 @@ struct station_absence {
 
 // What the topic says of a name. Rows are stored, and those of stations pass between agents.
 struct register_row {
-    int64_t serial;   // grows with each change
-    int64_t known_ms; // the time of the last event, which orders two agents' knowledge
+    int64_t serial;         // grows with each change
+    int64_t expired_serial; // of the row that a station's unheard expiry has ended; otherwise 0
+    int64_t known_ms;       // the time of the last event, which orders two agents' knowledge
     int64_t since_ms, seen_ms;
     uint32_t session; // random for each event of a station, as a part of its identifier
     uint32_t for_s;   // the time from `seen_ms` to the next report or the return; 0: no limit
@@ -118,6 +119,7 @@ struct register_entry {
             uint64_t watches;     // for the caller: a bit for each watch that has given this name
             uint32_t old_session;
             enum name_state retained; // its retained word, unless a message has followed that
+            bool was_heard;           // by this process
             bool is_witnessed;        // this agent has published its event since taking over
         } station;
     };

@@ -223,6 +223,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
     const struct observation old = *observed;
     const struct station_absence absence = explain_return(s, entry, report);
     check_session(s, entry, report);
+    entry->station.was_heard = true;
     *observed = (struct observation){.seen_ms = s->now.ms,
                                      .session = report->session,
                                      .for_s = report->for_s,
@@ -502,7 +503,8 @@ static bool outweighs_row(const struct register_entry *entry, bool is_old)
         return observed->is_present;
     }
     // A device without a timeout does not repeat a will that has crossed its join.
-    return is_alive || (observed->for_s == 0 && observed->reason == NAME_LOST);
+    bool has_fresh_will = observed->is_present && observed->reason == NAME_LOST;
+    return is_alive || (observed->for_s == 0 && has_fresh_will);
 }
 
 // Continues the other agent's timeout, or starts a full one. Neither shortens this agent's own.
@@ -550,7 +552,7 @@ void station_register_follow(struct station_register *s, struct register_entry *
         observed->for_s = entry->row.for_s;
     }
     // Retained messages arrive before the rows with which they must be compared.
-    if (is_old) {
+    if (is_old || name_is_joined(entry->row.state)) {
         weigh_word(s, entry);
     }
     station_register_note(s, entry);

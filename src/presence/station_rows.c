@@ -75,6 +75,10 @@ static void adopt_observation(struct station_publisher *p, struct register_entry
     row.serial =
         serial_after(p, old.state != NAME_UNKNOWN ? old.serial : p->stations.names.first_serial);
     row.is_doubted = false;
+    if (name_is_joined(old.state) || name_is_joined(observed->state)) {
+        bool is_unheard = observed->state == NAME_OFFLINE && !entry->station.was_heard;
+        row.expired_serial = is_unheard ? old.serial : 0;
+    }
     row.seen_ms = observed->seen_ms;
     row.for_s = observed->for_s;
     if (old.state != NAME_FORGOTTEN || name_is_joined(observed->state)) {
@@ -163,8 +167,11 @@ static bool has_missed_removal(const struct register_row *lower, const struct re
     if (lower->state != NAME_FORGOTTEN || higher->state != NAME_OFFLINE) {
         return false;
     }
-    return higher->reason == NAME_EXPIRED && higher->seen_ms != 0 &&
-           higher->seen_ms < lower->since_ms;
+    // A name that has reported after its removal is missing again.
+    if (higher->seen_ms > lower->since_ms) {
+        return false;
+    }
+    return higher->expired_serial != 0 && higher->expired_serial < lower->serial;
 }
 
 // The higher serial wins, and then the later event. A doubt makes the publisher repeat the name's

@@ -150,6 +150,7 @@ size_t register_write_row(const struct register_entry *entry, const struct regis
                 row->is_agent * ROW_AGENT + row->is_repeat * ROW_REPEAT +
                 row->is_silent * ROW_SILENT + row->is_actord * ROW_ACTORD;
     struct extras extras = {0};
+    add_number(&extras, "ends", row->expired_serial, 0);
     add_number(&extras, "absent", row->absence.seconds, 0);
     add_word(&extras, "cause", absence_cause_text(row->absence.cause), "");
     if (memo != NULL) {
@@ -207,6 +208,7 @@ static bool unpack_row(json_t *array, struct parsed_row *parsed)
     parsed->row.absence.seconds = (uint32_t)get_number(extras, "absent", UINT32_MAX, 0);
     parsed->row.absence.cause =
         (enum absence_cause)get_word(extras, "cause", absence_cause_parse, ABSENCE_UNKNOWN);
+    parsed->row.expired_serial = get_number(extras, "ends", REGISTER_SERIAL_MAX, 0);
     parsed->memo = get_memo(extras, &parsed->row);
     return register_parse_details(details, parsed->details) == NULL;
 }
