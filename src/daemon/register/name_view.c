@@ -4,6 +4,8 @@
 
 #include "group_register.h"
 
+#include <string.h>
+
 static const struct name_register *members_of(const struct agent_group *group)
 {
     return &group->names->members.publisher.names;
@@ -25,6 +27,10 @@ static const struct register_entry *find_station(const struct agent_group *group
 static bool is_missed_member(const struct agent_group *group, const struct register_entry *entry,
                              enum name_reason reason)
 {
+    // An agent that only listens has left, but does not miss itself.
+    if (strcmp(entry->name, actor_link_name(group->agent->link)) == 0) {
+        return false;
+    }
     if (reason != NAME_LEFT) {
         return true;
     }

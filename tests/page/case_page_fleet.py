@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: MIT
+"""The page of a fleet. Copy BUILD/pictures/fleet-1100-light.png to doc/pictures/fleet.png to update the manual."""
+
+import datetime
+
+from api import ask
+from browser import Browser
+from cases import case
+from clock import check
+from processes import free_port
+from stored_fleet import store_fleet
+from subscriber import stored_agent
+from world import STEADY, World
+
+SITES = ("airport", "dam", "east", "harbour", "north", "quarry", "south", "west")
+PUMPS = {
+    f"pump{number + 1}": {"ip": f"192.0.2.{number + 1}", "version": "2.4.1",
+                          "tags": {"site": SITES[number // 25], "uplink": ("lte", "dsl")[number % 2]}}
+    for number in range(198)
+}
+OUTAGES = [
+    *((name, 3.1, None, "expired") for name, details in PUMPS.items() if details["tags"]["site"] == "south"),
+    ("pump7", 130, 121, "expired"), ("pump7", 52, 51.8, "lost"), ("pump7", 14, None, "lost"),
+    ("pump83", 0.4, None, "unhealthy"),
+]
+IS_IN_SIGHT = """const box = document.querySelector(arguments[0]).getBoundingClientRect();
+    return box.width > 0 && box.right <= innerWidth && box.bottom <= innerHeight"""
+
+
+@case(seconds=25, timing=STEADY, partitioned=True)
+def page_fleet(world: World) -> None:
+    """The first screen says how many are missing, where and since when, unless the agent cannot hear."""
+    browser, port = Browser(world), free_port()
+    world.start_broker()
+    store_fleet(world.dir / "agent1", "field", PUMPS, OUTAGES, unheard=[(90, 84)])
+    stored_agent(world, "agent1", "--stations", "--listen", f"127.0.0.1:{port}", groups=("field",))
+    world.node("agent2", groups=("field",))
+    browser.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Asia/Kolkata"})
+    browser.driver.execute_cdp_cmd("Emulation.setScrollbarsHidden", {"hidden": True})
+    browser.open(port)
+
+    def texts(place):
+        return browser.run("return [...document.querySelectorAll(arguments[0])].map(each => each.textContent)", place)
+
+    world.wait("the headline", 15, lambda: browser.text("headline") == "27 of 200 missing")
+    world.wait("the verdict", 20, lambda: browser.text("state") == "OK" and "standby" in browser.text("summary"))
+    world.wait("the list", 10, lambda: "All 200" in browser.text("states"))
+    check(texts("#bars :is(bdi, span)")[:3] == ["south", "for 3 h", "25 of 25 missing"], texts("#bars button"))
+    check(texts("#rows th")[:3] == ["pump7", "pump83", "pump151"], texts("#rows th"))
+    since = datetime.datetime.fromisoformat(ask(port, "/v1/groups/field/names")[1]["names"][0]["since"])
+    state, age, local = texts("#rows td")[:3]
+    check((state, age) == ("missing, lost", "14 h"), (state, age))
+    check(local.endswith(f"{since + datetime.timedelta(hours=5.5):%H:%M}"), f"{local} is not the local time")
+    for width, height in ((390, 844), (1100, 720)):
+        for scheme in ("dark", "light"):
+            browser.resize(width, height, scheme)
+            browser.picture(f"fleet-{width}-{scheme}")
+        for place in ("#headline", "#state", "#bars button"):
+            check(browser.run(IS_IN_SIGHT, place), f"{place} is out of sight at {width} px")
+        check(browser.run("return document.documentElement.scrollWidth <= innerWidth"), f"too wide at {width} px")
+
+    browser.click("#rows button")
+    world.wait("the outages", 10, lambda: browser.facts("outages"))
+    outages = list(browser.facts("outages").values())
+    check(outages == [["14 h so far", "lost"], ["12 min", "lost"], ["9 h", "expired"]], outages)
+    hours = browser.run("""return [...document.querySelectorAll('#strip rect')].map(part => [part.classList[0],
+        Math.round(1.68 * parseFloat(part.getAttribute('width')))]).filter(([, hours]) => hours > 1)""")
+    check(sorted(hours) == [["alarm", 9], ["alarm", 14], ["fog", 6]], hours)
+    for width, scheme in ((390, "dark"), (1100, "light")):
+        browser.resize(width, 720, scheme)
+        browser.picture(f"week-{width}")
+    browser.click("#close")
+    browser.click("#bars button")
+    world.wait("one site", 10, lambda: browser.text("matches") == "1 to 25 of 25")
+
+    world.broker.kill()
+    world.wait("the verdict", 20, lambda: browser.text("state") == "Failed" and browser.run(IS_IN_SIGHT, "#outdated"))
+    check(not browser.run(IS_IN_SIGHT, "#headline"), "the old count still heads the page")
+    browser.picture("fleet-outdated")
+    check(not browser.messages(), "the console is not empty")
