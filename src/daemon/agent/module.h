@@ -89,6 +89,7 @@ struct agent {
     // Replaces the plain hand-over of the steady role. NULL: this build has no service failover.
     struct action_result (*move_service)(struct agent_group *group, const char *node);
     struct api *api;
+    struct slices *slices; // api/slices.h
     const struct settings *settings;
     struct runners *runners;
     struct holds *holds;

@@ -46,7 +46,6 @@ struct api {
     struct agent *agent;
     struct event_stream *events;
     struct event_stream *confirmed; // only the register's joins and leaves
-    struct slices *slices;
     char *link_error; // cause of the outage; NULL: the link is up, or has not failed yet
     struct api_state states[GROUPS_MAX];
     struct metrics metrics[GROUPS_MAX];
@@ -66,17 +65,6 @@ struct api {
 struct event_stream *api_events(const struct agent *agent)
 {
     return agent->api->events;
-}
-
-struct slices *api_slices(const struct agent *agent)
-{
-    return agent->api->slices;
-}
-
-bool api_has_flag(const struct request *request, const char *name)
-{
-    const char *value = request_query(request, name);
-    return value != NULL && strcmp(value, "0") != 0;
 }
 
 void api_send_json(struct response *response, json_t *json)
@@ -264,7 +252,7 @@ static void get_events(void *context, const struct request *request, struct resp
                                            .wants_past = request_query(request, "past") != NULL,
                                            .is_runner = request_query(request, "runner") != NULL &&
                                                         auth_may_change(api->agent, request)};
-    bool is_confirmed = api_has_flag(request, "confirmed") && !options.is_runner;
+    bool is_confirmed = request_has_flag(request, "confirmed") && !options.is_runner;
     struct stream *stream =
         event_stream_subscribe(is_confirmed ? api->confirmed : api->events, &options, &has_missed);
     if (stream == NULL) {
@@ -397,7 +385,8 @@ static void get_presence_metrics(void *context, const struct request *request,
 {
     const struct api *api = context;
     (void)request;
-    slices_respond(api->slices, &presence_metrics_ops, presence_metrics_new(api->agent), response);
+    slices_respond(api->agent->slices, &presence_metrics_ops, presence_metrics_new(api->agent),
+                   response);
     if (response->stream != NULL) {
         response->type = METRICS_TYPE;
     }
@@ -789,10 +778,10 @@ static enum status open_api(struct agent *agent, void **self)
     bind_routes(api);
     api->events = event_stream_new(actor_link_loop(agent->link), on_stream_ended, agent);
     api->confirmed = event_stream_new(actor_link_loop(agent->link), on_stream_ended, agent);
-    api->slices = slices_new(actor_link_loop(agent->link));
+    agent->slices = slices_new(actor_link_loop(agent->link));
     *self = agent->api = api;
     agent->publish = publish;
-    if (api->events == NULL || api->confirmed == NULL || api->slices == NULL) {
+    if (api->events == NULL || api->confirmed == NULL || agent->slices == NULL) {
         return STATUS_ERROR;
     }
     return open_listeners(api);
@@ -812,7 +801,7 @@ static void stop(void *self)
     for (int i = 0; i < LISTENERS_MAX; i++) {
         close_listener(api, &api->listeners[i]);
     }
-    slices_close(api->slices);
+    slices_close(api->agent->slices);
 }
 
 static void free_api(void *self)

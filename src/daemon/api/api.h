@@ -48,10 +48,6 @@ struct api_extension {
         if ((entry)->module->api != NULL && (entry)->module->api->member != NULL)
 
 struct event_stream *api_events(const struct agent *agent);
-struct slices *api_slices(const struct agent *agent);
-
-// Whether the query has this parameter, with another value than 0.
-bool api_has_flag(const struct request *request, const char *name);
 
 // Responds with `json`, and takes it.
 void api_send_json(struct response *response, struct json_t *json);

@@ -50,7 +50,7 @@ static void list(const struct agent_group *group, struct name_filter filter,
                        "`stations = true`",
                        group->settings->name);
     } else {
-        slices_respond(api_slices(group->agent), &name_list_ops, name_list_new(group, &filter),
+        slices_respond(group->agent->slices, &name_list_ops, name_list_new(group, &filter),
                        response);
     }
     if (response->stream != NULL) {
@@ -67,8 +67,8 @@ void register_routes_stations(struct agent_group *group, const struct request *r
 void register_routes_names(struct agent_group *group, const struct request *request,
                            struct response *response)
 {
-    const struct name_filter filter = {.omits_stations = api_has_flag(request, "members"),
-                                       .counts_tags = api_has_flag(request, "tags")};
+    const struct name_filter filter = {.omits_stations = request_has_flag(request, "members"),
+                                       .counts_tags = request_has_flag(request, "tags")};
     list(group, filter, request, response);
 }
 

@@ -74,6 +74,12 @@ const char *request_query(const struct request *request, const char *name)
     return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
+bool request_has_flag(const struct request *request, const char *name)
+{
+    const char *value = request_query(request, name);
+    return value != NULL && strcmp(value, "0") != 0;
+}
+
 void request_client_ip(const struct request *request, char *ip)
 {
     const struct sockaddr *from =

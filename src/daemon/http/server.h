@@ -57,6 +57,9 @@ struct site {
 const char *request_header(const struct request *request, const char *name);
 const char *request_query(const struct request *request, const char *name);
 
+// Whether the query has this parameter, with another value than 0.
+bool request_has_flag(const struct request *request, const char *name);
+
 // Writes the client's IP address to `ip`, a buffer of INET6_ADDRSTRLEN; "" for a Unix socket.
 void request_client_ip(const struct request *request, char *ip);
 
