@@ -61,8 +61,8 @@ def page_fleet(world: World) -> None:
 
     browser.click("#rows button")
     world.wait("the outages", 10, lambda: browser.facts("outages"))
-    outages = list(browser.facts("outages").values())
-    check(outages == [["14 h so far", "lost"], ["12 min", "lost"], ["9 h", "expired"]], outages)
+    outages = texts("#outages dd")
+    check(outages == ["14 h so far", "lost", "12 min", "lost", "9 h", "expired"], outages)
     hours = browser.run("""return [...document.querySelectorAll('#strip rect')].map(part => [part.classList[0],
         Math.round(1.68 * parseFloat(part.getAttribute('width')))]).filter(([, hours]) => hours > 1)""")
     check(sorted(hours) == [["alarm", 9], ["alarm", 14], ["fog", 6]], hours)
