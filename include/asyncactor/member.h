@@ -5,7 +5,6 @@
 #define ASYNCACTOR_MEMBER_H
 
 #include <asyncactor/actor.h>
-#include <asyncactor/station.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -37,10 +37,6 @@ int actor_link_config_set_report_every(struct actor_link_config *config, int64_t
 // most a week. It counts from actor_new(), and not during actor_away(). Default: 0, for no limit.
 int actor_link_config_set_alive_within(struct actor_link_config *config, int64_t within_ns);
 
-// Notes that the program makes progress. It sends nothing unless it ends a hang, so call it as
-// often as you like. Returns ACTOR_ESTATE if the node is no station.
-int actor_alive(struct actor *actor);
-
 // As actor_report_asleep() of member.h, with the settings of a link, such as its prefix and tags.
 // actor_link_config_why() explains an error.
 int actor_report_asleep_with(struct actor_link_config *config, const char *group, int64_t sleep_ns,
