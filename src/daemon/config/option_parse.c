@@ -178,7 +178,8 @@ static const char *bounds_error(const struct option_def *setting, const struct o
 static const char *apply_to_link(const struct option_def *setting, struct actor_link_config *config,
                                  const struct option_value *value)
 {
-    int error = setting->link_text(config, value->text);
+    int error = setting->link_text != NULL ? setting->link_text(config, value->text)
+                                           : setting->link_time(config, value->ns);
     return error == ACTOR_OK ? NULL : actor_link_config_why(config);
 }
 
@@ -226,7 +227,11 @@ const char *option_apply(const struct option_def *setting, struct settings *sett
     if (error != NULL) {
         return error;
     }
-    if (setting->link_text != NULL) {
+    if (setting->link_text != NULL || setting->link_time != NULL) {
+        if (setting->link_time != NULL) {
+            value.settings = settings;
+            store_field(setting, &value);
+        }
         return apply_to_link(setting, settings->link, &value);
     }
     if (setting->group_time != NULL || setting->group_number != NULL ||

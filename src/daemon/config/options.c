@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "options.h"
 
+#include "asyncactor/station.h"
 #include "setters.h"
 
 #define AGENT_FIELD(member) offsetof(struct settings, member)
@@ -398,7 +399,8 @@ const struct option_def options_table[] = {
      .maximum = 3600,
      .help = "step down after this time without an acknowledgement from the transport",
      .default_value = "5",
-     .set_value = option_set_keepalive},
+     .link_time = actor_link_config_set_keepalive,
+     .field = AGENT_FIELD(keepalive_ns)},
     {.name = "report-every",
      .type = SECONDS,
      .argument = "S",
@@ -406,7 +408,8 @@ const struct option_def options_table[] = {
      .maximum = 604800,
      .help = "time between a station's reports; beyond the keepalive, pings fill it",
      .default_value = "0: 11/12 of the keepalive",
-     .set_value = option_set_report_every},
+     .link_time = actor_link_config_set_report_every,
+     .field = AGENT_FIELD(report_every_ns)},
     {.name = "key-file",
      .type = TEXT,
      .argument = "FILE",

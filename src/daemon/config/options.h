@@ -55,6 +55,7 @@ struct option_def {
     size_t field;
     // At most one of these functions applies the value. The library's setters also validate.
     int (*link_text)(struct actor_link_config *config, const char *text);
+    int (*link_time)(struct actor_link_config *config, int64_t ns); // also needs `field`
     int (*group_time)(struct actor_config *config, int64_t ns);
     int (*group_number)(struct actor_config *config, int number);
     int (*group_switch)(struct actor_config *config, bool on);

@@ -137,22 +137,6 @@ const char *option_set_profile(const struct option_value *value)
     return NULL;
 }
 
-const char *option_set_keepalive(const struct option_value *value)
-{
-    struct actor_link_config *link = value->settings->link;
-    value->settings->keepalive_ns = value->ns;
-    int error = actor_link_config_set_keepalive(link, value->ns);
-    return error == ACTOR_OK ? NULL : actor_link_config_why(link);
-}
-
-const char *option_set_report_every(const struct option_value *value)
-{
-    struct actor_link_config *link = value->settings->link;
-    value->settings->report_every_ns = value->ns;
-    int error = actor_link_config_set_report_every(link, value->ns);
-    return error == ACTOR_OK ? NULL : actor_link_config_why(link);
-}
-
 const char *option_set_never(const struct option_value *value)
 {
     struct actor_config *config = value->group->config;

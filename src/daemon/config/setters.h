@@ -15,8 +15,6 @@ const char *option_add_voter(const struct option_value *value);
 const char *option_set_witness(const struct option_value *value);
 const char *option_set_hook(const struct option_value *value);
 const char *option_set_profile(const struct option_value *value);
-const char *option_set_keepalive(const struct option_value *value);
-const char *option_set_report_every(const struct option_value *value);
 const char *option_set_never(const struct option_value *value);
 const char *option_set_preempt(const struct option_value *value);
 const char *option_check_shards(const struct option_value *value);
