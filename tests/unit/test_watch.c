@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Watches: their settings, their words, and what a register makes of their messages. In these
 // tables, ' stands for ".
-#include "daemon/watch/rules/watch_reading.h"
+#include "daemon/devices/watch_reading.h"
 #include "daemon/watch/watch_tally.h"
 #include "util/time_units.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Connects the watches (daemon/watch) to the register and its connection.
+// Connects the watches (daemon/devices, daemon/watch) to the register and its connection.
 #include "group_register.h"
 
-#include "daemon/watch/rules/watch_reading.h"
+#include "daemon/devices/watch_reading.h"
 #include "daemon/watch/watch_recall.h"
 #include "daemon/watch/watch_tally.h"
 #include "register_query.h"

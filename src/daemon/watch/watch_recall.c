@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "watch_recall.h"
 
-#include "daemon/watch/rules/watch_reading.h"
+#include "daemon/devices/watch_reading.h"
 #include "util/time_units.h"
 
 #include <jansson.h>

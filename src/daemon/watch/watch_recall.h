@@ -6,7 +6,7 @@
 #define DAEMON_WATCH_WATCH_RECALL_H
 
 #include "asyncactor/client.h"
-#include "daemon/watch/rules/watch_spec.h"
+#include "daemon/devices/watch_spec.h"
 #include "presence/register.h"
 
 enum { RECALL_BATCH = 16 }; // brokers also limit the subscriptions of a connection

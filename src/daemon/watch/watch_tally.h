@@ -6,7 +6,7 @@
 
 #include "daemon/base/log.h"
 #include "daemon/config/diagnostics.h"
-#include "daemon/watch/rules/watch_spec.h"
+#include "daemon/devices/watch_spec.h"
 #include "presence/register.h"
 
 // Initialize with zeros. An array of them is parallel to the group's watches.

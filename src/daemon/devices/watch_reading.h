@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Decides which evidence a watched message is. presence/station_register.h then weighs it.
-#ifndef DAEMON_WATCH_RULES_WATCH_READING_H
-#define DAEMON_WATCH_RULES_WATCH_READING_H
+#ifndef DAEMON_DEVICES_WATCH_READING_H
+#define DAEMON_DEVICES_WATCH_READING_H
 
 #include "daemon/register/report_text.h"
 #include "watch_words.h"
