@@ -218,8 +218,25 @@ static void describe(const struct watched *w, json_t *details, struct watch_read
     }
 }
 
+// Most messages are further readings of a known device, and need no look at its details.
+static bool is_routine(const struct watched *w)
+{
+    if (w->entry == NULL || !w->entry->observed.is_present || w->word != NAME_UNKNOWN) {
+        return false;
+    }
+    // A tag may change with the topic.
+    if (w->watch->every_s == 0 || w->watch->tags.items[0] != NULL) {
+        return false;
+    }
+    return w->entry->station.watches == UINT64_C(1) << (w->watch - w->watches->all);
+}
+
 void watch_read(const struct watched *w, struct watch_reading *reading)
 {
+    if (is_routine(w)) {
+        *reading = (struct watch_reading){.message = message_of(w, (struct origin){0})};
+        return;
+    }
     const bool has_details = w->entry != NULL && w->entry->details != NULL;
     json_t *details = has_details ? json_loads(w->entry->details, 0, NULL) : json_object();
     struct origin origin = {0};
