@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define POLL_NS (250 * NS_PER_MS)  // while the status is about to change
-#define QUIET_NS NS_PER_S          // without a new name, the retained messages have ended
+#define POLL_NS (100 * NS_PER_MS)  // while the status is about to change
+#define QUIET_NS (500 * NS_PER_MS) // after this pause, the retained messages have ended
 #define OVERDUE_NS (15 * NS_PER_S) // a summary or a state that takes longer is missing
 #define HOLD_NS (180 * NS_PER_S)   // in which agents reconnect and correct a topic
 #define REREAD_MAX_NS (900 * NS_PER_S)
@@ -105,7 +105,9 @@ static void on_state(struct follower *f, const struct follower_input *in)
     if (!entry->is_read || name_is_joined(entry->topic.state) != name_is_joined(in->state.state)) {
         f->session.counted_ns = in->now.ns;
     }
-    f->session.has_retained_state |= in->is_retained;
+    if (in->is_retained) {
+        f->session.retained_ns = in->now.ns;
+    }
     uncount(f, entry);
     entry->topic = in->state;
     entry->is_read = true;
@@ -202,7 +204,7 @@ static enum follower_problem find_problem(const struct follower *f, int64_t now_
     if (s->lacking_ns == 0) {
         return FOLLOWER_FINE;
     }
-    if (s->has_retained_summary && !s->has_retained_state) {
+    if (s->has_retained_summary && s->retained_ns == 0) {
         return now_ns - s->lacking_ns >= OVERDUE_NS ? FOLLOWER_NO_RETAINED : FOLLOWER_FINE;
     }
     // States that keep arriving may be the missing ones, but in a busy fleet some always do.
@@ -217,10 +219,7 @@ static bool has_all_states(const struct follower *f, int64_t now_ns)
         return false;
     }
     // Topics that the summary does not count may have arrived before some that it does.
-    if (s->joined > s->summary.joined || s->offline > s->summary.offline) {
-        return now_ns - s->counted_ns >= QUIET_NS || now_ns - s->up_ns >= OVERDUE_NS;
-    }
-    return true;
+    return now_ns - MAX(s->retained_ns, s->up_ns) >= QUIET_NS;
 }
 
 static void set_status(struct follower *f, enum follower_status status)

@@ -14,7 +14,7 @@ from world import World
 ABI_ERROR, ABI_CHANGE, ABI_INCOMPATIBLE = 3, 4, 8  # bits of abidiff's status
 # Only the library allocates these, or it is told their size.
 MAY_GROW = {"actor_callbacks", "actor_client_event", "actor_event", "actor_other", "actor_reason",
-            "actor_strict_member",
+            "actor_change", "actor_follow_callbacks", "actor_strict_member",
             "actor_transport_info", "actor_transport_state", "actor_weakness"}
 JSON_TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
 

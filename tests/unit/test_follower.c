@@ -121,6 +121,7 @@ static void read_two_names(void)
     summary(RETAINED, 1, 1, 0);
     state(RETAINED, "a", NAME_ONLINE, 5);
     state(RETAINED, "s", NAME_OFFLINE, 5);
+    pass_s(1);
     EXPECT("a online;s offline;complete;");
 }
 
@@ -150,6 +151,7 @@ START_TEST(own_outage_is_caught_up)
     reconnect();
     state(RETAINED, "a", NAME_OFFLINE, 6);
     summary(RETAINED, 0, 1, 0);
+    pass_s(1);
     EXPECT("a offline;s forgotten;complete;");
 }
 END_TEST
@@ -236,11 +238,12 @@ START_TEST(lost_messages_are_read_again_with_pauses)
 }
 END_TEST
 
-START_TEST(surplus_topics_only_delay_the_completion)
+START_TEST(surplus_topics_do_not_complete_the_list_early)
 {
+    summary(RETAINED, 1, 0, 0);
+    pass_s(1);
     state(RETAINED, "a", NAME_ONLINE, 5);
     state(RETAINED, "b", NAME_ONLINE, 5);
-    summary(RETAINED, 1, 0, 0);
     EXPECT("a online;b online;");
     pass_s(2);
     EXPECT("complete;");
@@ -382,7 +385,7 @@ int main(void)
     tcase_add_test(tests, agent_without_stations_does_not_vouch_for_them);
     tcase_add_test(tests, broker_without_retained_wildcards_is_named);
     tcase_add_test(tests, lost_messages_are_read_again_with_pauses);
-    tcase_add_test(tests, surplus_topics_only_delay_the_completion);
+    tcase_add_test(tests, surplus_topics_do_not_complete_the_list_early);
     tcase_add_test(tests, complete_copy_equals_the_topics);
     tcase_add_test(tests, payloads_are_parsed_or_refused);
     tcase_add_loop_test(tests, bad_argument_is_logged, 0, 4);

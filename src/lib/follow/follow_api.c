@@ -137,7 +137,8 @@ static void report_problem(void *context, enum follower_problem problem)
     case FOLLOWER_LACKS_STATES:
         log_warning(self,
                     "messages on %s are missing, and will be read again; if this recurs, let the "
-                    "callback return sooner, or raise the broker's limit of queued messages",
+                    "callback return sooner, or raise the broker's limit of queued messages "
+                    "(mosquitto: max_queued_messages)",
                     self->states);
         break;
     }
@@ -294,11 +295,11 @@ static const char *open_connection(struct actor_follower *self, const char *url,
         return "a follower's URL must name a broker; for a group on Serf or a LAN, use that of the "
                "agents' `events-to`";
     }
-    // The summary comes last, so that most brokers send it after the states that it counts.
+    // The summary comes first, because a broker may drop whatever follows a flood of states.
     snprintf(self->states, FILTER_BYTES, "%s/%.64s/state/+", config->prefix, group);
     snprintf(self->summary, FILTER_BYTES, "%s/%.64s/summary", config->prefix, group);
-    self->filters[0] = self->states;
-    self->filters[1] = self->summary;
+    self->filters[0] = self->summary;
+    self->filters[1] = self->states;
     struct actor_transport_config common = {.loop = &self->loop,
                                             .host_ops = &host_ops,
                                             .host = self,
