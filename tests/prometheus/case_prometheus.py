@@ -3,8 +3,10 @@
 
 import json
 import shutil
+import subprocess
 
 import api
+import manual
 from cases import case
 from clock import Skip, check, now
 from http_servers import Server
@@ -76,3 +78,22 @@ def second_death_is_notified(world: World) -> None:
     for agent in agents:
         agent.kill()
     world.wait("the end of all agents", 90, lambda: notified("NoAgent"))
+
+
+@case(seconds=5)
+def silence_covers_the_named_devices(world: World) -> None:
+    """The manual's silence holds for alerts with the labels of `NameMissing`, and only for its names."""
+    config = {"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}
+    options = "--cluster.listen-address=", f"--storage.path={world.dir}/manager"
+    url = f"http://127.0.0.1:{start_server(world, 'prometheus-alertmanager', config, *options)}"
+
+    def amtool(*words):
+        return subprocess.run(["amtool", f"--alertmanager.url={url}", *words], capture_output=True, check=False)
+
+    world.wait("Alertmanager", 10, lambda: amtool("alert", "query").returncode == 0)
+    silence = manual.block("alert-silence").replace("http://localhost:9093", url)
+    subprocess.run(["sh", "-c", silence], stdout=subprocess.DEVNULL, check=True)
+    for name in "pump1", "pump10":
+        check(amtool("alert", "add", "NameMissing", "group=field", f"name={name}").returncode == 0, "no alert")
+    active = json.loads(amtool("--output=json", "alert", "query").stdout)
+    check([alert["labels"]["name"] for alert in active] == ["pump10"], active)
