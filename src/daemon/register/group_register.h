@@ -42,9 +42,9 @@ struct group_register {
     int64_t polled_ns;          // when the engine's members were last read
     int64_t published_ns;       // when the last change was passed to the link
     int64_t nudged_ns;          // when the link was last asked whether the broker has dropped it
-    bool is_unsent;             // the link has not taken a change of that batch
     const char *member_failure; // what the broker has done with the last batch that failed
     uint64_t outages;           // of the brokers, at the last step
+    bool is_unsent;             // the link has not taken a change of that batch
     bool is_member;             // this agent has joined, and does not only listen
     bool is_initial;            // the join that is being handled; see register_is_initial()
     bool is_described;          // its own entry has its last announcement
@@ -60,12 +60,12 @@ struct group_register {
     } hearing;
 
     bool has_stations;
+    uint16_t reports_source;
     struct register_store station_store;
     struct station_publisher stations;
     uint64_t invalid_reports;
     int64_t echoed_ns;     // when this agent last received its own message to the other agents
     size_t rows_max_bytes; // of such a message
-    uint16_t reports_source;
     struct watch_driver *watching; // NULL without watches
     struct {
         const char *setting; // in which another agent differs from this one; NULL: none
@@ -106,18 +106,20 @@ void station_driver_event(struct group_register *self, const struct actor_client
 void station_driver_forget(struct group_register *self, struct register_entry *entry);
 int64_t station_driver_run(struct group_register *self); // returns when to call it again
 
+// --- station_input.c ---
+
 #define BAD_STATION_NAME "the name must have 1 to 64 bytes, without control characters"
 
 // Handles a report or a will. Returns NULL, or what is wrong with it. `details` may be "".
-const char *station_driver_receive(struct group_register *self, const char *name,
-                                   const struct station_message *message, const char *details);
+const char *station_input_receive(struct group_register *self, const char *name,
+                                  const struct station_message *message, const char *details);
 
 // Replaces the entry's details, unless they are "".
-void station_driver_describe(struct group_register *self, struct register_entry *entry,
-                             const char *details);
+void station_input_describe(struct group_register *self, struct register_entry *entry,
+                            const char *details);
 
 // Whether this agent receives the reports, and the messages of each watch that is not optional.
-bool station_driver_hears_all(const struct group_register *self);
+bool station_input_hears_all(const struct group_register *self);
 
 // --- station_exchange.c ---
 

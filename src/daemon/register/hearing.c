@@ -25,7 +25,7 @@ const char *register_blindness(const struct agent_group *group)
     if (self->has_stations && !self->stations.is_hearing) {
         return "this agent does not receive the stations' reports";
     }
-    if (self->has_stations && !station_driver_hears_all(self)) {
+    if (self->has_stations && !station_input_hears_all(self)) {
         return "the broker has not granted all of this agent's subscriptions";
     }
     return NULL;

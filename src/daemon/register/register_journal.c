@@ -35,7 +35,7 @@ static void note_hearing(struct group_register *self)
     struct journal_hearing hearing = {.time_ms = now.ms, .is_start = was_interrupted(self, now)};
     if (!self->has_left) {
         hearing.hears[JOURNAL_MEMBERS] = self->members.facts.is_linked;
-        hearing.hears[JOURNAL_STATIONS] = self->has_stations && station_driver_hears_all(self);
+        hearing.hears[JOURNAL_STATIONS] = self->has_stations && station_input_hears_all(self);
     }
     journal_note_hearing(self->group->journal, &hearing);
     self->noted = now;

@@ -62,11 +62,6 @@ static bool hears(void *context, uint16_t source)
     return subscriptions_missing(&self->subscriptions, source) == NULL;
 }
 
-bool station_driver_hears_all(const struct group_register *self)
-{
-    return self->stations.is_hearing && subscriptions_missing(&self->subscriptions, 0) == NULL;
-}
-
 // The state topic of a station that has become a member belongs to the member.
 static bool write_state(void *context, const struct register_entry *entry)
 {
@@ -87,42 +82,6 @@ static void drop(void *context, struct register_entry *entry)
 
 // --- Messages ------------------------------------------------------------------------------------
 
-void station_driver_describe(struct group_register *self, struct register_entry *entry,
-                             const char *details)
-{
-    if (details[0] != '\0' && !register_store_set_details(&self->station_store, entry, details)) {
-        log_failure_warn(&self->details,
-                         "group %s: the stations' tags fill their memory -> dropping those of %s "
-                         "(shorten the tags, or raise stations-max)",
-                         self->group->settings->name, entry->name);
-    }
-}
-
-// Whether a node that is no station uses the name. Its state must not depend on a report.
-static bool is_member(const struct group_register *self, const char *name)
-{
-    const struct register_entry *member = register_find(&self->members.publisher.names, name);
-    if (member != NULL && member->observed.is_present && member->observed.state == NAME_ONLINE) {
-        return true;
-    }
-    return strcmp(name, self->stations.self) == 0;
-}
-
-// These functions return NULL, or what is wrong with the message.
-const char *station_driver_receive(struct group_register *self, const char *name,
-                                   const struct station_message *message, const char *details)
-{
-    if (is_member(self, name)) {
-        return "a member has that name; give the station another";
-    }
-    struct register_entry *entry =
-        station_register_receive(&self->stations.stations, name, message);
-    if (entry != NULL) {
-        station_driver_describe(self, entry, details);
-    }
-    return NULL;
-}
-
 // RabbitMQ turns each dot of a topic into a level.
 static bool parse_levels(const char *levels, char name[REGISTER_NAME_BYTES])
 {
@@ -134,6 +93,7 @@ static bool parse_levels(const char *levels, char name[REGISTER_NAME_BYTES])
     return len > 0 && register_parse_name(dotted, len, name);
 }
 
+// Returns NULL, or what is wrong with the message.
 static const char *on_report(struct group_register *self, const char *level,
                              const struct actor_client_event *event)
 {
@@ -150,13 +110,13 @@ static const char *on_report(struct group_register *self, const char *level,
     const char *error = register_parse_report(event->payload, event->len, details, &report);
     if (error != NULL) {
         if (known != NULL) {
-            station_driver_describe(self, known, report.details);
+            station_input_describe(self, known, report.details);
         }
         return error;
     }
     if (report.probe_ns == 0) {
         report.message.source = self->reports_source;
-        return station_driver_receive(self, name, &report.message, report.details);
+        return station_input_receive(self, name, &report.message, report.details);
     }
     if (strcmp(name, self->stations.self) == 0) {
         station_publisher_echo(&self->stations, report.probe_ns);

@@ -106,7 +106,7 @@ static void on_row(struct group_register *self, const struct station_header *hea
         has_fresh_details = true; // from this agent's settings
     }
     if (parsed->row.serial >= entry->row.serial && !has_fresh_details) {
-        station_driver_describe(self, entry, parsed->details);
+        station_input_describe(self, entry, parsed->details);
     }
     station_publisher_merge(&self->stations, entry, header, &parsed->row, &parsed->memo);
     strip_forgotten(self, entry);

@@ -128,7 +128,7 @@ const char *watch_driver_message(struct group_register *self,
 
     reading.message.source = subscription_source(watch->topic);
     reading.message.keeps_timeout = has_timed_source(self, known);
-    const char *error = station_driver_receive(self, name, &reading.message, reading.details);
+    const char *error = station_input_receive(self, name, &reading.message, reading.details);
     struct register_entry *entry = register_find(names, name);
     if (entry != NULL) {
         entry->station.watches |= UINT64_C(1) << index;
