@@ -160,6 +160,9 @@ void station_outbox_settle(struct station_publisher *p)
     pace_settle(&p->rows.pace, STATION_ROWS_MAX, now_of(p));
     pace_settle(&p->events.pace, STATION_BATCH_MAX, now_of(p));
     state_topics_settle(&p->stations.names, now_of(p));
+    if (!owes_rows(p)) {
+        p->rows.pace.waiting_ns = 0;
+    }
     // Another agent may have published what this one could not.
     if (p->stations.names.owed[DEBT_EVENT] == 0) {
         p->events.pace.waiting_ns = 0;
@@ -176,7 +179,7 @@ void station_outbox_lose(struct station_publisher *p)
 
 bool station_publisher_has_news(const struct station_publisher *p)
 {
-    if (p->stations.review_ns <= now_of(p)) {
+    if (p->publishes && p->stations.review_ns <= now_of(p)) {
         return true;
     }
     // Events that the broker keeps refusing do not hold up the state topics of other names.
