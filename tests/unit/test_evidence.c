@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: MIT
+// Single rules of doc/protocol/presence.md for one agent, with exact times.
+#include <check.h>
+
+#include "presence/station_publisher.h"
+#include "util/time_units.h"
+
+#include <string.h>
+
+enum { LEAVE_AFTER_S = 30, DAY_S = 86400 };
+
+static struct {
+    struct station_publisher publisher;
+    struct register_entry memory[3];
+    int64_t now_ns, probe_ns;
+    int joins, leaves, states, initials;
+    uint64_t id;
+} agent;
+
+static int send_rows(void *context, const struct station_header *header,
+                     struct register_entry *const *entries, int count)
+{
+    (void)context;
+    (void)header;
+    (void)entries;
+    return count;
+}
+
+static bool publish(void *context, const struct register_entry *entry)
+{
+    (void)context;
+    *(name_is_joined(entry->row.state) ? &agent.joins : &agent.leaves) += 1;
+    agent.id = station_event_id(entry);
+    return true;
+}
+
+static bool write_state(void *context, const struct register_entry *entry)
+{
+    (void)context;
+    (void)entry;
+    agent.states++;
+    return true;
+}
+
+static void announce(void *context, const struct register_entry *entry, bool is_initial)
+{
+    (void)context;
+    (void)entry;
+    agent.initials += is_initial;
+}
+
+static void probe(void *context, int64_t now_ns)
+{
+    (void)context;
+    agent.probe_ns = now_ns;
+}
+
+static struct register_time now(void)
+{
+    return (struct register_time){agent.now_ns, agent.now_ns / NS_PER_MS};
+}
+
+static void run(double seconds)
+{
+    for (int64_t end_ns = agent.now_ns + (int64_t)(seconds * 1e9); agent.now_ns < end_ns;) {
+        agent.now_ns += 100 * NS_PER_MS;
+        agent.publisher.stations.now = now();
+        station_publisher_run(&agent.publisher);
+        station_publisher_echo(&agent.publisher, agent.probe_ns);
+    }
+}
+
+static void open_agent(void)
+{
+    static const struct register_ops register_ops = {.write_state = write_state};
+    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe, NULL};
+    static uint64_t starts;
+    memset(agent.memory, 0, sizeof agent.memory);
+    agent.publisher = (struct station_publisher){
+        .stations = {.now = now(), .leave_after_ns = LEAVE_AFTER_S * NS_PER_S},
+        .ops = &ops,
+        .self = "a",
+        .seed = ++starts,
+        .gap_ns = NS_PER_S,
+        .forget_ns = REGISTER_NEVER,
+        .is_acked = true,
+        .is_reading_denied = true};
+    register_init(&agent.publisher.stations.names, agent.memory, 2, 0, &register_ops, NULL);
+}
+
+static void set_up(void)
+{
+    memset(&agent, 0, sizeof agent);
+    agent.now_ns = DAY_S * NS_PER_S;
+    open_agent();
+    agent.publisher.is_new = true;
+    station_publisher_connect(&agent.publisher, true);
+    run(10);
+}
+
+// The agent is down for 10 s.
+static void restart(bool is_orderly)
+{
+    struct name_register *names = &agent.publisher.stations.names;
+    const struct register_row row = agent.memory[0].row;
+    const struct register_memo memo = memo_of(names, agent.memory, now());
+    agent.now_ns += 10 * NS_PER_S;
+    open_agent();
+    memo_restore_station(register_restore(names, "x", &row, now()), &memo, is_orderly, now());
+    station_publisher_connect(&agent.publisher, true);
+}
+
+#define SAY(...) \
+    station_register_receive(&agent.publisher.stations, "x", &(struct station_message){__VA_ARGS__})
+#define WILL(...) SAY(NAME_OFFLINE, NAME_LOST, .is_last_word = true, __VA_ARGS__)
+
+static void expect_leave_after(int seconds)
+{
+    const int before = agent.leaves;
+    run(seconds - 2);
+    ck_assert_int_eq(agent.leaves, before);
+    run(4);
+    ck_assert_int_eq(agent.leaves, before + 1);
+}
+
+static void receive_old_row(enum name_state state)
+{
+    const struct register_row row = {
+        .serial = 2 * now().ms, .known_ms = 2 * now().ms, .state = state, .for_s = 600};
+    station_publisher_merge(&agent.publisher, station_publisher_admit(&agent.publisher, "x", &row),
+                            &(struct station_header){.is_old = true}, &row,
+                            &(struct register_memo){0});
+}
+
+START_TEST(old_evidence_overrides_no_fresh_will)
+{
+    SAY(NAME_ONLINE, .for_s = 0);
+    run(1);
+    WILL(.for_s = 0);
+    SAY(NAME_ONLINE, .is_old = true);
+    receive_old_row(NAME_ONLINE);
+    expect_leave_after(LEAVE_AFTER_S);
+    receive_old_row(NAME_ONLINE);
+    ck_assert_int_eq(agent.memory[0].row.state, NAME_OFFLINE);
+    ck_assert_int_eq(agent.initials, 0);
+}
+END_TEST
+
+START_TEST(old_row_introduces_a_name_and_starts_its_timeout)
+{
+    receive_old_row(NAME_ONLINE);
+    expect_leave_after(600 * 12 / 11 + 600 * 22 / 10 + LEAVE_AFTER_S);
+    ck_assert(agent.joins == 0 && agent.initials == 1);
+}
+END_TEST
+
+START_TEST(retained_will_of_an_unknown_name_counts_at_once)
+{
+    WILL(.is_old = true, .for_s = 300);
+    SAY(NAME_ONLINE, .is_old = true, .is_telemetry = true, .for_s = 300);
+    run(1);
+    ck_assert(agent.leaves == 1 && agent.joins == 0);
+}
+END_TEST
+
+START_TEST(retained_word_counts_if_it_differs)
+{
+    SAY(NAME_ONLINE, .is_old = true);
+    run(1);
+    restart(true);
+    WILL(.is_old = true);
+    expect_leave_after(5 * LEAVE_AFTER_S);
+    restart(true);
+    SAY(NAME_ONLINE, .is_old = true);
+    run(10);
+    ck_assert_int_eq(agent.joins, 2);
+}
+END_TEST
+
+START_TEST(retained_word_revives_no_expired_or_forgotten_name)
+{
+    for (uint32_t for_s = 0; for_s <= 10; for_s += 10) {
+        SAY(NAME_ONLINE, .for_s = for_s);
+        run(100);
+        if (for_s == 0) {
+            station_publisher_forget(&agent.publisher, agent.memory);
+        }
+        restart(true);
+        SAY(NAME_ONLINE, .is_old = true);
+        run(10);
+        ck_assert(!name_is_joined(agent.memory[0].row.state) && agent.leaves == agent.joins);
+    }
+}
+END_TEST
+
+START_TEST(replay_of_a_bridge_revives_nothing_in_either_order)
+{
+    WILL(.is_old = true, .for_s = 300);
+    run(5);
+    WILL(.for_s = 300);
+    run(0.5);
+    SAY(NAME_ONLINE, .is_telemetry = true, .for_s = 300);
+    run(5);
+    SAY(NAME_ONLINE, .is_telemetry = true, .for_s = 300);
+    run(0.5);
+    WILL(.for_s = 300);
+    run(5);
+    ck_assert_int_eq(agent.joins, 0);
+    SAY(NAME_ONLINE, .is_telemetry = true, .for_s = 300);
+    run(2);
+    ck_assert_int_eq(agent.joins, 1);
+}
+END_TEST
+
+START_TEST(sleeper_keeps_its_due_time)
+{
+    SAY(NAME_ASLEEP, .for_s = 1000);
+    for (int i = 0; i < 5; i++) {
+        run(90);
+        restart(true);
+    }
+    expect_leave_after(500 + LEAVE_AFTER_S);
+}
+END_TEST
+
+START_TEST(station_may_have_fallen_asleep_unheard)
+{
+    SAY(NAME_ASLEEP, .for_s = 1000);
+    SAY(NAME_ONLINE, .for_s = 10);
+    run(5);
+    restart(false);
+    ck_assert_int_eq(agent.memory[0].observed.seen_ms, 0);
+    expect_leave_after(1125 + LEAVE_AFTER_S);
+}
+END_TEST
+
+START_TEST(will_of_another_session_waits_for_the_promise)
+{
+    SAY(NAME_ONLINE, .for_s = 110, .session = 2);
+    run(5);
+    restart(true);
+    SAY(NAME_OFFLINE, NAME_LOST, .session = 1);
+    expect_leave_after(120 + LEAVE_AFTER_S);
+}
+END_TEST
+
+START_TEST(same_file_and_clock_give_another_identifier)
+{
+    SAY(NAME_ONLINE, .for_s = 10);
+    run(1);
+    const uint64_t first = agent.id;
+    set_up();
+    SAY(NAME_ONLINE, .for_s = 10);
+    run(1);
+    ck_assert(agent.joins == 1 && agent.id != first);
+}
+END_TEST
+
+START_TEST(restless_sleeper_changes_its_state_every_two_seconds)
+{
+    for (int i = 0; i < 200; i++) {
+        SAY(NAME_ASLEEP, .for_s = 60);
+        run(0.1);
+    }
+    ck_assert_int_eq(agent.states, 10);
+    SAY(NAME_ONLINE, .for_s = 60);
+    run(2.1);
+    ck_assert_int_eq(agent.memory[0].row.state, NAME_ONLINE);
+}
+END_TEST
+
+START_TEST(failure_halves_the_batch_and_doubles_the_pause)
+{
+    struct pace pace = {.next_ns = NS_PER_S};
+    for (int failures = 1; failures < 12; failures++) {
+        const int64_t now_ns = pace.next_ns;
+        pace_send(&pace, false, now_ns);
+        pace_settle(&pace, 100, now_ns);
+        ck_assert_int_eq(pace_size(&pace, 100), failures < 7 ? 100 >> failures : 1);
+        ck_assert_int_eq((pace.next_ns - now_ns) / NS_PER_MS, failures < 8 ? 20 << failures : 5000);
+        ck_assert(pace_is_stuck(&pace, now_ns) == (now_ns >= 11 * NS_PER_S));
+    }
+    for (int second = 100; second < 110; second++) {
+        pace_send(&pace, true, second * NS_PER_S);
+        pace_settle(&pace, 100, second * NS_PER_S);
+    }
+    ck_assert(pace_size(&pace, 100) == 100 && !pace_is_stuck(&pace, 200 * NS_PER_S));
+}
+END_TEST
+
+static void add_case(Suite *suite, const char *name, const TTest *test)
+{
+    TCase *tests = tcase_create(name);
+    tcase_set_timeout(tests, 60);
+    tcase_add_checked_fixture(tests, set_up, NULL);
+    tcase_add_test(tests, test);
+    suite_add_tcase(suite, tests);
+}
+
+int main(void)
+{
+    Suite *suite = suite_create("evidence");
+    add_case(suite, "R4: fresh", old_evidence_overrides_no_fresh_will);
+    add_case(suite, "R4: old", old_row_introduces_a_name_and_starts_its_timeout);
+    add_case(suite, "R5: unknown", retained_will_of_an_unknown_name_counts_at_once);
+    add_case(suite, "R5: word", retained_word_counts_if_it_differs);
+    add_case(suite, "R5: ended", retained_word_revives_no_expired_or_forgotten_name);
+    add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
+    add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
+    add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
+    add_case(suite, "R7: session", will_of_another_session_waits_for_the_promise);
+    add_case(suite, "R8: identifier", same_file_and_clock_give_another_identifier);
+    add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
+    add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed > 0;
+}
