@@ -65,7 +65,7 @@ static const char *advice_on(const char *name)
         const char *name, *advice;
     } known[] = {
         {"service", "service belongs in a group"},
-        {"name", "name belongs in a group's section watch { }; this agent's name is node"},
+        {"name", "unknown setting name; did you mean node?"},
         {"peer", "unknown setting peer; " OTHER_HOSTS_ADVICE},
         {"key", "key belongs in a section tls { }; the key that encrypts the group is key-file"},
     };
