@@ -296,7 +296,7 @@ static json_t *time_json(int64_t time_ms)
     return json_string(utc_text(time_ms).text);
 }
 
-static double seconds(int64_t ms)
+static double to_seconds(int64_t ms)
 {
     return (double)ms / (double)MS_PER_S;
 }
@@ -317,9 +317,10 @@ static json_t *tally_json(const struct outages *o, const struct tally *tally)
     }
     return json_pack("{s:s, s:b, s:b, s:I, s:f, s:f, s:f, s:o}", "name", tally->name, "station",
                      tally->last.is_station, "missing", tally->last.phase == PHASE_MISSING, "count",
-                     (json_int_t)tally->count, "online_s", seconds(tally->online_ms), "missing_s",
-                     seconds(tally->missing_ms), "unknown_s",
-                     seconds(o->now_ms - window_start(o) - known_ms), "availability", availability);
+                     (json_int_t)tally->count, "online_s", to_seconds(tally->online_ms),
+                     "missing_s", to_seconds(tally->missing_ms), "unknown_s",
+                     to_seconds(o->now_ms - window_start(o) - known_ms), "availability",
+                     availability);
 }
 
 static int compare_ranks(const void *left, const void *right)
@@ -360,7 +361,7 @@ static json_t *outage_json(const struct outages *o, const struct listed *listed)
     const struct span *span = &listed->span;
     return json_pack("{s:o, s:o, s:f, s:s?, s:o*, s:s*}", "from", time_json(span->from_ms), "until",
                      listed->is_open ? json_null() : time_json(span->until_ms), "missing_s",
-                     seconds(heard_in(o, span)), "reason", span->reason, "absent",
+                     to_seconds(heard_in(o, span)), "reason", span->reason, "absent",
                      listed->absent_s >= 0 ? json_integer(listed->absent_s) : NULL, "cause",
                      listed->cause[0] != '\0' ? listed->cause : NULL);
 }

@@ -405,15 +405,15 @@ bool segments_are_stored(const struct segments *s)
 
 bool segments_begin(struct segments *s, uint64_t position)
 {
-    char *text = malloc(SEGMENT_BYTES);
-    if (text == NULL) {
+    const struct segment segment = {.start = position, .text = malloc(SEGMENT_BYTES)};
+    if (segment.text == NULL) {
         return false;
     }
     pthread_mutex_lock(&s->lock);
     if (s->count > 0 && last_of(s)->len == 0) {
         free(s->list[--s->count].text);
     }
-    push(s, (struct segment){.start = position, .text = text});
+    push(s, segment);
     pthread_mutex_unlock(&s->lock);
     return true;
 }
