@@ -400,6 +400,15 @@ START_TEST(kill_at_each_step_of_a_snapshot_loses_nothing)
 }
 END_TEST
 
+START_TEST(snapshot_follows_the_lines_that_it_covers)
+{
+    set("x", NAME_ONLINE, 10);
+    register_store_stop(&store, now.ns);
+    await_snapshot();
+    ck_assert_int_ge(flushes, 2);
+}
+END_TEST
+
 START_TEST(snapshot_beyond_the_journal_hides_no_later_line)
 {
     set_many(50, NAME_ONLINE, 10);
@@ -581,6 +590,7 @@ int main(int argc, char **argv)
     tcase_add_loop_test(tests, flapping_name_is_limited_and_ends_right, 0, 2);
     tcase_add_test(tests, cut_at_any_byte_keeps_the_complete_lines);
     tcase_add_test(tests, kill_at_each_step_of_a_snapshot_loses_nothing);
+    tcase_add_test(tests, snapshot_follows_the_lines_that_it_covers);
     tcase_add_test(tests, snapshot_beyond_the_journal_hides_no_later_line);
     tcase_add_test(tests, damaged_line_is_reported_and_the_others_count);
     tcase_add_test(tests, partial_write_is_completed_later);

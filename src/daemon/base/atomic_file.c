@@ -28,6 +28,8 @@ struct atomic_file {
     char *current;            // the text that the thread is writing, or NULL
     bool is_writing;          // the writer thread is running
     int64_t writing_since_ns;
+    // The barrier of `text`:
+    struct atomic_file_barrier barrier;
     atomic_file_merge_fn *merge; // NULL: the text is the whole file
     bool is_abandoned;           // atomic_file_free() was called; the thread frees the object
     struct log_failure failure;  // owned by the thread while it runs
@@ -223,12 +225,18 @@ static void *write_pending(void *context)
         free(file->current);
         text = file->current = file->text;
         file->text = NULL;
+        const struct atomic_file_barrier barrier = file->barrier;
+        file->barrier.context = NULL;
         file->is_writing = text != NULL;
         bool is_last = text == NULL && file->is_abandoned;
         if (is_last) {
             remove_from_list(file);
         }
         pthread_mutex_unlock(&lock);
+        if (barrier.context != NULL) {
+            barrier.wait(barrier.context);
+            barrier.release(barrier.context);
+        }
         if (text != NULL) {
             save(file, text);
         } else if (is_last) {
@@ -287,7 +295,17 @@ struct atomic_file *atomic_file_new(const char *path)
 
 void atomic_file_write(struct atomic_file *file, char *text)
 {
+    atomic_file_write_after(file, text, (struct atomic_file_barrier){0});
+}
+
+void atomic_file_write_after(struct atomic_file *file, char *text,
+                             struct atomic_file_barrier barrier)
+{
     pthread_mutex_lock(&lock);
+    if (file->barrier.context != NULL) {
+        file->barrier.release(file->barrier.context);
+    }
+    file->barrier = barrier;
     free(file->text);
     file->text = text;
     bool was_writing = file->is_writing;

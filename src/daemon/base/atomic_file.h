@@ -25,6 +25,16 @@ struct atomic_file *atomic_file_new_shared(const char *path, atomic_file_merge_f
 // Takes ownership of `text`, which comes from malloc(). A pending older text is discarded.
 void atomic_file_write(struct atomic_file *file, char *text);
 
+// Something that must reach the disk before a text. The writer thread calls wait(), unless the text
+// is discarded. release() follows in either case, and must not use an atomic file.
+struct atomic_file_barrier {
+    void (*wait)(void *context);
+    void (*release)(void *context);
+    void *context; // NULL: there is no barrier
+};
+void atomic_file_write_after(struct atomic_file *file, char *text,
+                             struct atomic_file_barrier barrier);
+
 // Returns a copy of the last text if it is still to be written or being written, or else NULL.
 char *atomic_file_pending(const struct atomic_file *file);
 

@@ -7,6 +7,7 @@
 #include "segment_file.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -17,6 +18,7 @@ enum {
     FLUSH_DELAY_MS = 700, // lets an event, its rows and its receivers' positions share one flush
     RETRY_MS = 5000,
     CACHE_MS = 2000,
+    BARRIER_POLL_MS = 2,
 };
 
 #define NEVER INT64_MAX
@@ -450,6 +452,33 @@ bool segments_hurry(struct segments *s, bool retries)
     bool is_busy = s->is_writing || (has_work && s->has_thread);
     pthread_mutex_unlock(&s->lock);
     return is_busy;
+}
+
+static bool is_flushed_to(struct segments *s, uint64_t position)
+{
+    pthread_mutex_lock(&s->lock);
+    const struct segment *segment = first_unflushed(s);
+    bool is_flushed = segment == NULL || segment->start + segment->flushed >= position;
+    pthread_mutex_unlock(&s->lock);
+    return is_flushed;
+}
+
+static void wait_at_barrier(void *segments)
+{
+    const uint64_t end = segments_extent(segments).end;
+    while (!is_flushed_to(segments, end) && segments_hurry(segments, false)) {
+        poll(NULL, 0, BARRIER_POLL_MS);
+    }
+}
+
+static void release_barrier(void *segments)
+{
+    segments_release(segments);
+}
+
+struct atomic_file_barrier segments_barrier(struct segments *s)
+{
+    return (struct atomic_file_barrier){wait_at_barrier, release_barrier, segments_hold(s)};
 }
 
 // --- Reading -------------------------------------------------------------------------------------

@@ -6,6 +6,7 @@
 #ifndef DAEMON_JOURNAL_SEGMENTS_H
 #define DAEMON_JOURNAL_SEGMENTS_H
 
+#include "daemon/base/atomic_file.h"
 #include "journal_line.h"
 
 enum { SEGMENT_BYTES = 250000, SEGMENTS_MAX = 128, SEGMENTS_IN_MEMORY_MAX = 16 };
@@ -37,6 +38,9 @@ void segments_append(struct segments *segments, const struct journal_line *line,
 // Makes the thread write and flush everything now. Returns false if it has done so, or has failed.
 // `retries`: an earlier failure does not count.
 bool segments_hurry(struct segments *segments, bool retries);
+
+// Returns a barrier that waits until the present lines are flushed, or that has failed.
+struct atomic_file_barrier segments_barrier(struct segments *segments);
 
 // Copies the line at a position before the end, without waiting for the disk.
 enum segments_result { SEGMENTS_COPIED, SEGMENTS_LOADING, SEGMENTS_MISSING };

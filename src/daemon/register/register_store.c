@@ -284,13 +284,14 @@ static void begin_draft(struct register_store *store, int64_t now_ns, bool has_s
             has_stopped ? "true" : "false");
 }
 
-static void end_draft(struct snapshot *snapshot)
+// The journal goes first, or a crash could leave rows whose events no receiver gets.
+static void end_draft(struct snapshot *snapshot, struct segments *segments)
 {
     bool is_complete = fputs(SNAPSHOT_END, snapshot->draft) >= 0 && !ferror(snapshot->draft);
     is_complete &= fclose(snapshot->draft) == 0;
     snapshot->draft = NULL;
     if (is_complete) {
-        atomic_file_write(snapshot->file, snapshot->text);
+        atomic_file_write_after(snapshot->file, snapshot->text, segments_barrier(segments));
         snapshot->is_writing = true;
     } else {
         free(snapshot->text);
@@ -313,7 +314,7 @@ static void continue_draft(struct register_store *store)
         }
     }
     if (snapshot->cursor == store->names->used) {
-        end_draft(snapshot);
+        end_draft(snapshot, journal_segments(store->journal));
     }
 }
 
