@@ -53,16 +53,14 @@ enum journal_type journal_line_type(struct journal_text line)
     return JOURNAL_UNREADABLE;
 }
 
-int64_t journal_line_time(struct journal_text line)
-{
-    // The line's newline ends the digits at the latest.
-    const char *comma = memchr(line.bytes, ',', line.len);
-    return comma != NULL && isdigit((unsigned char)comma[1]) ? strtoll(comma + 1, NULL, 10) : -1;
-}
-
 static json_t *load(struct journal_text line, enum journal_type type)
 {
     return journal_line_type(line) == type ? json_loadb(line.bytes, line.len, 0, NULL) : NULL;
+}
+
+static bool is_about_name(enum journal_type type)
+{
+    return journal_is_change(type) || type == JOURNAL_MISSING;
 }
 
 static bool is_time(json_int_t time_ms)
@@ -112,11 +110,62 @@ static bool unpack_change(json_t *array, struct journal_change *change)
 bool journal_parse_change(struct journal_text line, struct journal_change *change)
 {
     change->type = journal_line_type(line);
-    bool is_about_name = journal_is_change(change->type) || change->type == JOURNAL_MISSING;
-    json_t *array = is_about_name ? load(line, change->type) : NULL;
+    json_t *array = is_about_name(change->type) ? load(line, change->type) : NULL;
     bool is_valid = array != NULL && unpack_change(array, change);
     json_decref(array);
     return is_valid;
+}
+
+// These read an element and its comma, and return false if there is none. The line's newline stops
+// them at the latest.
+static bool take_number(const char **at, int64_t *number)
+{
+    char *end;
+    if (!isdigit((unsigned char)**at)) {
+        return false;
+    }
+    *number = strtoll(*at, &end, 10);
+    *at = end + 1;
+    return *end == ',';
+}
+
+static bool take_plain_string(const char **at, char *text, size_t size)
+{
+    size_t len = 0;
+    if (*(*at)++ != '"') {
+        return false;
+    }
+    for (; **at != '"'; ++*at) {
+        if (**at == '\\' || **at == '\n' || len + 1 == size) {
+            return false;
+        }
+        text[len++] = **at;
+    }
+    text[len] = '\0';
+    *at += 2;
+    return (*at)[-1] == ',';
+}
+
+bool journal_skim_change(struct journal_text line, struct journal_change *change)
+{
+    char word[JOURNAL_KEY_BYTES];
+    int64_t flags = 0;
+    change->type = journal_line_type(line);
+    if (!is_about_name(change->type)) {
+        return false;
+    }
+    const char *at = line.bytes + strlen(beginnings[change->type]);
+    bool is_plain = take_number(&at, &change->time.ms) &&
+                    take_plain_string(&at, change->name, sizeof change->name) &&
+                    take_plain_string(&at, word, sizeof word) && take_number(&at, &flags);
+    int reason = is_plain ? name_reason_parse(word) : -1;
+    if (reason < 0 || !is_time(change->time.ms)) {
+        return journal_parse_change(line, change);
+    }
+    change->reason = (enum name_reason)reason;
+    change->is_station = (flags & CHANGE_STATION) != 0;
+    change->is_initial = (flags & CHANGE_INITIAL) != 0;
+    return true;
 }
 
 bool journal_parse_row(struct journal_text line, enum journal_source source,
@@ -182,7 +231,7 @@ write_line(struct journal_line *line, enum journal_type type, const char *format
     }
 }
 
-char *journal_quote(const char *text)
+static char *quote(const char *text)
 {
     json_t *string = json_string(text);
     char *quoted = json_dumps(string, JSON_ENCODE_ANY);
@@ -192,7 +241,7 @@ char *journal_quote(const char *text)
 
 void journal_write_change(struct journal_line *line, const struct journal_change *change)
 {
-    char *name = journal_quote(change->name);
+    char *name = quote(change->name);
     int flags = change->is_station * CHANGE_STATION + change->is_initial * CHANGE_INITIAL;
     line->len = 0;
     if (name != NULL) {
@@ -222,7 +271,7 @@ void journal_write_hearing(struct journal_line *line, const struct journal_heari
 
 void journal_write_receiver(struct journal_line *line, const struct journal_receiver *receiver)
 {
-    char *key = journal_quote(receiver->key);
+    char *key = quote(receiver->key);
     line->len = 0;
     if (key != NULL) {
         write_line(line, JOURNAL_RECEIVER, "%s,%" PRIu64, key, receiver->position);

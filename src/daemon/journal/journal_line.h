@@ -73,9 +73,6 @@ bool journal_take_line(struct journal_text *rest, struct journal_text *line);
 // Looks only at the first bytes.
 enum journal_type journal_line_type(struct journal_text line);
 
-// Returns the time of a change without checking the rest of its line.
-int64_t journal_line_time(struct journal_text line);
-
 // These return false for a line that is damaged or of another type.
 bool journal_parse_change(struct journal_text line, struct journal_change *change);
 bool journal_parse_row(struct journal_text line, enum journal_source source,
@@ -84,13 +81,13 @@ bool journal_parse_hearing(struct journal_text line, struct journal_hearing *hea
 bool journal_parse_receiver(struct journal_text line, struct journal_receiver *receiver);
 bool journal_parse_header(struct journal_text line, int *format);
 
+// Like journal_parse_change(), but much faster, since it omits `id`, `time.ns` and `more`.
+bool journal_skim_change(struct journal_text line, struct journal_change *change);
+
 struct journal_line {
     size_t len; // 0: out of memory
     char bytes[JOURNAL_LINE_MAX_BYTES];
 };
-
-// Returns a name as it stands in a line, from malloc(), or NULL.
-char *journal_quote(const char *text);
 
 void journal_write_change(struct journal_line *line, const struct journal_change *change);
 void journal_write_row(struct journal_line *line, enum journal_source source,

@@ -46,7 +46,6 @@ struct outages {
     struct outage_query query;
     struct buffer tallies, list, periods[JOURNAL_SOURCES];
     bool is_sorted;
-    char *quoted_name;        // of the only subject
     int64_t first_ms, now_ms; // of the first and the latest line; negative: there was none
     int64_t started_ms;       // when the agent last started
     bool hears[JOURNAL_SOURCES];
@@ -211,12 +210,8 @@ static struct tally *find_tally(struct outages *o, const char *name)
     return bsearch(name, o->tallies.bytes, count, sizeof(struct tally), compare_names);
 }
 
-static void add_change(struct outages *o, const struct journal_change *change)
+static void add_change(struct outages *o, struct tally *tally, const struct journal_change *change)
 {
-    struct tally *tally = find_tally(o, change->name);
-    if (tally == NULL) {
-        return;
-    }
     struct span next = {.from_ms = o->now_ms,
                         .reason = name_reason_text(change->reason),
                         .phase = change->type == JOURNAL_JOIN ? PHASE_THERE : PHASE_MISSING,
@@ -262,17 +257,18 @@ static bool add_line(struct outages *o, struct journal_text line)
     if (!journal_is_change(type) && type != JOURNAL_MISSING) {
         return type != JOURNAL_UNREADABLE && type != JOURNAL_HEARING;
     }
-    // Another name's line only shows that the agent was running, and is not worth parsing.
-    const char *name = o->quoted_name;
-    if (name != NULL && memmem(line.bytes, line.len, name, strlen(name)) == NULL) {
-        advance(o, journal_line_time(line));
-        return true;
-    }
-    if (!journal_parse_change(line, &change)) {
+    if (!journal_skim_change(line, &change)) {
         return false;
     }
     advance(o, change.time.ms);
-    add_change(o, &change);
+    struct tally *tally = find_tally(o, change.name);
+    if (tally == NULL) {
+        return true;
+    }
+    if (!o->query.is_ranking && !journal_parse_change(line, &change)) {
+        return false;
+    }
+    add_change(o, tally, &change);
     return true;
 }
 
@@ -460,9 +456,6 @@ void outages_add_subject(struct outages *o, const struct outage_subject *subject
     }
     memcpy(tally.name, subject->name, strnlen(subject->name, sizeof tally.name - 1));
     append(o, &o->tallies, &tally, sizeof tally);
-    if (!o->query.is_ranking) {
-        o->quoted_name = journal_quote(subject->name);
-    }
 }
 
 void outages_free(struct outages *o)
@@ -475,6 +468,5 @@ void outages_free(struct outages *o)
     }
     buffer_free(&o->tallies);
     buffer_free(&o->list);
-    free(o->quoted_name);
     free(o);
 }
