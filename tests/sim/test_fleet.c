@@ -547,9 +547,9 @@ static void add_case(Suite *suite, const char *name, enum kind kind)
 int main(void)
 {
     Suite *suite = suite_create("fleet");
-    add_case(suite, "S8: steady agents", STEADY);
-    add_case(suite, "S8: stored", STORED);
-    add_case(suite, "S8: volatile", VOLATILE);
+    add_case(suite, "R: steady agents", STEADY);
+    add_case(suite, "R: stored", STORED);
+    add_case(suite, "R: volatile", VOLATILE);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
