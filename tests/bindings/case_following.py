@@ -15,7 +15,8 @@ def readme_presence(world: World) -> None:
     """The README's three programs report an agent and a station, and nothing when the broker restarts."""
     broker = world.start_broker()
     agent = world.node("a", "--stations", "--summary", "--leave-after", "0", groups=["field"])
-    follower, member = (start(world, name, manual.block(f"python-{name}")) for name in ("follow", "leaves"))
+    follower = start(world, "follow", manual.block("python-follow"))
+    member = start(world, "leaves", manual.block("python-leaves"))
     world.wait("the agent", 20, lambda: "a online None" in follower.lines and member.lines)
     stopped = broker.terminate()
     broker.wait(10)

@@ -114,8 +114,9 @@ def added_keys(text: str) -> set[str]:
 
 def stream_events() -> dict[str, set[str]]:
     """The keys of the events that the daemon builds itself."""
-    daemon = code("src/daemon/*/*.c", "src/service/agent/*/*.c", "src/service/rules/incident.c", "src/directory/*.c")
-    api = code("src/daemon/api/*.c", "src/service/agent/routes/*.c")
+    daemon = code("src/daemon/*/*.c", "src/service/agent/*/*.c", "src/service/rules/incident.c", "src/directory/*.c",
+                  "src/strict/agent/*.c")
+    api = code("src/daemon/api/*.c", "src/service/agent/routes/*.c", "src/strict/agent/*.c")
     events = {name: set() for name in re.findall(r'"event",\s+json_string\("([\w-]+)"\)', daemon)}
     for members in packed_objects(daemon):
         if re.fullmatch(r'"[\w-]+"', members.get("event", "")):
@@ -184,7 +185,8 @@ def reference_topics(world: World) -> None:
 def reference_api(world: World) -> None:
     """doc/api.md lists each route, and each metric with its type."""
     del world
-    api, method = code("src/daemon/api/*.c", "src/service/agent/routes/*.c"), "(GET|PUT|POST|DELETE|PATCH)"
+    api = code("src/daemon/api/*.c", "src/service/agent/routes/*.c", "src/strict/agent/*.c")
+    method = "(GET|PUT|POST|DELETE|PATCH)"
     mentioned = re.findall(rf"`{method} (/[^`?\[ ]*)", (ROOT / "doc/api.md").read_text())
     compare("routes", {(verb, re.sub("[A-Z]+", "*", path)) for verb, path in mentioned},
             set(re.findall(rf'\{{"{method}",\s+"(/[^"]*)"', api)))
