@@ -2,6 +2,7 @@
 #include "register_routes.h"
 
 #include "daemon/http/stream.h"
+#include "format/exact_json.h"
 #include "name_list.h"
 
 #include <jansson.h>
@@ -84,7 +85,9 @@ void register_routes_watches(struct agent_group *group, const struct request *re
             group->settings->name);
         return;
     }
-    api_send_json(response, json_pack("{s:o}", "watches", watches));
+    json_t *body = json_pack("{s:o}", "watches", watches);
+    response->body = exact_json_dumps(body, 0);
+    json_decref(body);
 }
 
 void register_routes_forget(struct agent_group *group, const json_t *body,
