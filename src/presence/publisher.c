@@ -11,6 +11,7 @@ enum {
     BATCHES_PER_GAP = 2, // limits the notices of a group in which many members change
     SUMMARY_CHANGES_MIN = 4,
     ACK_POLLS_PER_GAP = 32,
+    CLOCK_ERROR_MS = 60000,
     GIVE_WAY_GAPS = RECEIPT_GAPS + 3, // longer than the others wait after this agent's claim
 };
 
@@ -197,6 +198,10 @@ static bool accepts_answer(const struct publisher *p, const struct register_entr
     }
     if (known_ms == 0) {
         return true;
+    }
+    // A date in the future shows that one of the two clocks is wrong.
+    if (known_ms > p->facts.now.ms + CLOCK_ERROR_MS) {
+        return false;
     }
     // Compare the date, since two agents may query under one identifier.
     return p->is_stored && known_ms > entry->row.known_ms;
