@@ -29,7 +29,7 @@ struct record {
 };
 
 static struct {
-    bool is_calm, had_wrong_clock;
+    bool is_calm;
     struct record records[NAMES];
     struct event {
         uint64_t id;
@@ -54,6 +54,21 @@ static void require(bool condition, int name, const char *text)
 
 // --- The referee ---------------------------------------------------------------------------------
 
+// Rule R4: a serial that was lost begins again at the clock, and an older file may be ahead of
+// that.
+static bool is_behind_a_file(int name, int64_t serial)
+{
+    FOR_AGENTS (agent) {
+        if (agent->backup.lines[name].row.serial > serial) {
+            return true;
+        }
+        if (!agent->is_running && agent->disk.lines[name].row.serial > serial) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void referee_event(int name, bool is_join, uint64_t id, int64_t since_ms)
 {
     struct record *record = &trial.records[name];
@@ -67,12 +82,16 @@ void referee_event(int name, bool is_join, uint64_t id, int64_t since_ms)
                 name, "has an identifier with two meanings");
         return;
     }
-    require(is_join || record->may_leave || name >= DEVICES, name, "has a false leave");
+    require(is_join || record->may_leave || record->is_unordered || name >= DEVICES, name,
+            "has a false leave");
     require(++trial.event_count < EVENTS_MAX, name, "has events without end");
     if (trial.event_count < EVENTS_MAX) {
         *event = (struct event){id, name, is_join, since_ms};
     }
     record->is_joined = is_join;
+    if (record->is_lost && name < STATIONS) {
+        record->is_unordered |= is_behind_a_file(name, since_ms);
+    }
     record->is_lost = false;
 }
 
@@ -139,7 +158,7 @@ static void check_name(int name)
     if (name < STATIONS) {
         check_lists(name);
     }
-    if (record->is_lost) {
+    if (record->is_lost || record->is_unordered) {
         return;
     }
     if (!site.devices[name].is_alive) {
@@ -225,12 +244,23 @@ static void set_clock(struct agent *agent)
 {
     agent->clock_ms =
         agent->clock_ms != 0 ? 0 : (draw(2) * 2 - 1) * (10 + draw(60)) * (DAY_NS / NS_PER_MS);
-    trial.had_wrong_clock = true;
     trace(agent->name, "has a clock that is",
           agent->clock_ms == 0  ? "right"
           : agent->clock_ms < 0 ? "behind"
                                 : "ahead");
     restart_bounds();
+}
+
+// Members have no exchange of rows, so an agent that has lost its files lacks the missing ones.
+static bool is_known_to_all(int name)
+{
+    FOR_AGENTS (agent) {
+        const struct register_entry *entry = agent_entry(agent, name);
+        if (agent->is_running && (entry == NULL || entry->row.state == NAME_UNKNOWN)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void replace_disk(struct agent *agent)
@@ -246,7 +276,7 @@ static void replace_disk(struct agent *agent)
         struct record *record = &trial.records[name];
         record->is_lost |= is_alone && (name >= STATIONS || site.denies_reading ||
                                         site.states[name].state == NAME_UNKNOWN);
-        record->is_unordered |= name < STATIONS && record->is_lost && trial.had_wrong_clock;
+        record->is_lost |= name >= STATIONS && !is_known_to_all(name);
         // A recent backup may have the name at the end of its last grace.
         if (agent->disk.lines[name].memo.observed.graces == REGISTER_GRACES_MAX) {
             record->may_leave = true;
@@ -266,6 +296,11 @@ static void set_policy(void)
     const int topic = (int)draw(TOPICS + 1);
     const enum outcome outcome = (enum outcome)(1 + draw(DISCONNECT));
     site.victim = draw(3) == 0 ? agents[draw(site.agent_count)].name : 0;
+    FOR_AGENTS (agent) {
+        if (agent->stations.publishes && draw(3) == 0) {
+            site.victim = agent->name;
+        }
+    }
     site.spacing_ns = topic == TOPICS ? NS_PER_S / (3 + draw(10)) : 0;
     for (int each = 0; each < TOPICS; each++) {
         site.policy[each] =
@@ -273,6 +308,17 @@ static void set_policy(void)
     }
     trace(-1, verbs[outcome], topics[topic]);
     trace(-1, "does that to", site.victim != 0 ? site_names[site.victim] : "all");
+}
+
+static bool was_interrupted(int64_t since_ns)
+{
+    FOR_AGENTS (agent) {
+        if (agent->is_running &&
+            (agent->stations.lost_ns >= since_ns || agent->overdue_ns != REGISTER_NEVER)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 // A change meets a broker that fails, and nothing else does.
@@ -288,11 +334,18 @@ static void play_refusal(void)
         site_run(HOUR_NS / 2);
     }
     // Another name's state is refused first.
-    if (site.policy[STATES] == REFUSE && !site.devices[PLUG].is_alive) {
+    if (site.policy[STATES] == REFUSE) {
         toggle_device(PLUG, true);
+        site_run(site.leave_after_ns + GAP_NS);
     }
     toggle_device(name, true);
-    site_run(site.leave_after_ns + 45 * NS_PER_S);
+    const int64_t changed_ns = site.now_ns;
+    site_run(site.leave_after_ns);
+    // Rule R1: an interruption cancels a pending will, and the station leaves by its timeout.
+    if (name == PUMP && !site.devices[name].is_alive && was_interrupted(changed_ns)) {
+        return;
+    }
+    site_run(45 * NS_PER_S);
     const bool is_alive = site.devices[name].is_alive;
     const bool has_event = record->is_joined == is_alive || record->is_lost;
     const bool has_state =
@@ -300,10 +353,6 @@ static void play_refusal(void)
     bool is_said = false;
     FOR_AGENTS (agent) {
         is_said |= agent->is_running && agent_complains(agent);
-    }
-    // A reconnection cancels a pending will, so the station then leaves by its timeout.
-    if (site.policy[ROWS] > REFUSE && !is_alive) {
-        return;
     }
     require((has_event && has_state) || is_said, name, "has a change that is stuck in silence");
     if (site.policy[EVENTS] == ACCEPT && site.policy[ROWS] == ACCEPT) {
