@@ -87,7 +87,7 @@ static bool parse_levels(const char *levels, char name[REGISTER_NAME_BYTES])
 {
     char dotted[REGISTER_NAME_BYTES];
     size_t len = 0;
-    for (; levels[len] != '\0' && len < sizeof dotted; len++) {
+    for (; len < sizeof dotted && levels[len] != '\0'; len++) {
         dotted[len] = (char)(levels[len] == '/' ? '.' : levels[len]);
     }
     return len > 0 && register_parse_name(dotted, len, name);
