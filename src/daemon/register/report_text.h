@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What stations send (doc/fleet.md). Any client may have written it.
+// What stations send (doc/stations.md). Any client may have written it.
 #ifndef DAEMON_REGISTER_REPORT_TEXT_H
 #define DAEMON_REGISTER_REPORT_TEXT_H
 
