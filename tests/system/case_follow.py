@@ -34,7 +34,7 @@ def forget(world, agent, name):
 @case(seconds=20, timing=TOLERANT, long_lease=True)
 def follower_with_a_read_only_login(world: World) -> None:
     """Under the manual's ACL, a follower reports each change once, catches up, and notices the last agent's stop."""
-    rules = (ROOT / "doc/acl/stations.acl").read_text().replace("actor/fleet", "actor/g")
+    rules = (ROOT / "doc/acl/stations.acl").read_text().replace("actor/field", "actor/g")
     (world.dir / "acl").write_text("topic readwrite #\n" + rules)
     broker = world.start_broker("allow_anonymous true", f"acl_file {world.dir}/acl")
     denied = Follower(world, broker.url.replace("://", "://nobody@"))

@@ -181,7 +181,7 @@ def flood_of_reports_costs_no_lease(world: World) -> None:
 @case(seconds=20, timing=TOLERANT, long_lease=True)
 def denied_reports_reach_the_verdict(world: World) -> None:
     """Under the manual's ACL an agent publishes. One that may not read the reports does not, and says so."""
-    rules = (pathlib.Path(__file__).parents[2] / "doc/acl/stations.acl").read_text().replace("actor/fleet", "actor/g")
+    rules = (pathlib.Path(__file__).parents[2] / "doc/acl/stations.acl").read_text().replace("actor/field", "actor/g")
     agent_rules = re.search(r"^user agent\n(topic .*\n|#.*\n)+", rules, re.MULTILINE).group()
     denied = agent_rules.replace("user agent", "user blind").replace(
         "readwrite actor/g/station/", "write actor/g/station/"
