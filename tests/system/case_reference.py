@@ -197,23 +197,28 @@ def reference_api(world: World) -> None:
 
 @case(seconds=1)
 def reference_links(world: World) -> None:
-    """Each Markdown link leads to a file and heading, and each page that a man page names exists."""
+    """Each Markdown link leads to a readable file and heading, and each page that a man page names exists."""
     del world
+    man_pages = files(*MAN_PAGES)
     broken = [f"{page.relative_to(ROOT)} -> {target}#{anchor}"
               for page in files(*PAGES) for target, anchor in links(page, page.read_text())
               if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target))]
     broken += [f"{page.relative_to(ROOT)} -> {name}" for page in files(*MAN_PAGES)
                for name in re.findall(r"doc/[\w-]+\.md", page.read_text().replace("\\-", "-"))
                if not (ROOT / name).exists()]
+    broken += [f"{page.relative_to(ROOT)} -> {target.name}, which is troff; name it as `man PAGE`"
+               for page in files(*PAGES) for target, _ in links(page, page.read_text()) if target in man_pages]
     check(not broken, "broken links:\n" + "\n".join(broken))
 
 
 @case(seconds=1)
 def reference_contents(world: World) -> None:
-    """The README's table links to every page."""
+    """The README's table links to every page, and names every man page."""
     del world
     readme = ROOT / "README.md"
     contents = "\n".join(line for line in section("README.md", "Documentation").splitlines() if line.startswith("|"))
     reached = {readme} | {target for target, _ in links(readme, contents)}
-    missing = [str(page.relative_to(ROOT)) for page in files(*MANUAL, *MAN_PAGES) if page not in reached]
+    missing = [str(page.relative_to(ROOT)) for page in files(*MANUAL) if page not in reached]
+    names = [re.sub(r"\.\d.*", "", page.name) for page in files(*MAN_PAGES)]
+    missing += [name for name in names if f"`man {name}`" not in contents]
     check(not missing, f"the README's table lacks {missing}")
