@@ -3,7 +3,6 @@
 
 import json
 import shutil
-import subprocess
 
 import api
 import manual
@@ -12,6 +11,7 @@ from clock import Skip, check, now
 from http_servers import Server
 from processes import ROOT, free_port
 from subscriber import stored_agent
+from typed_host import TypedHost
 from world import Timing, World
 
 
@@ -81,19 +81,21 @@ def second_death_is_notified(world: World) -> None:
 
 
 @case(seconds=5)
-def silence_covers_the_named_devices(world: World) -> None:
-    """The manual's silence holds for alerts with the labels of `NameMissing`, and only for its names."""
-    config = {"route": {"receiver": "none"}, "receivers": [{"name": "none"}]}
-    options = "--cluster.listen-address=", f"--storage.path={world.dir}/manager"
-    url = f"http://127.0.0.1:{start_server(world, 'prometheus-alertmanager', config, *options)}"
-
-    def amtool(*words):
-        return subprocess.run(["amtool", f"--alertmanager.url={url}", *words], capture_output=True, check=False)
-
-    world.wait("Alertmanager", 10, lambda: amtool("alert", "query").returncode == 0)
-    silence = manual.block("alert-silence").replace("http://localhost:9093", url)
-    subprocess.run(["sh", "-c", silence], stdout=subprocess.DEVNULL, check=True)
-    for name in "pump1", "pump10":
-        check(amtool("alert", "add", "NameMissing", "group=field", f"name={name}").returncode == 0, "no alert")
-    active = json.loads(amtool("--output=json", "alert", "query").stdout)
-    check([alert["labels"]["name"] for alert in active] == ["pump10"], active)
+def silence_covers_only_its_devices(world: World) -> None:
+    """The files of doc/alerts.md are valid, and its silence keeps two devices out of the message about a third."""
+    if shutil.which("amtool") is None:
+        raise Skip("prometheus-alertmanager is not installed")
+    receiver, address = Server(world.changed), f"127.0.0.1:{free_port()}"
+    world.stack.callback(receiver.close)
+    host = TypedHost(world, "monitor", {
+        "localhost:9093": address, "https://pager.example/SECRET": receiver.url,
+        "/usr/share/doc/actord": str(ROOT / "doc"), "  group_by:": "  group_wait: 1s\n  group_by:"})
+    host.run(manual.block("alert-prometheus") + "promtool check config /etc/prometheus/prometheus.yml")
+    host.start("prometheus-alertmanager --config.file=/etc/prometheus/alertmanager.yml --storage.path=. "
+               f"--cluster.listen-address= --web.listen-address={address}")
+    world.wait("the silence", 20, lambda: host.attempt(manual.block("alert-silence")).returncode == 0)
+    for labels in ("StationsMissing", *(f"NameMissing name=pump{number}" for number in (1, 2, 12))):
+        host.run(f"amtool alert add --alertmanager.url=http://{address} {labels} group=field")
+    world.wait("a message", 20, lambda: receiver.told)
+    names = [alert["labels"].get("name") for _, message in receiver.told for alert in message["alerts"]]
+    check(names == ["pump12"], names)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the part `fleet`: doc/fleet.md. Two guests are the agents, and the third has everything else."""
+"""The steps of the part `fleet`: doc/fleet.md, and then doc/production.md. Two guests are the agents, and the third has
+everything else. Its nginx stands in for ntfy.sh and for Alertmanager's receiver."""
 
 import json
 from collections.abc import Callable
@@ -7,12 +8,26 @@ from collections.abc import Callable
 import manual
 from clock import check
 from guest import Guest, wait
+from notification import WEBHOOK
 from services import Pair
 from tutorial import LISTENER
 
-PACKAGES = "gcc, libc6-dev, prometheus"
+PACKAGES = "gcc, libc6-dev, openssl, prometheus, prometheus-alertmanager"
 LEAVE_SECONDS = 90  # three times the default of leave-after
 JOINS = [("join", f"pump{number}", "new") for number in (1, 2, 3)]
+ALERT_SECONDS = 150  # leave-after, alert-wait, and an agent's question to the other
+
+
+def on_lan(block: str) -> str:
+    for receiver in ("https://ntfy.sh", "https://pager.example"):
+        block = block.replace(receiver, "http://alerts.example")
+    check("https://" not in block, f"this would leave the LAN: {block}")
+    return block
+
+
+def await_message(pair: Pair, text: str) -> None:
+    command = f"grep -v 'Test from' /var/log/webhook | grep -F '{text}'"
+    wait(text, ALERT_SECONDS, lambda: pair.witness.succeeds(command))
 
 
 def start_in_background(guest: Guest, name: str, script: str) -> None:
@@ -49,11 +64,15 @@ def has_alert(pair: Pair) -> bool:
 def set_up(pair: Pair) -> None:
     """doc/fleet.md, typed literally: two agents publish the joins of a unit, a C program and a script"""
     device = pair.witness
-    device.write("/etc/mosquitto/conf.d/lan.conf", LISTENER)
-    device.run("systemctl restart mosquitto")
+    device.write("/etc/mosquitto/conf.d/trial.conf", LISTENER)
+    device.write("/etc/nginx/conf.d/webhook.conf", WEBHOOK)
+    device.run("systemctl restart mosquitto nginx")
     for guest in (*pair.guests, device):
-        guest.run("printf '192.0.2.%s %s\\n' 1 agent1 2 agent2 3 broker.example >>/etc/hosts")
+        guest.run("printf '192.0.2.%s %s\\n' 1 agent1 2 agent2 3 broker.example 3 alerts.example >>/etc/hosts")
         guest.run(f"apt-get install -y {pair.package} /shared/libasyncactor*.deb")
+    # One Alertmanager needs no cluster, and so no address to advertise.
+    device.write("/etc/default/prometheus-alertmanager", "ARGS=--cluster.listen-address=")
+    device.run("systemctl reset-failed")
     pair.everywhere(manual.block("fleet-agent"))
     start_in_background(device, "subscriber", manual.block("fleet-subscribe"))
     await_list(pair, "0 online")
@@ -67,9 +86,9 @@ def set_up(pair: Pair) -> None:
 
 
 def missing(pair: Pair) -> None:
-    """a stopped station is in the list, the retained state and the alert, until it is forgotten"""
+    """a stopped station is in the list, the retained state, Prometheus and the message, until it is forgotten"""
     device = pair.witness
-    device.run(manual.block("fleet-alert"))
+    device.run(on_lan(manual.block("alert-prometheus")))
     device.run("systemctl stop actord")
     await_changes(pair, LEAVE_SECONDS, [*JOINS, ("leave", "pump1", "left")])
     await_list(pair, "2 online, 0 asleep, 1 offline\npump1\toffline\tleft\t")
@@ -77,6 +96,9 @@ def missing(pair: Pair) -> None:
     check((state["state"], state["reason"]) == ("offline", "left"), state)
     device.run("curl -fsS http://agent1:8080/v1/groups/field/stations | grep pump1")
     pair.everywhere("actorctl check")
+    pair.everywhere(on_lan(manual.block("fleet-phone")))
+    await_message(pair, "field: 1 of 5 is missing. New: pump1.")  # with the C program of doc/stations.md
+    device.run(manual.block("alert-silence"))
     wait("the alert", 90, lambda: has_alert(pair))
     pair.guests[1].run(manual.block("fleet-forget"))
     await_list(pair, "2 online, 0 asleep, 0 offline")
@@ -92,4 +114,26 @@ def second_agent(pair: Pair) -> None:
     await_changes(pair, LEAVE_SECONDS, JOINS + leaves)
 
 
-STEPS: tuple[Callable[[Pair], None], ...] = (set_up, missing, second_agent)
+def production(pair: Pair) -> None:
+    """doc/production.md, typed literally: a device is followed over TLS, also after restarts of broker and agents"""
+    device = pair.witness
+    next(guest for guest in pair.guests if guest.init == 0).boot()
+    pair.everywhere("systemctl stop actord; find /var/lib/actord -mindepth 1 -delete")
+    device.run("systemctl stop mosquitto; rm -f /var/lib/mosquitto/mosquitto.db; : >/var/log/webhook")
+    device.run("cp /usr/share/doc/actord/acl/stations.acl .")
+    device.run(manual.block("production-broker"))
+    device.run(manual.block("production-logins"))
+    device.run("cp ca.pem agent.password /shared")
+    pair.everywhere("cp /shared/ca.pem /shared/agent.password .")
+    pair.everywhere(on_lan(manual.block("production-agent")))
+    await_message(pair, "field: all 2 are there.")
+    device.run(manual.block("production-device"))
+    await_list(pair, "1 online, 0 asleep, 0 offline")
+    device.run("systemctl restart mosquitto")
+    pair.everywhere("systemctl restart actord")
+    device.run(manual.block("production-check"), 160)
+    wait("the verdict ok", 60, lambda: all(guest.succeeds("actorctl check") for guest in pair.guests))
+    await_list(pair, "1 online")
+
+
+STEPS: tuple[Callable[[Pair], None], ...] = (set_up, missing, second_agent, production)
