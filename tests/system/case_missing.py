@@ -75,8 +75,7 @@ def missing_member_outlasts_restart(world: World) -> None:
 @case(seconds=5, timing=STEADY)
 def missing_agents_and_programs(world: World) -> None:
     """A stopped agent is missing. A program is only if it has failed or is expected."""
-    world.start_broker()
-    agent = stored_agent(world, "a", "--topics", "none", "--expected", "wanted", groups=("default",))
+    agent = stored_agent(world, "a", "--expected", "wanted", groups=("default",))
     nodes = {name: start_member(world, name) for name in ("done", "failed", "wanted")}
     nodes["b"] = world.node("b", groups=("default",))
     world.wait("all", 15, lambda: sum("version" in row for row in page(agent, "default")["names"]) == 5)

@@ -227,8 +227,13 @@ void local_presence_remove_files(const struct local_presence *m, const char *mem
     unlink(path);
 }
 
+// The member's last packets come first, or a graceful leave would look like a crash.
 static void remove_dead(struct local_presence *m, struct known_peer *seen)
 {
+    m->read_packets(m->context);
+    if (m->seen == NULL) {
+        return; // the host has left the group
+    }
     local_presence_remove_files(m, seen->member);
     *find_seen(m, seen->member) = seen->next;
     m->seen_count--;

@@ -25,6 +25,8 @@ struct local_presence {
     bool is_scanned;         // the directory was scanned since the last local_presence_reset()
     struct known_peer *seen; // peers that were reported to the host
     int seen_count;
+    void (*read_packets)(void *context); // passes those that have arrived to the host
+    void *context;
 };
 
 // Returns the socket address made of `dir`, '/', `dot` and `member`. `dot` is "." for a temporary
