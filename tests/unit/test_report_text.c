@@ -61,6 +61,9 @@ static const struct {
     {"{'for':9,'ip':[],'tags':'x'}", NAME_ONLINE, 9, "{'skipped':['ip','tags']}"},
     {"{'tags':{'a':{},'b':'K\xf6ln','c':'K\xc3\xb6ln'}}", NAME_ONLINE, 120,
      "{'skipped':['tags.a','tags.b'],'tags':{'c':'K\xc3\xb6ln'}}"},
+    {"{'for':4,'a':nan,'b':-Infinity,'c':inf}", NAME_ONLINE, 4, ""},
+    {"{'for':NaN}", NAME_ONLINE, 120, "{'skipped':['for']}"},
+    {"{'\xb0':1,'tags':{'T\xfcr' :'a'}}", NAME_ONLINE, 120, "{'tags':{'T\xef\xbf\xbdr':'a'}}"},
     {"{'gone':'lost','session':[]}", NAME_OFFLINE, 120, "{'skipped':['session']}"},
 };
 

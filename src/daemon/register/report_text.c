@@ -19,17 +19,16 @@ enum { DETAIL_KEYS = sizeof detail_keys / sizeof *detail_keys };
 
 // --- JSON as scripts and firmware write it -------------------------------------------------------
 
-static const char escaped_nul[] = "\\u0000";
+static const char escaped_nul[] = "\\u0000", replacement_character[] = "\\ufffd";
 
-// Copies the string that begins at `*at`. Invalid UTF-8 and control characters become U+0000, which
-// spoils one field and not the whole object.
-static char *copy_string(char *out, const char **at, const char *end)
+// Copies the string that begins at `*at`. Invalid UTF-8 and control characters become `mark`.
+static char *copy_marked(char *out, const char **at, const char *end, const char *mark)
 {
     bool is_escaped = true; // so that the first quote does not end the string
     while (*at < end) {
         const uint8_t byte = (uint8_t)(*at)[0];
         size_t len = byte >= ' ' ? utf8_char_len((const uint8_t *)*at, (size_t)(end - *at)) : 0;
-        out = len > 0 ? mempcpy(out, *at, len) : stpcpy(out, escaped_nul);
+        out = len > 0 ? mempcpy(out, *at, len) : stpcpy(out, mark);
         *at += len > 0 ? len : 1;
         if (byte == '"' && !is_escaped) {
             break;
@@ -39,12 +38,33 @@ static char *copy_string(char *out, const char **at, const char *end)
     return out;
 }
 
+// U+0000 spoils one value and not the whole object, but Jansson rejects it in a key.
+static char *copy_string(char *out, const char **at, const char *end)
+{
+    const char *begin = *at;
+    char *behind = copy_marked(out, at, end, escaped_nul);
+    while (*at < end && isspace((unsigned char)**at)) {
+        ++*at;
+    }
+    bool is_key = *at < end && **at == ':';
+    return is_key ? copy_marked(out, &begin, end, replacement_character) : behind;
+}
+
+// printf() and Python write the reading of a failed sensor as nan, inf, NaN or Infinity.
+static bool begins_number(const char *at, const char *end)
+{
+    if (*at == '-' || isdigit((unsigned char)*at)) {
+        return true;
+    }
+    return end - at >= 3 && (strncasecmp(at, "nan", 3) == 0 || strncasecmp(at, "inf", 3) == 0);
+}
+
 // Copies a number as a string. That keeps the version 2.10, and the 20 digits of a SIM card, for
 // which Jansson would reject the object.
 static char *quote_number(char *out, const char **at, const char *end)
 {
     *out++ = '"';
-    while (*at < end && **at != '\0' && strchr("0123456789+-.eE", **at) != NULL) {
+    while (*at < end && (isalnum((unsigned char)**at) || strchr("+-.", **at) != NULL)) {
         *out++ = *(*at)++;
     }
     *out++ = '"';
@@ -64,7 +84,7 @@ static json_t *load_report(const char *payload, size_t len)
     while (at < end) {
         if (*at == '"') {
             out = copy_string(out, &at, end);
-        } else if (*at == '-' || isdigit((unsigned char)*at)) {
+        } else if (begins_number(at, end)) {
             out = quote_number(out, &at, end);
         } else {
             *out++ = *at++;
