@@ -33,14 +33,15 @@ def backlog_of_webhooks_outlasts_a_restart(world: World) -> None:
     world.start_broker()
     plain, mixed, new = Webhook(world, 403), Webhook(world, 503), Webhook(world)
     options = "--leave-after=0", f"--on=leave={plain.url}", f"--on=leave,steady={mixed.url}"
-    agent, names = start_keeper(world, *options), [f"s{i}" for i in range(50)]
+    agent, names = start_keeper(world, *options, f"--on=leave={plain.url}/old"), [f"s{i}" for i in range(50)]
     lose(world, agent, names)
     await_cause(world, agent, "notification-failing")
     check("SECRET" not in ctl(agent, "--json", "status").stdout + "".join(agent.log), "the URL's secret is shown")
     agent.terminate()
     agent.wait(5)
     plain.status = mixed.status = 200
-    agent = start_keeper(world, *options, f"--on=leave={new.url}")
+    agent = start_keeper(world, *options, f"--on=leave={new.url}", "--log=notice")
+    world.await_word(agent, "a hook was removed or replaced")
     lose(world, agent, ["last"])
     world.wait("the last leave", 30, lambda: all("last" in hook.members("leave") for hook in (plain, mixed, new)))
     check(sorted(plain.members("leave")) == sorted([*names, "last"]), f"{len(plain.taken)} leaves")

@@ -222,6 +222,17 @@ void journal_commit(struct journal *journal, const char *key, uint64_t position)
     }
 }
 
+static void log_backlog(struct journal *journal, uint64_t position)
+{
+    struct journal_change change;
+    if (journal_read(journal, &position, &change) != JOURNAL_END) {
+        log_printf(ACTOR_LOG_NOTICE,
+                   "group %s: a hook was removed or replaced while joins or leaves waited for it "
+                   "-> dropping them (`actorctl outages` shows what has happened)",
+                   journal->group);
+    }
+}
+
 void journal_drop_unclaimed(struct journal *journal)
 {
     for (int i = journal->receiver_count - 1; i >= 0; i--) {
@@ -229,6 +240,7 @@ void journal_drop_unclaimed(struct journal *journal)
         if (receiver->is_claimed) {
             receiver->is_claimed = false;
         } else {
+            log_backlog(journal, receiver->stored.position);
             store_position(journal, receiver, 0);
             remove_receiver(journal, receiver);
         }
