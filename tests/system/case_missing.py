@@ -95,7 +95,12 @@ def missing_expected_names(world: World) -> None:
     config = world.dir / "a.conf"
     config.write_text('expected = { "pump2", "pump1", "pump2" }')
     (world.dir / "a").mkdir()
-    (world.dir / "a/g+a.expected").write_text('{"format": 1, "record": {"unseen_ms": 1700000000000}}')
+    record, stored = world.dir / "a/g+a.expected", '{"format": 1, "record": {"unseen_ms": 1700000000000}}'
+    record.write_text(stored)
+    agent = start_keeper(world, "-c", str(config))
+    check(names(agent, state="missing") == [], "an agent whose register was deleted misses names at once")
+    stop(agent)
+    record.write_text(stored)
     tap = world.tap("actor/g/event", "actor/g/state/+")
     agent = start_keeper(world, "-c", str(config), "--leave-after", "0", "--stations-max", "2")
     await_missing(world, agent, {"pump1": "unseen", "pump2": "unseen"})

@@ -44,7 +44,7 @@ bool register_is_caught_up(const struct agent_group *group)
 }
 
 // The time is stored, so that a restart does not end the alarm about an unseen name.
-static void begin_to_miss(struct group_register *self, int64_t since_ms)
+static void set_unseen(struct group_register *self, int64_t since_ms)
 {
     json_t *record = json_pack("{s:I}", "unseen_ms", (json_int_t)since_ms);
     self->hearing.unseen_ms = since_ms;
@@ -72,7 +72,7 @@ void hearing_update(struct group_register *self)
         return;
     }
     if (self->hearing.total_ns >= UNSEEN_AFTER_S * NS_PER_S) {
-        begin_to_miss(self, MAX(now.ms - self->hearing.total_ns / NS_PER_MS, 1));
+        set_unseen(self, MAX(now.ms - self->hearing.total_ns / NS_PER_MS, 1));
     }
 }
 
@@ -82,19 +82,26 @@ static bool is_expected(void *context, const char *name)
     return settings_expects(self->group->settings, name);
 }
 
+static bool is_restored(const struct register_store *store)
+{
+    return store->is_intact && (store->snapshot.len > 0 || store->names->used > 0);
+}
+
 void hearing_open(struct group_register *self, bool *has_memory)
 {
     json_t *record = stored_record_open(&self->hearing.record, self->group, "expected",
                                         RECORD_FORMAT, has_memory);
     int64_t unseen_ms = json_integer_value(json_object_get(record, "unseen_ms"));
     json_decref(record);
-    // A register that was lost lacks the names that this agent has seen.
-    bool is_intact = self->member_store.is_intact;
-    if (self->has_stations && !self->station_store.is_intact) {
+    // A register that is damaged, deleted or new lacks names that are there.
+    bool is_intact = is_restored(&self->member_store);
+    if (self->has_stations && !is_restored(&self->station_store)) {
         is_intact = false;
     }
     if (is_intact && unseen_ms > 0 && unseen_ms <= REGISTER_TIME_MAX_MS) {
         self->hearing.unseen_ms = unseen_ms;
+    } else if (unseen_ms != 0) {
+        set_unseen(self, 0);
     }
     self->members.publisher.names.is_kept = is_expected;
     self->stations.stations.names.is_kept = is_expected;
