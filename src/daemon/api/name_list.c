@@ -57,7 +57,24 @@ static bool is_state_word(const struct name_view *view, const char *word)
     if (view->reason != NULL && strcasecmp(word, view->reason) == 0) {
         return true;
     }
+    if (strcasecmp(word, "duplicate") == 0 || strcasecmp(word, "name") == 0) {
+        return view->is_station && clock_boottime_ns() < view->entry->station.duplicate_ns;
+    }
     return strcasecmp(word, name_state_text(view->state)) == 0;
+}
+
+// The page displays the bad fields of a report as "unreadable: FIELD...".
+static bool is_skipped_word(const json_t *skipped, const char *word)
+{
+    if (strcasecmp(word, "unreadable") == 0 || strcasecmp(word, "unreadable:") == 0) {
+        return skipped != NULL;
+    }
+    for (size_t i = 0; json_is_string(json_array_get(skipped, i)); i++) {
+        if (strcasecmp(word, json_string_value(json_array_get(skipped, i))) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool has_word(const struct name_view *view, json_t *details, const char *word)
@@ -73,12 +90,18 @@ static bool has_word(const struct name_view *view, json_t *details, const char *
             return true;
         }
     }
-    return has_tag(details, word, false);
+    return has_tag(details, word, false) ||
+           is_skipped_word(json_object_get(details, "skipped"), word);
 }
 
 static bool has_words(const struct name_view *view, json_t *details, const char *words)
 {
     char word[TEXT_BYTES];
+    // Clients of 0.6.0 find an exact tag by its JSON: "site":"south".
+    bool is_json = view->details != NULL && strchr(words, '"') != NULL;
+    if (is_json && strcasestr(view->details, words) != NULL) {
+        return true;
+    }
     while (*words != '\0') {
         size_t len = strcspn(words, " ,");
         memcpy(word, words, len);
