@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Two months of a site with members and stations (doc/protocol/presence.md): nightly restarts,
 // restored and lost files, wrong clocks, and a broker that refuses, drops, limits and persists.
-// SEEDS sets the number of worlds (100), and FIRST the first seed. TRACE prints what happens.
+// SEEDS sets the number of worlds (150), and FIRST the first seed. TRACE prints what happens.
 #include <check.h>
 
 #include "months/site.h"
@@ -530,7 +530,7 @@ static uint64_t setting(const char *name, uint64_t otherwise)
 
 START_TEST(the_register_stays_right)
 {
-    const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 100);
+    const uint64_t first = setting("FIRST", 1), seeds = setting("SEEDS", 150);
     int failures = 0;
     for (uint64_t seed = first; seed < first + seeds && failures < FAILURES_SHOWN; seed++) {
         failures += !play(seed);
