@@ -246,6 +246,10 @@ static void on_message(struct actor *actor, const struct message *message)
 static bool delays_shutdown(const struct actor *actor)
 {
     const struct station_rules *rules = &actor->station->rules;
+    // A callback's actor_away() has yet to reach the rules.
+    if (memchr(actor->pending, REQUEST_AWAY, actor->pending_count) != NULL) {
+        return actor->args->away_ns > 0;
+    }
     return station_rules_is_healthy(rules) &&
            station_rules_is_sleep_unacked(rules, clock_boottime_ns());
 }

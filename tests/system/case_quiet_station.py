@@ -103,6 +103,17 @@ def sleep_is_delivered_or_fails(world: World) -> None:
         check(done.returncode == 1 and "absence is not confirmed" in done.stderr, done)
 
 
+@case(seconds=2, timing=TOLERANT)
+def sleep_in_a_callback(world: World) -> None:
+    """actor_away() and actor_leave() in one callback report the sleep, and no leave."""
+    world.start_broker()
+    tap = world.tap()
+    done = run(DEVICE, "s", world.url, "callback")
+    world.check_unless_stalled(done.returncode == 0, done)
+    tap.subscribe("flush")
+    check(reports(tap)[-1].get("asleep"), reports(tap))
+
+
 @case(seconds=8, timing=TOLERANT, long_lease=True)
 def hung_program_leaves(world: World) -> None:
     """A program that stops calling actor_alive() leaves as unhealthy, and joins with its next call."""
