@@ -129,6 +129,28 @@ START_TEST(leaving_in_a_callback_needs_a_second_call)
 }
 END_TEST
 
+static void read_announcement(void *context, const char *name)
+{
+    char json[4096];
+    (void)context;
+    result = actor_peer_about(actor_get_link(self), name, json, sizeof json);
+    sem_post(&called);
+}
+
+START_TEST(leave_callback_can_read_the_announcement)
+{
+    const struct actor_callbacks callbacks = {
+        .join = read_announcement, .leave = read_announcement, .leave_after = 0.3 * _i};
+    self = actor_join(url, "g", "a", &callbacks);
+    struct actor *other = actor_join(url, "g", "b", NULL);
+    sem_wait(&called);
+    ck_assert_int_eq(actor_leave(other), ACTOR_OK);
+    sem_wait(&called);
+    ck_assert_int_gt(result, 0);
+    ck_assert_int_eq(actor_leave(self), ACTOR_OK);
+}
+END_TEST
+
 START_TEST(other_actor_is_refused)
 {
     struct actor *joined = actor_join(url, "g", "a", NULL), *other = NULL;
@@ -153,6 +175,7 @@ int main(void)
     tcase_add_loop_test(tests, cycle_is_applied_or_refused, 0, 4);
     tcase_add_test(tests, bad_leave_after_is_refused_unless_beyond_the_size);
     tcase_add_test(tests, leaving_in_a_callback_needs_a_second_call);
+    tcase_add_loop_test(tests, leave_callback_can_read_the_announcement, 0, 2);
     tcase_add_test(tests, other_actor_is_refused);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);

@@ -13,7 +13,8 @@ enum { NAMES_MAX = 4096 };
 struct confirmed_events {
     struct actor *actor;
     int64_t due_ns;
-    uint32_t joined; // the names whose last event is a join
+    uint32_t joined;       // the names whose last event is a join
+    json_t *announcements; // by name, as they were at the engine's leave
     struct ratelimit overflow_log;
     struct member_register members;
     struct register_entry table[]; // its pages are touched only as names are added
@@ -32,7 +33,9 @@ static void announce(void *context, const struct change *change)
                                 .reason = name_reason_text(change->reason)};
     self->joined = change->is_join ? self->joined + 1 : self->joined - 1;
     bool was_busy = link_begin_callback(actor->link);
+    actor->link->peers.departed = self->announcements;
     events_emit_other(&actor->listener, &event);
+    actor->link->peers.departed = NULL;
     link_end_callback(actor->link, was_busy);
 }
 
@@ -45,8 +48,8 @@ static void prove(void *context)
 
 static void drop(void *context, struct register_entry *entry)
 {
-    (void)context;
-    (void)entry;
+    const struct confirmed_events *self = context;
+    json_object_del(self->announcements, entry->name);
 }
 
 // --- Facts ---------------------------------------------------------------------------------------
@@ -107,6 +110,11 @@ void confirmed_events_take(struct confirmed_events *self, const struct event *ev
     if (is_join && is_station(actor->link, name)) {
         return;
     }
+    // The link forgets the announcement now, but the later callback may call actor_peer_about().
+    if (!is_join && register_find(&publisher->names, name) != NULL) {
+        json_object_set_new(self->announcements, name,
+                            peers_get_metadata(&actor->link->peers, name));
+    }
     update_facts(self);
     step(self, (struct member_input){.type = is_join ? MEMBER_INPUT_JOIN : MEMBER_INPUT_LEAVE,
                                      .name = name,
@@ -152,10 +160,19 @@ struct confirmed_events *confirmed_events_new(struct actor *actor, int64_t leave
     struct confirmed_events *self = calloc(1, sizeof *self + register_size(NAMES_MAX));
     if (self != NULL) {
         self->actor = actor;
+        self->announcements = json_object();
         self->members.ops = &ops;
         self->members.facts.leave_after_ns = leave_after_ns;
         register_init(&self->members.publisher.names, self->table, NAMES_MAX,
                       link_random(actor->link), &register_ops, self);
     }
     return self;
+}
+
+void confirmed_events_free(struct confirmed_events *self)
+{
+    if (self != NULL) {
+        json_decref(self->announcements);
+    }
+    free(self);
 }

@@ -6,8 +6,9 @@
 
 #include "group.h"
 
-// Returns NULL if memory runs out. The caller frees the result with free().
+// Returns NULL if memory runs out.
 struct confirmed_events *confirmed_events_new(struct actor *actor, int64_t leave_after_ns);
+void confirmed_events_free(struct confirmed_events *self);
 
 // Takes the engine's EVENT_JOIN or EVENT_LEAVE. May deliver events to the application.
 void confirmed_events_take(struct confirmed_events *self, const struct event *event);

@@ -286,7 +286,7 @@ static void free_memory(struct actor *actor)
     free(actor->engine);
     free(actor->station);
     free(actor->shards);
-    free(actor->confirmed);
+    confirmed_events_free(actor->confirmed);
     voting_close(actor->voting);
     guard_free(actor->guard);
     recorder_free(actor->recorder);

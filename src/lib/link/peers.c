@@ -582,6 +582,9 @@ json_t *peers_get_metadata(const struct peers *peers, const char *node)
 int peers_format_metadata(const struct peers *peers, const char *node, char *json, size_t size)
 {
     json_t *about = peers_get_metadata(peers, node);
+    if (about == NULL) {
+        about = json_incref(json_object_get(peers->departed, node));
+    }
     char *text = about != NULL ? json_dumps(about, JSON_COMPACT) : NULL;
     size_t len = text != NULL ? strlen(text) : size;
     if (len < size) {

@@ -63,6 +63,8 @@ struct peers {
     uv_timer_t timer;
     char *announced; // this node's last announcement
     struct local_address_watcher addresses;
+    // During a confirmed event, the last announcements of nodes that have left; borrowed, or NULL.
+    const struct json_t *departed;
 };
 
 // Starts watching this host's addresses. The pointers must stay valid until peers_close().
