@@ -72,9 +72,12 @@ END_TEST
 // A program of an earlier release has a shorter struct, and one of a later release a longer one.
 START_TEST(members_beyond_the_size_are_ignored)
 {
-    struct actor_callbacks callbacks[2] = {{.context = logged, .log = note_log}};
+    const struct {
+        struct actor_callbacks known;
+        void *later[4];
+    } callbacks = {.known = {.context = logged, .log = note_log}};
     size_t size = _i == 0 ? offsetof(struct actor_callbacks, log) : sizeof callbacks;
-    ck_assert_ptr_null(actor_join_sized(url, "g", "", callbacks, size));
+    ck_assert_ptr_null(actor_join_sized(url, "g", "", &callbacks.known, size));
     ck_assert_int_eq(logged[0] != '\0', _i == 1);
 }
 END_TEST
