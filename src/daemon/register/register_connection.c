@@ -93,8 +93,10 @@ void register_connection_event(struct group_register *self, const struct actor_c
         self->is_connected = true;
     } else if (event->type == ACTOR_CLIENT_DOWN) {
         snprintf(self->failure, sizeof self->failure, "%s", event->reason);
-        log_printf(ACTOR_LOG_INFO, "group %s: the register's connection is down: %s",
-                   self->group->settings->name, event->reason);
+        if (self->group->agent->settings->log_level >= ACTOR_LOG_INFO) {
+            log_printf(ACTOR_LOG_INFO, "group %s: the register's connection is down: %s",
+                       self->group->settings->name, event->reason);
+        }
         pace_lose(&members->states.pace, clock_boottime_ns());
         self->is_connected = false;
     } else if (event->type == ACTOR_CLIENT_REFUSED && !event->is_subscription) {
