@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { NAMES_MAX = 100, SHARED_MIN = 3, SHARED_SHOWN = 10, TRAIT_BYTES = 256 };
+enum { NAMES_MAX = 100, SHARED_MIN = 3, SHARED_SHOWN = 10, BACK_SHOWN = 5, TRAIT_BYTES = 256 };
 // The length of the text at which each list ends, so that none crowds out the later ones.
 enum { NEW_BYTES = 1000, BACK_BYTES = 1500, FORGOTTEN_BYTES = 1700, STILL_BYTES = 1800 };
 
@@ -302,10 +302,11 @@ static struct alert_text describe_return(const struct alert_request *request, st
     return item;
 }
 
+// A few returns show the duration and the cause for a whole site.
 static void write_back(struct survey *survey)
 {
     struct alert_list list = {&survey->text, "Back", BACK_BYTES, 0};
-    for (uint32_t i = 0; i < kept(&survey->back); i++) {
+    for (uint32_t i = 0; i < survey->back.count && i < BACK_SHOWN; i++) {
         if (!alert_list_add(&list, describe_return(survey->request, survey->back.items[i]).bytes)) {
             break;
         }
