@@ -246,6 +246,11 @@ static void on_report(struct station_register *s, struct register_entry *entry,
         entry->station.replay_ns = 0;
     }
     observed->deadline_ns = expiry_ns(s, observed, s->now.ns);
+    // Another watch's period is no announced time of return, so a sleep does not shorten its
+    // timeout.
+    if (report->for_s == 0 && observed->for_s != 0) {
+        observed->deadline_ns = s->now.ns + silence_ns(observed->for_s) + s->leave_after_ns;
+    }
     // The store must learn that the name has shown itself, or may be silent for longer.
     if (old.graces > 0 || observed->for_s > old.for_s || observed->slept_s != old.slept_s) {
         register_touch(&s->names, entry);

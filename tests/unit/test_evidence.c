@@ -223,6 +223,14 @@ START_TEST(sleeper_keeps_its_due_time)
 }
 END_TEST
 
+START_TEST(word_of_sleep_keeps_the_timeout_of_the_readings)
+{
+    SAY(NAME_ONLINE, .is_telemetry = true, .for_s = 1000);
+    SAY(NAME_ASLEEP, .keeps_timeout = true);
+    expect_leave_after(2200 + LEAVE_AFTER_S);
+}
+END_TEST
+
 START_TEST(station_may_have_fallen_asleep_unheard)
 {
     SAY(NAME_ASLEEP, .for_s = 1000);
@@ -306,6 +314,7 @@ int main(void)
     add_case(suite, "R5: word", retained_word_counts_if_it_differs);
     add_case(suite, "R5: ended", retained_word_revives_no_expired_or_forgotten_name);
     add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
+    add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
     add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
     add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
     add_case(suite, "R7: session", will_of_another_session_waits_for_the_promise);
