@@ -417,6 +417,7 @@ static void on_forget(struct member_register *m, struct register_entry *entry)
     if (row.state == NAME_OFFLINE) {
         row.state = NAME_FORGOTTEN;
         row.is_agent = false;
+        row.is_doubted &= m->facts.has_topic; // a topic that is configured later needs no leave
         publisher_set_row(&m->publisher, entry, row);
     }
 }
