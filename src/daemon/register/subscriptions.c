@@ -15,6 +15,7 @@ enum {
     PAUSE_MAX_MS = 5000,
     OPTIONAL_PAUSE_MAX_MS = 3600000,
     DOUBLINGS_MAX = 16,
+    LOSSES_MAX = 5,
 };
 
 uint16_t subscription_source(const char *filter)
@@ -77,6 +78,7 @@ static void fail(struct subscription *each, const char *reason, int64_t now_ns)
     const int max_ms = each->is_optional ? OPTIONAL_PAUSE_MAX_MS : PAUSE_MAX_MS;
     each->state = FILTER_WANTED;
     each->is_late = true;
+    each->was_granted = false;
     each->due_ns = now_ns + MIN(PAUSE_FIRST_MS << each->failures, max_ms) * NS_PER_MS;
     each->failures = MIN(each->failures + 1, DOUBLINGS_MAX);
     snprintf(each->reason, sizeof each->reason, "%s", reason);
@@ -86,8 +88,12 @@ static void on_down(struct subscription *each, int64_t now_ns)
 {
     // Some brokers deny a filter by disconnecting, which an optional one must not cause often.
     if (each->is_optional && each->state == FILTER_REQUESTED) {
+        const bool is_suspect = !each->was_granted;
         fail(each, "(it disconnects)", now_ns);
-        each->due_ns = now_ns + OPTIONAL_PAUSE_MAX_MS * NS_PER_MS;
+        if (is_suspect) {
+            each->due_ns = now_ns + (OPTIONAL_PAUSE_MAX_MS * NS_PER_MS << each->losses);
+            each->losses = MIN(each->losses + 1, LOSSES_MAX);
+        }
     } else if (!each->is_optional || each->state == FILTER_GRANTED) {
         each->state = FILTER_WANTED;
         each->is_late = false;
@@ -114,7 +120,8 @@ const struct subscription *subscriptions_event(struct subscriptions *set,
     }
     if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
         answered->state = FILTER_GRANTED;
-        answered->failures = 0;
+        answered->was_granted = true;
+        answered->failures = answered->losses = 0;
     } else {
         const char *code = strrchr(event->reason, '('); // the text before it repeats the filter
         fail(answered, code != NULL ? code : "(refused)", now_ns);

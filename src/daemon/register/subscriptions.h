@@ -11,10 +11,12 @@ struct subscription {
     uint16_t source;  // for struct station_message
     bool is_optional; // its failure is no fault
     enum { FILTER_WANTED, FILTER_REQUESTED, FILTER_GRANTED } state;
-    bool is_late;    // a request on this connection has failed
-    int failures;    // in a row
-    int64_t due_ns;  // of the next request, or of the answer
-    char reason[64]; // of the last failure, in parentheses
+    bool is_late;     // a request on this connection has failed
+    bool was_granted; // at its last request
+    int losses;       // connections in a row that its request may have ended
+    int failures;     // in a row
+    int64_t due_ns;   // of the next request, or of the answer
+    char reason[64];  // of the last failure, in parentheses
 };
 
 // Initialize with zeros.
