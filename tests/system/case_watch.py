@@ -13,6 +13,7 @@ from case_records import NO_RETAINED
 from cases import case
 from clock import check
 from ctl import ask, ctl
+from policy_relay import CLOSE, PASS, SUBSCRIBE, PolicyRelay
 from processes import ACTORD, free_port
 from proxy import Proxy
 from subscriber import Subscriber, stored_agent
@@ -200,3 +201,29 @@ def watch_removed_ends_its_timeouts(world):
     topic.expect("join", "y", 20)
     retain(topic.tap, {"y/new": "5", "y/status": "hello"})
     topic.expect("leave", "y", 30)
+
+
+@case(seconds=12, timing=TOLERANT, long_lease=True)
+def watch_outlasts_disconnections(world):
+    """A broker disconnects for a device's full topic, and once for a filter that it has granted. Deaths still count."""
+    world.start_broker()
+    relay, topic, filters = PolicyRelay(world), Subscriber(world, stations=True), []
+    agent = start_watcher(world, "--watch", "auto")
+    for name in "xy":
+        topic.tap.publish(f"{name}/status", b"online")
+    topic.expect("join", "xy", 20)
+    stop(agent)
+
+    def policy(_connection, kind, name):
+        if kind != SUBSCRIBE:
+            return PASS
+        filters.append(name)
+        return CLOSE if name == "x/status" or (name == "+/status" and filters.count(name) == 2) else PASS
+
+    relay.policy = policy
+    agent = stored_agent(world, "a", "--leave-after", "0", "--watch", "auto", url=relay.url)
+    world.wait("the filter's return", 40, lambda: filters.count("+/status") == 3)
+    world.await_word(agent, "allow the full topics")
+    retain(topic.tap, {"y/status": "offline"})
+    topic.expect("leave", "y", 20)
+    check(filters.count("x/status") == 1, f"the agent provokes the broker again: {filters}")

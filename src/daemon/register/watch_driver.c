@@ -149,6 +149,20 @@ static void on_granted(struct group_register *self, const char *filter)
     }
 }
 
+static void on_down(struct group_register *self)
+{
+    struct watch_driver *driver = self->watching;
+    driver->granted = 0;
+    if (watch_recall_lose(&driver->recall, self->stations.stations.now.ns)) {
+        log_failure_warn(
+            &driver->recall_refusal,
+            "group %s: the connection has ended while asking for the retained words of "
+            "watched devices -> their states may be outdated until a later attempt "
+            "(if this repeats, allow the full topics in the broker's ACL)",
+            self->group->settings->name);
+    }
+}
+
 void watch_driver_event(struct group_register *self, const struct actor_client_event *event)
 {
     struct watch_driver *driver = self->watching;
@@ -156,8 +170,7 @@ void watch_driver_event(struct group_register *self, const struct actor_client_e
         return;
     }
     if (event->type == ACTOR_CLIENT_DOWN) {
-        driver->granted = 0;
-        driver->recall = (struct watch_recall){0};
+        on_down(self);
     } else if (event->type == ACTOR_CLIENT_OVERRUN) {
         watch_recall_start(&driver->recall, self->stations.stations.now.ns);
     } else if (event->type == ACTOR_CLIENT_SUBSCRIBED) {

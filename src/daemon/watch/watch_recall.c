@@ -6,17 +6,32 @@
 
 #include <jansson.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum {
     WILDCARD_WAIT_MS = 2000, // for the retained messages that a wildcard does get
     BATCH_MS = 500,
     ENTRIES_PER_BATCH = 4096,
+    PAUSE_FIRST_S = 60,
+    LOSSES_MAX = 10,
 };
 
 void watch_recall_start(struct watch_recall *recall, int64_t now_ns)
 {
-    recall->due_ns = now_ns + WILDCARD_WAIT_MS * NS_PER_MS;
+    recall->due_ns = MAX(now_ns + WILDCARD_WAIT_MS * NS_PER_MS, recall->paused_ns);
     recall->next = 0;
+}
+
+bool watch_recall_lose(struct watch_recall *recall, int64_t now_ns)
+{
+    const bool is_suspect = recall->count > 0;
+    if (is_suspect) {
+        recall->paused_ns = now_ns + (PAUSE_FIRST_S * NS_PER_S << recall->losses);
+        recall->losses = MIN(recall->losses + 1, LOSSES_MAX);
+    }
+    recall->due_ns = 0;
+    recall->count = 0;
+    return is_suspect;
 }
 
 bool watch_recall_has(const struct watch_recall *recall, const char *topic)
@@ -81,6 +96,7 @@ int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watc
     }
     if (recall->next >= names->used) {
         recall->due_ns = 0;
+        recall->losses = 0;
         return REGISTER_NEVER;
     }
     const uint32_t end = recall->next + ENTRIES_PER_BATCH;

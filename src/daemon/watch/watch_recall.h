@@ -11,16 +11,22 @@
 
 enum { RECALL_BATCH = 16 }; // brokers also limit the subscriptions of a connection
 
-// Initialize with zeros, also when the connection ends.
+// Initialize with zeros.
 struct watch_recall {
-    int64_t due_ns; // of the next batch; 0: there is none
-    uint32_t next;  // the index of an entry
-    int count;      // of the topics that are subscribed
+    int64_t due_ns;    // of the next batch; 0: there is none
+    int64_t paused_ns; // no batch begins before this time
+    int losses;        // connections that have ended during a batch, since the last complete pass
+    uint32_t next;     // the index of an entry
+    int count;         // of the topics that are subscribed
     char topics[RECALL_BATCH + WATCH_SECTIONS_MAX][WATCH_TEXT_BYTES];
 };
 
 // Begins again, after a wildcard was granted or messages were dropped.
 void watch_recall_start(struct watch_recall *recall, int64_t now_ns);
+
+// Notes the end of the connection. Returns true if a batch may have caused it, since some brokers
+// deny a subscription by disconnecting. The next pass then waits, for longer each time.
+bool watch_recall_lose(struct watch_recall *recall, int64_t now_ns);
 
 // `granted` has a bit for each watch that is subscribed. Returns when to call it again.
 int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watches,
