@@ -109,7 +109,7 @@ void register_remove(struct name_register *names, struct register_entry *entry)
 
 static bool may_drop(const struct name_register *names, const struct register_entry *entry)
 {
-    if (entry->row.owes_event || name_is_joined(entry->observed.state)) {
+    if (register_awaits_event(names, entry) || name_is_joined(entry->observed.state)) {
         return false;
     }
     if (entry->row.state == NAME_OFFLINE && names->is_kept != NULL) {

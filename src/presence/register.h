@@ -159,9 +159,10 @@ struct name_register {
         char last[REGISTER_NAME_BYTES];
     } dropped; // missing names that were dropped, for the log
     uint64_t seed;
-    uint64_t version;     // grows with each change that must be stored
-    int64_t first_serial; // a new name's serial exceeds this, and so those of dropped rows
-    bool is_writer;       // this agent keeps the state topics
+    uint64_t version;      // grows with each change that must be stored
+    int64_t first_serial;  // a new name's serial exceeds this, and so those of dropped rows
+    bool are_events_stuck; // so nothing waits for their acknowledgement
+    bool is_writer;        // this agent keeps the state topics
 };
 
 // A moment on the monotonic clock, which times everything, and on the wall clock.
@@ -229,6 +230,13 @@ bool register_owes(const struct name_register *names, const struct register_entr
 
 // Returns the entries with the debt in turn. There must be one.
 struct register_entry *register_next_owed(struct name_register *names, enum register_debt debt);
+
+// Rule R13: an event that may be missing comes before the name's state topic and its next change.
+static inline bool register_awaits_event(const struct name_register *names,
+                                         const struct register_entry *entry)
+{
+    return entry->row.owes_event && !names->are_events_stuck;
+}
 
 // Whether the name's last event is a join. Sleeping is no event.
 static inline bool name_is_joined(enum name_state state)

@@ -55,7 +55,7 @@ static void write_some(struct name_register *names, enum register_debt debt, int
         register_acquit(names, entry, DEBT_STATE);
         register_acquit(names, entry, DEBT_STATE_AGAIN);
         // A state follows its event, whose acknowledgement makes it owed again.
-        if (entry->row.owes_event) {
+        if (register_awaits_event(names, entry)) {
             continue;
         }
         entry->stated_ns = now_ns;

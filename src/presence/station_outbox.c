@@ -148,6 +148,23 @@ bool station_outbox_is_open(const struct station_publisher *p)
     return p->rows.pace.sent + p->events.pace.sent + p->stations.names.states.pace.sent > 0;
 }
 
+// A broker that takes no events must not stop the lists, hooks, alerts and state topics.
+static void check_events(struct station_publisher *p)
+{
+    struct name_register *names = &p->stations.names;
+    const bool were_stuck = names->are_events_stuck;
+    // One lost batch also takes that long, but its repeat will keep the order of events.
+    names->are_events_stuck = p->events.failures > 1 && pace_is_stuck(&p->events.pace, now_of(p));
+    if (were_stuck || !names->are_events_stuck) {
+        return;
+    }
+    for (uint32_t left = names->owed[DEBT_EVENT]; left > 0; left--) {
+        struct register_entry *entry = register_next_owed(names, DEBT_EVENT);
+        register_owe(names, entry, DEBT_STATE);
+        station_register_note(&p->stations, entry);
+    }
+}
+
 void station_outbox_settle(struct station_publisher *p)
 {
     end_rows(p, p->rows.pace.refused > 0);
@@ -157,6 +174,7 @@ void station_outbox_settle(struct station_publisher *p)
             station_rows_confirm(p, entry);
         }
     }
+    p->events.failures += p->events.pace.refused > 0;
     pace_settle(&p->rows.pace, STATION_ROWS_MAX, now_of(p));
     pace_settle(&p->events.pace, STATION_BATCH_MAX, now_of(p));
     state_topics_settle(&p->stations.names, now_of(p));
@@ -167,11 +185,16 @@ void station_outbox_settle(struct station_publisher *p)
     if (p->stations.names.owed[DEBT_EVENT] == 0) {
         p->events.pace.waiting_ns = 0;
     }
+    if (p->events.pace.waiting_ns == 0) {
+        p->events.failures = 0;
+    }
+    check_events(p);
 }
 
 void station_outbox_lose(struct station_publisher *p)
 {
     end_rows(p, true);
+    p->events.failures += p->events.pace.sent > 0;
     pace_lose(&p->rows.pace, now_of(p));
     pace_lose(&p->events.pace, now_of(p));
     pace_lose(&p->stations.names.states.pace, now_of(p));
@@ -182,9 +205,11 @@ bool station_publisher_has_news(const struct station_publisher *p)
     if (p->publishes && p->stations.review_ns <= now_of(p)) {
         return true;
     }
-    // Events that the broker keeps refusing do not hold up the state topics of other names.
-    return owes_events(p) &&
-           !(pace_is_stuck(&p->events.pace, now_of(p)) && station_outbox_gives_way(p));
+    if (!p->stations.names.are_events_stuck) {
+        return owes_events(p);
+    }
+    // If a state may end the connection, even stuck events get the beginning of each new one.
+    return p->stations.names.states.pace.losses > 0 && p->publishes && !station_outbox_gives_way(p);
 }
 
 static bool may_write_states(const struct station_publisher *p)

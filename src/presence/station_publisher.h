@@ -93,6 +93,7 @@ struct station_publisher {
             struct register_entry *entry; // NULL: refused
             int64_t serial;
         } batch[STATION_BATCH_MAX];
+        unsigned failures; // of batches, since the broker last accepted an event
     } events;
 };
 

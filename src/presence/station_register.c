@@ -145,10 +145,9 @@ static bool needs_update(const struct observation *observed, const struct regist
     return observed->for_s > row->for_s || 2 * observed->for_s < row->for_s;
 }
 
-int64_t station_change_ns(const struct register_entry *entry)
+int64_t station_change_ns(const struct name_register *names, const struct register_entry *entry)
 {
-    // An event that may be missing comes before the name's next change.
-    if (entry->row.owes_event) {
+    if (register_awaits_event(names, entry)) {
         return REGISTER_NEVER;
     }
     if (entry->observed.state == NAME_FORGOTTEN && entry->row.state != NAME_FORGOTTEN) {
@@ -165,7 +164,7 @@ int64_t station_change_ns(const struct register_entry *entry)
 
 void station_register_note(struct station_register *s, struct register_entry *entry)
 {
-    const int64_t change_ns = station_change_ns(entry);
+    const int64_t change_ns = station_change_ns(&s->names, entry);
     s->earliest_ns = MIN(s->earliest_ns, entry->observed.deadline_ns);
     if (change_ns != REGISTER_NEVER) {
         register_owe(&s->names, entry, DEBT_REVIEW);

@@ -58,6 +58,6 @@ void station_register_resume(struct station_register *stations, uint16_t source,
 void station_register_note(struct station_register *stations, struct register_entry *entry);
 
 // Returns when the row must change to say what this agent observes, or REGISTER_NEVER.
-int64_t station_change_ns(const struct register_entry *entry);
+int64_t station_change_ns(const struct name_register *names, const struct register_entry *entry);
 
 #endif

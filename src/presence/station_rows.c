@@ -108,7 +108,7 @@ void station_rows_review(struct station_publisher *p)
     int count = 0;
     for (uint32_t left = names->owed[DEBT_REVIEW]; left > 0; left--) {
         struct register_entry *entry = register_next_owed(names, DEBT_REVIEW);
-        const int64_t at_ns = station_change_ns(entry);
+        const int64_t at_ns = station_change_ns(names, entry);
         if (at_ns <= now_of(p)) {
             register_acquit(names, entry, DEBT_REVIEW);
             adopt_observation(p, entry);

@@ -34,10 +34,10 @@ def refused_events_stay_owed(world):
     await_cause(world, agent, "members' events wait")
     await_cause(world, agent, "Quota exceeded")
     check(stations(agent)["counts"]["online"] == 1, "the list waits for the broker")
+    read_state(world, "s", "online")
     relay.policy = lambda *_: PASS
     topic.expect("join", "s", 15)
     members.expect("join", "m", 15)
-    read_state(world, "s", "online")
     world.wait("the end of the cause", 20, lambda: "changes-stuck" not in verdict(agent))
 
 

@@ -15,6 +15,7 @@ static struct {
     int64_t now_ns, probe_ns;
     int joins, leaves, states, initials;
     uint64_t id;
+    bool refuses_events;
 } agent;
 
 static int send_rows(void *context, const struct station_header *header,
@@ -29,6 +30,9 @@ static int send_rows(void *context, const struct station_header *header,
 static bool publish(void *context, const struct register_entry *entry)
 {
     (void)context;
+    if (agent.refuses_events) {
+        return false;
+    }
     *(name_is_joined(entry->row.state) ? &agent.joins : &agent.leaves) += 1;
     agent.id = station_event_id(entry);
     return true;
@@ -296,6 +300,20 @@ START_TEST(failure_halves_the_batch_and_doubles_the_pause)
 }
 END_TEST
 
+START_TEST(refused_events_stop_neither_rows_nor_states)
+{
+    agent.refuses_events = true;
+    SAY(NAME_ONLINE, .for_s = 10);
+    run(12);
+    ck_assert_int_eq(agent.states, 1);
+    run(42);
+    ck_assert(agent.memory[0].row.state == NAME_OFFLINE && agent.states == 2);
+    agent.refuses_events = false;
+    run(6);
+    ck_assert(agent.joins == 0 && agent.leaves == 1);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *tests = tcase_create(name);
@@ -321,6 +339,7 @@ int main(void)
     add_case(suite, "R8: identifier", same_file_and_clock_give_another_identifier);
     add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
     add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
+    add_case(suite, "R13: stuck events", refused_events_stop_neither_rows_nor_states);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -187,7 +187,7 @@ static void pass(int seconds)
     stations.names.heard_ns = stations.now.ns += seconds * NS_PER_S;
     station_register_expire(&stations);
     struct register_entry *entry = device();
-    if (entry != NULL && station_change_ns(entry) != REGISTER_NEVER) {
+    if (entry != NULL && station_change_ns(&stations.names, entry) != REGISTER_NEVER) {
         const struct register_row row = {.state = entry->observed.state,
                                          .reason = entry->observed.reason};
         register_set_row(&stations.names, entry, &row, stations.now);
