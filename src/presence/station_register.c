@@ -322,6 +322,11 @@ static bool absorbs_replay(const struct station_register *s, struct register_ent
         entry->station.replay_ns = s->now.ns + REPLAY_MS * NS_PER_MS;
         return false;
     }
+    // The device may have died while the bridge was down. If it has merely replaced its connection,
+    // it will say its word of life, as it did before.
+    if (message->is_last_word && name_is_joined(observed->word)) {
+        entry->station.replay_ns = s->now.ns + REPLAY_MS * NS_PER_MS;
+    }
     if (!is_will || !is_near || name_is_joined(entry->row.state)) {
         return false;
     }

@@ -314,6 +314,20 @@ START_TEST(refused_events_stop_neither_rows_nor_states)
 }
 END_TEST
 
+START_TEST(replay_of_a_bridge_cancels_no_pending_will)
+{
+    SAY(NAME_ONLINE, .for_s = 0);
+    run(5);
+    WILL(.for_s = 0);
+    SAY(NAME_ONLINE, .for_s = 0); // it has only replaced its connection
+    run(60);
+    ck_assert_int_eq(agent.leaves, 0);
+    WILL(.for_s = 0);
+    SAY(NAME_ONLINE, .is_telemetry = true);
+    expect_leave_after(LEAVE_AFTER_S);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *tests = tcase_create(name);
@@ -340,6 +354,7 @@ int main(void)
     add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
     add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
     add_case(suite, "R13: stuck events", refused_events_stop_neither_rows_nor_states);
+    add_case(suite, "R5: pending will", replay_of_a_bridge_cancels_no_pending_will);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
