@@ -622,6 +622,10 @@ void station_register_excuse(struct station_register *s, int64_t outage_ns, bool
     FOR_ENTRIES (entry, &s->names) {
         if (doubts_wills || !has_will(&entry->observed)) {
             interrupt(s, entry, outage_ns);
+        } else if (entry->observed.for_s == 0) {
+            // The will stands, but a retained word may show a return that was dropped.
+            entry->observed.is_present = false;
+            entry->station.retained = NAME_UNKNOWN;
         }
     }
 }

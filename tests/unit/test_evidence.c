@@ -328,6 +328,18 @@ START_TEST(replay_of_a_bridge_cancels_no_pending_will)
 }
 END_TEST
 
+START_TEST(retained_word_counts_after_an_overrun)
+{
+    WILL(.for_s = 0);
+    expect_leave_after(LEAVE_AFTER_S);
+    agent.publisher.has_missed = true;
+    run(2);
+    SAY(NAME_ONLINE, .is_old = true);
+    run(1);
+    ck_assert_int_eq(agent.joins, 1);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *tests = tcase_create(name);
@@ -355,6 +367,7 @@ int main(void)
     add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
     add_case(suite, "R13: stuck events", refused_events_stop_neither_rows_nor_states);
     add_case(suite, "R5: pending will", replay_of_a_bridge_cancels_no_pending_will);
+    add_case(suite, "R5: overrun", retained_word_counts_after_an_overrun);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -17,6 +17,7 @@ enum { IDLE_WARNING_S = 300 };
 struct watch_driver {
     uint64_t granted; // a bit for each watch that is subscribed
     bool has_judged_idleness;
+    bool was_overrun;  // words may have been dropped, and were not asked for yet
     bool has_recalled; // a retained word that its wildcard did not get
     struct log_failure families, recall_refusal;
     struct watch_recall recall;
@@ -172,7 +173,7 @@ void watch_driver_event(struct group_register *self, const struct actor_client_e
     if (event->type == ACTOR_CLIENT_DOWN) {
         on_down(self);
     } else if (event->type == ACTOR_CLIENT_OVERRUN) {
-        watch_recall_start(&driver->recall, self->stations.stations.now.ns);
+        driver->was_overrun = true;
     } else if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
         on_granted(self, event->topic);
     } else if (event->is_subscription && watch_recall_has(&driver->recall, event->topic)) {
@@ -185,6 +186,20 @@ void watch_driver_event(struct group_register *self, const struct actor_client_e
 
 // --- Life cycle ----------------------------------------------------------------------------------
 
+// A recall leaves out topics that are filters themselves, so those are subscribed again.
+static void recall_after_overrun(struct group_register *self)
+{
+    const struct watches *watches = watches_of(self);
+    for (int i = 0; i < watches->count; i++) {
+        bool is_granted = (self->watching->granted >> i & 1) != 0;
+        if (is_granted && strpbrk(watches->all[i].topic, "+#") == NULL) {
+            actor_client_subscribe(self->client, watches->all[i].topic);
+        }
+    }
+    self->watching->was_overrun = false;
+    watch_recall_start(&self->watching->recall, self->stations.stations.now.ns);
+}
+
 int64_t watch_driver_run(struct group_register *self)
 {
     struct watch_driver *driver = self->watching;
@@ -195,6 +210,10 @@ int64_t watch_driver_run(struct group_register *self)
     if (!driver->has_judged_idleness && self->hearing.total_ns >= IDLE_WARNING_S * NS_PER_S) {
         driver->has_judged_idleness = true;
         watch_tally_warn_idle(driver->tallies, watches_of(self), self->group->settings->name);
+    }
+    // A retained word counts only once the register has taken the overrun for an interruption.
+    if (driver->was_overrun && !self->stations.has_missed) {
+        recall_after_overrun(self);
     }
     return watch_recall_run(&driver->recall, watches_of(self), driver->granted, &stations->names,
                             self->client, stations->now.ns);
