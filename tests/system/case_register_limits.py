@@ -114,3 +114,20 @@ def dropped_member_stays_gone_for_a_returning_agent(world):
     topic.expect("join", "b")
     world.wait("the removal on the returning agent", 15, lambda: not knows_member(b))
     topic.expect_nothing()
+
+
+@case(seconds=25, timing=TOLERANT, long_lease=True)
+def refused_request_for_a_word_reaches_the_verdict(world):
+    """An agent that may not ask for a known device's retained word says so, and asks again."""
+    world.start_broker()
+    relay, topic = PolicyRelay(world), Subscriber(world, stations=True)
+    relay.policy = lambda _, kind, name: REFUSE if (kind, name) == (SUBSCRIBE, "plug/status") else PASS
+    agent = start_keeper(world, "--watch", "+/status", url=relay.url)
+    topic.tap.publish("plug/status", b"online")
+    topic.expect("join", ["plug"])
+    agent.terminate()
+    agent.wait(15)
+    agent = start_keeper(world, "--watch", "+/status", url=relay.url)
+    await_cause(world, agent, "denies the full topics")
+    relay.policy = lambda *_: PASS
+    world.wait("the end of the cause", 30, lambda: "stations-unheard" not in verdict(agent))

@@ -149,6 +149,9 @@ bool watch_driver_open(struct group_register *self); // false: out of memory
 void watch_driver_event(struct group_register *self, const struct actor_client_event *event);
 int64_t watch_driver_run(struct group_register *self); // returns when to call it again
 
+// Whether the broker denies the requests for the retained words of known devices.
+bool watch_driver_lacks_words(const struct group_register *self);
+
 // A hash of the watches in any order, by which agents compare their settings.
 uint32_t watch_driver_digest(const struct group_register *self);
 

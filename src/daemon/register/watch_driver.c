@@ -177,6 +177,7 @@ void watch_driver_event(struct group_register *self, const struct actor_client_e
     } else if (event->type == ACTOR_CLIENT_SUBSCRIBED) {
         on_granted(self, event->topic);
     } else if (event->is_subscription && watch_recall_has(&driver->recall, event->topic)) {
+        driver->recall.is_refused = driver->recall.has_failed = true;
         log_failure_warn(&driver->recall_refusal,
                          "group %s: %s -> the state of that watched device may be outdated (allow "
                          "the full topics in the broker's ACL)",
@@ -217,6 +218,11 @@ int64_t watch_driver_run(struct group_register *self)
     }
     return watch_recall_run(&driver->recall, watches_of(self), driver->granted, &stations->names,
                             self->client, stations->now.ns);
+}
+
+bool watch_driver_lacks_words(const struct group_register *self)
+{
+    return self->watching != NULL && self->watching->recall.has_failed;
 }
 
 json_t *register_list_watches(const struct agent_group *group)

@@ -86,6 +86,10 @@ static void add_blindness(const struct group_register *self, struct causes *caus
     } else if (self->echoed_ns < publisher->connected_ns) {
         causes_add(causes, CAUSE_STATIONS_UNHEARD,
                    "this agent's messages on %s/register do not return", self->topic);
+    } else if (watch_driver_lacks_words(self)) {
+        causes_add(
+            causes, CAUSE_STATIONS_UNHEARD,
+            "the broker denies the full topics of watched devices, whose states may be outdated");
     }
 }
 

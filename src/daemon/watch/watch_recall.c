@@ -13,6 +13,7 @@ enum {
     BATCH_MS = 500,
     ENTRIES_PER_BATCH = 4096,
     PAUSE_FIRST_S = 60,
+    REFUSED_PAUSE_S = 15,
     LOSSES_MAX = 10,
 };
 
@@ -20,12 +21,14 @@ void watch_recall_start(struct watch_recall *recall, int64_t now_ns)
 {
     recall->due_ns = MAX(now_ns + WILDCARD_WAIT_MS * NS_PER_MS, recall->paused_ns);
     recall->next = 0;
+    recall->is_refused = false;
 }
 
 bool watch_recall_lose(struct watch_recall *recall, int64_t now_ns)
 {
     const bool is_suspect = recall->count > 0;
     if (is_suspect) {
+        recall->has_failed = true;
         recall->paused_ns = now_ns + (PAUSE_FIRST_S * NS_PER_S << recall->losses);
         recall->losses = MIN(recall->losses + 1, LOSSES_MAX);
     }
@@ -94,7 +97,12 @@ int64_t watch_recall_run(struct watch_recall *recall, const struct watches *watc
     while (recall->count > 0) {
         actor_client_unsubscribe(client, recall->topics[--recall->count]);
     }
+    if (recall->next >= names->used && recall->is_refused) {
+        watch_recall_start(recall, now_ns + REFUSED_PAUSE_S * NS_PER_S);
+        return recall->due_ns;
+    }
     if (recall->next >= names->used) {
+        recall->has_failed = false;
         recall->due_ns = 0;
         recall->losses = 0;
         return REGISTER_NEVER;

@@ -19,6 +19,8 @@ struct watch_recall {
     uint32_t next;     // the index of an entry
     int count;         // of the topics that are subscribed
     char topics[RECALL_BATCH + WATCH_SECTIONS_MAX][WATCH_TEXT_BYTES];
+    bool is_refused; // a request of the present pass; the caller sets it, with `has_failed`
+    bool has_failed; // until a pass is complete without a refusal
 };
 
 // Begins again, after a wildcard was granted or messages were dropped.
