@@ -7,10 +7,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define POLL_NS (100 * NS_PER_MS)  // while the status is about to change
-#define QUIET_NS (500 * NS_PER_MS) // after this pause, the retained messages have ended
-#define OVERDUE_NS (15 * NS_PER_S) // a summary or a state that takes longer is missing
-#define HOLD_NS (180 * NS_PER_S)   // in which agents reconnect and correct a topic
+#define POLL_NS (100 * NS_PER_MS)   // while the status is about to change
+#define QUIET_NS (500 * NS_PER_MS)  // after this pause, the retained messages have ended
+#define HANDOVER_NS (10 * NS_PER_S) // in which a successor writes the summary; below OVERDUE_NS
+#define OVERDUE_NS (15 * NS_PER_S)  // a summary or a state that takes longer is missing
+#define HOLD_NS (180 * NS_PER_S)    // in which agents reconnect and correct a topic
 #define REREAD_MAX_NS (900 * NS_PER_S)
 
 // --- The table -----------------------------------------------------------------------------------
@@ -88,6 +89,19 @@ static bool is_outdated(const struct followed_name *entry, const struct follower
     return in->state.since_ms < entry->reported_ms;
 }
 
+// Agents that stop together each leave the summary to the other, so none clears it.
+static void limit_orphaned_summary(struct follower *f, int64_t now_ns)
+{
+    const uint32_t number = *link_of(f, f->session.summary.writer);
+    if (number == 0) {
+        return;
+    }
+    const struct followed_name *writer = &f->names[number - 1];
+    if (writer->is_read && writer->reported == NAME_OFFLINE) {
+        f->session.vouched_ns = MIN(f->session.vouched_ns, now_ns + HANDOVER_NS);
+    }
+}
+
 static void on_state(struct follower *f, const struct follower_input *in)
 {
     uint32_t *link = link_of(f, in->name);
@@ -119,6 +133,9 @@ static void on_state(struct follower *f, const struct follower_input *in)
         f->release_ns = in->now.ns + HOLD_NS;
     } else {
         report(f, entry);
+    }
+    if (strcmp(in->name, f->session.summary.writer) == 0) {
+        limit_orphaned_summary(f, in->now.ns);
     }
 }
 
@@ -179,6 +196,9 @@ static void on_summary(struct follower *f, const struct follower_input *in)
     }
     s->summary = in->summary;
     s->vouched_ns = in->now.ns + left_ms * NS_PER_MS;
+    if (in->is_retained) {
+        limit_orphaned_summary(f, in->now.ns);
+    }
     if (lacks_states(s) && s->lacking_ns == 0) {
         s->lacking_ns = in->now.ns;
     }
@@ -249,7 +269,8 @@ static int64_t advance(struct follower *f, struct register_time now)
 static int64_t reread(struct follower *f, int64_t now_ns)
 {
     if (now_ns < f->reread_ns) {
-        return f->reread_ns;
+        const int64_t vouched_ns = f->session.vouched_ns;
+        return now_ns < vouched_ns ? MIN(f->reread_ns, vouched_ns) : f->reread_ns;
     }
     f->reread_pause_ns = MIN(MAX(2 * f->reread_pause_ns, OVERDUE_NS), REREAD_MAX_NS);
     f->reread_ns = now_ns + f->reread_pause_ns;

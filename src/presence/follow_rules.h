@@ -31,6 +31,7 @@ struct followed_summary {
     int64_t until_ms;
     int64_t for_ms; // 0: the topic is empty
     bool has_stations;
+    char writer[REGISTER_NAME_BYTES];
 };
 
 enum follower_status {

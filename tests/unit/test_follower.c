@@ -99,9 +99,10 @@ static void state(int how, const char *name, enum name_state value, int64_t sinc
 static void summary(int how, uint32_t joined, uint32_t offline, int age_s)
 {
     const int64_t until_ms = now_ns / NS_PER_MS + (180 - age_s) * MS_PER_S;
-    step((struct follower_input){.type = FOLLOWER_INPUT_SUMMARY,
-                                 .summary = {joined, offline, until_ms, 180000, has_stations},
-                                 .is_retained = how == RETAINED});
+    step((struct follower_input){
+        .type = FOLLOWER_INPUT_SUMMARY,
+        .summary = {joined, offline, until_ms, 180000, has_stations, "writer"},
+        .is_retained = how == RETAINED});
 }
 
 static void set_up(void)
@@ -200,6 +201,43 @@ START_TEST(summary_expires_and_a_live_one_needs_no_clock)
     EXPECT("complete;");
     feed(FOLLOWER_INPUT_SUMMARY);
     EXPECT("lacks renewal;unvouched;");
+}
+END_TEST
+
+START_TEST(stopped_writer_vouches_only_for_a_handover)
+{
+    read_two_names();
+    state(LIVE, "writer", NAME_OFFLINE, 6);
+    pass_s(9);
+    EXPECT("writer offline;");
+    if (_i == 1) {
+        summary(LIVE, 1, 2, 0);
+    }
+    pass_s(2);
+    EXPECT(_i == 1 ? "" : "lacks renewal;unvouched;");
+}
+END_TEST
+
+START_TEST(summary_of_a_stopped_writer_is_not_read_again)
+{
+    if (_i == 0) {
+        summary(RETAINED, 1, 0, 0);
+    }
+    state(RETAINED, "writer", NAME_OFFLINE, 5);
+    if (_i == 1) {
+        summary(RETAINED, 1, 0, 0);
+    }
+    pass_s(100);
+    EXPECT("writer offline;lacks renewal;unvouched;");
+}
+END_TEST
+
+START_TEST(summary_expires_between_two_readings)
+{
+    follower.reread_ns = now_ns + 900 * NS_PER_S;
+    summary(LIVE, 1, 0, 0);
+    pass_s(181);
+    EXPECT("lacks states;lacks renewal;unvouched;");
 }
 END_TEST
 
@@ -314,6 +352,9 @@ START_TEST(payloads_are_parsed_or_refused)
     ck_assert(follow_parse_state(text, strlen(text), &parsed) && parsed.is_station);
     ck_assert_int_eq(parsed.since_ms, 1000000000007);
     ck_assert_str_eq(parsed.reason, "lost");
+    text = "{\"online\":1,\"asleep\":0,\"offline\":0,\"for\":180,\"node\":\"a\"}";
+    ck_assert(follow_parse_summary(text, strlen(text), &counts));
+    ck_assert_str_eq(counts.writer, "a");
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         ck_assert(!follow_parse_state(bad[i], strlen(bad[i]), &parsed));
         ck_assert(!follow_parse_summary(bad[i], strlen(bad[i]), &counts));
@@ -382,6 +423,9 @@ int main(void)
     tcase_add_test(tests, empty_broker_forgets_nobody);
     tcase_add_loop_test(tests, older_retained_state_waits_for_an_agent, 0, 2);
     tcase_add_test(tests, summary_expires_and_a_live_one_needs_no_clock);
+    tcase_add_loop_test(tests, stopped_writer_vouches_only_for_a_handover, 0, 2);
+    tcase_add_loop_test(tests, summary_of_a_stopped_writer_is_not_read_again, 0, 2);
+    tcase_add_test(tests, summary_expires_between_two_readings);
     tcase_add_test(tests, agent_without_stations_does_not_vouch_for_them);
     tcase_add_test(tests, broker_without_retained_wildcards_is_named);
     tcase_add_test(tests, lost_messages_are_read_again_with_pauses);

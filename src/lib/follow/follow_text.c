@@ -63,6 +63,7 @@ bool follow_parse_summary(const void *payload, size_t len, struct followed_summa
     summary->for_ms = (int64_t)for_s * MS_PER_S;
     summary->until_ms = utc_parse(get_text(object, "until"));
     summary->has_stations = json_is_true(json_object_get(object, "stations"));
+    snprintf(summary->writer, sizeof summary->writer, "%s", get_text(object, "node"));
     json_decref(object);
     return is_valid;
 }
