@@ -106,6 +106,8 @@ def missing_expected_names(world: World) -> None:
     await_missing(world, agent, {"pump1": "unseen", "pump2": "unseen"})
     listed = ctl(agent, "stations").stdout
     check(listed.startswith("0 online, 0 asleep, 2 offline\npump1\toffline\tunseen\t2023-11-14"), listed)
+    refused = ctl(agent, "forget", "pump2")
+    check(refused.returncode != 0 and "remove it from `expected`" in refused.stderr, refused)
     for name in ("pump1", "other", "last"):
         world.wait(name, 10, lambda name=name: report(tap, name) or name in names(agent, state="online"))
         report(tap, name, gone="lost")

@@ -90,6 +90,21 @@ void register_routes_watches(struct agent_group *group, const struct request *re
     json_decref(body);
 }
 
+static void refuse_unknown(const struct agent_group *group, const char *name,
+                           struct response *response)
+{
+    struct name_view view;
+    if (register_look_up(group, name, &view) && view.reason != NULL &&
+        strcmp(view.reason, "unseen") == 0) {
+        response_error(response, 409,
+                       "%s is expected: remove it from `expected` on all agents, and reload them",
+                       name);
+    } else {
+        response_error(response, 404, "the register has no member or station named %s",
+                       printable_text(name).text);
+    }
+}
+
 void register_routes_forget(struct agent_group *group, const json_t *body,
                             struct response *response)
 {
@@ -102,8 +117,7 @@ void register_routes_forget(struct agent_group *group, const json_t *body,
     case FORGET_DONE:
         break;
     case FORGET_UNKNOWN:
-        response_error(response, 404, "the register has no member or station named %s",
-                       printable_text(name).text);
+        refuse_unknown(group, name, response);
         break;
     case FORGET_NOT_OFFLINE:
         response_error(response, 409, "%s is not offline: stop it, and wait for its leave", name);
