@@ -149,4 +149,6 @@ def stale_records_are_deleted(world: World) -> None:
     check([len(json.loads(heard.payload)) for heard in questions] == [16, 5], f"the questions are {questions}")
     deleted = min(tap.on(TOPIC + name)[-1].at for name in ghosts)
     check(deleted - questions[0].at > 5, "a record was deleted while its node may still lead")
-    check(not world.events(("join", "leave"), node=node), "a stale record has made a member")
+    check(not world.events("join", node=node), "a stale record has made a member")
+    # The register reports the names of these records as dead; a deletion must not look like their will.
+    check(all(event["reason"] == "expired" for event in world.events("leave", node=node)), "a deletion is a leave")
