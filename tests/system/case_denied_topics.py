@@ -90,6 +90,27 @@ def denied_topics_disconnect_an_idle_agent_once(world: World) -> None:
     check(len(world.events("link-down")) == 1, f"{len(world.events('link-down'))} connections have ended")
 
 
+class StoppingBroker(StrictBroker):
+    """Stops at the first two lists of members. A broker that is stopping accepts no trial."""
+
+    def admits(self, client: socket.socket, kind: int, body: bytes) -> bool:
+        if len(self.denied) == 2:
+            return True
+        if kind == PUBLISH and b"actor/g/members" in body:
+            self.denied.append(body)
+            return False
+        return kind != CONNECT or b"-trial" not in body
+
+
+@case(seconds=15, timing=STEADY)
+def two_stops_of_the_broker_deny_no_topic(world: World) -> None:
+    """A topic that has taken the blame for two lost links is tried again on a second connection."""
+    StoppingBroker(world, 5)
+    tap = world.tap("actor/g/members")
+    world.node("a", "--topics", "members")
+    world.wait("the list of members", 20, lambda: tap.heard)
+
+
 @case(seconds=10, timing=STEADY)
 def denied_topics_are_not_tried_with_an_exclusive_login(world: World) -> None:
     """Where a second connection evicts the first, the agent finds that out before it joins."""

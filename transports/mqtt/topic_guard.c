@@ -23,6 +23,7 @@ enum {
 struct guarded {
     struct channel_entry link;
     bool is_safe;     // the broker has answered a publish, and kept the connection
+    bool needs_trial; // its last strike came with the loss of the link, as when a broker stops
     int strikes;      // connections in a row that have ended after a publish
     unsigned held;    // messages in `held`
     uint64_t sent_ns; // uv_hrtime() of the oldest unacknowledged publish on the link; 0: none
@@ -140,6 +141,9 @@ static void release(struct mqtt_guard *guard)
 {
     for (struct held *message = TAILQ_FIRST(&guard->held), *next; message != NULL; message = next) {
         next = TAILQ_NEXT(message, entry);
+        if (message->topic->needs_trial && !is_cautious(guard)) {
+            message->topic->strikes = STRIKES_MAX; // the link is not risked again
+        }
         if (message->topic->strikes >= STRIKES_MAX) {
             drop(guard, message);
         } else if (message->topic->is_safe || !is_cautious(guard)) {
@@ -164,6 +168,7 @@ static void strike(const struct mqtt_guard *guard, struct guarded *topic)
 {
     const struct actor_transport_config *config = &guard->transport->config;
     topic->struck_ms = uv_now(config->loop);
+    topic->needs_trial = false;
     if (++topic->strikes == STRIKES_MAX) {
         host_log(config, ACTOR_LOG_WARNING,
                  "the broker disconnects after each message to %s, so no more are published -> "
@@ -175,6 +180,7 @@ static void strike(const struct mqtt_guard *guard, struct guarded *topic)
 static void acquit(struct guarded *topic)
 {
     topic->is_safe = true;
+    topic->needs_trial = false;
     topic->strikes = 0;
     topic->sent_ns = 0;
 }
@@ -361,7 +367,9 @@ int mqtt_guard_publish(struct mqtt_guard *guard, const char *topic, const void *
         return -EMSGSIZE;
     }
     if (known->strikes >= STRIKES_MAX) {
-        if (!is_cautious(guard) || uv_now(guard->timer.loop) < known->struck_ms + DENIED_MS) {
+        bool is_due =
+            known->needs_trial || uv_now(guard->timer.loop) >= known->struck_ms + DENIED_MS;
+        if (!is_cautious(guard) || !is_due) {
             return -EACCES;
         }
         known->strikes = STRIKES_MAX - 1;
@@ -483,6 +491,10 @@ void mqtt_guard_down(struct mqtt_guard *guard)
     }
     CHANNEL_LIST_EACH(topic, guard->list)
     {
+        if (topic->strikes >= STRIKES_MAX &&
+            uv_now(guard->timer.loop) < topic->struck_ms + SUSPECT_MS) {
+            topic->needs_trial = true;
+        }
         topic->sent_ns = 0;
         topic->unanswered = 0;
         topic->delivery = ACTOR_DELIVERY_LOST;
@@ -502,6 +514,7 @@ void mqtt_guard_forgive(struct mqtt_guard *guard)
     {
         if (topic->strikes >= STRIKES_MAX) {
             topic->strikes = STRIKES_MAX - 1;
+            topic->needs_trial = false;
         }
     }
 }
