@@ -94,7 +94,7 @@ def stored_alerts_are_read(world: World) -> None:
     """Of two receivers in a file of format 1, one is up to date, and the other is told the difference."""
     world.start_broker()
     (world.dir / "a").mkdir()
-    shutil.copy(pathlib.Path(__file__).with_name("alerts_format_1.json"), world.dir / "a/g+a.alerts")
+    shutil.copy(pathlib.Path(__file__).parent / "stored/alerts_format_1.json", world.dir / "a/g+a.alerts")
     hooks = (f"--on=alert=cat >>$STATE_DIRECTORY/{name}" for name in ("current", "outdated"))
     stored_agent(world, "a", "--alert-wait=0", "--alert-interval=1", *hooks)
     body = await_names(world, lambda: read_log(world.dir / "a/outdated"), [])
