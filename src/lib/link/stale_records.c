@@ -108,6 +108,9 @@ void stale_records_asked(struct actor_link *link, const char *name)
 void stale_records_link_up(struct actor_link *link)
 {
     struct stale_records *self = &link->stale_records;
+    if (!peer_query_has_topic(link)) {
+        return;
+    }
     uint64_t wait_ms = (uint64_t)(timeout_ns(link) / NS_PER_MS);
     uint64_t jitter_ms = 1 + json_object_size(self->suspects) * JITTER_PER_SUSPECT_MS;
     uv_timer_start(&self->timer, sweep, wait_ms + link_random(link) % jitter_ms,
