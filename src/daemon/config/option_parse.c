@@ -227,9 +227,10 @@ const char *option_apply(const struct option_def *setting, struct settings *sett
     if (error != NULL) {
         return error;
     }
+    value.settings = settings;
+    value.group = group;
     if (setting->link_text != NULL || setting->link_time != NULL) {
         if (setting->link_time != NULL) {
-            value.settings = settings;
             store_field(setting, &value);
         }
         return apply_to_link(setting, settings->link, &value);
@@ -242,8 +243,6 @@ const char *option_apply(const struct option_def *setting, struct settings *sett
     if (error != NULL) {
         return error;
     }
-    value.settings = settings;
-    value.group = group;
     if (setting->field != 0) {
         store_field(setting, &value);
     }
