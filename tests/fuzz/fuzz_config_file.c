@@ -10,20 +10,6 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-// No transport is built in, and none is opened.
-static const struct actor_transport_ops ops;
-
-const struct actor_transport_ops *actor_transport_find(const char *scheme)
-{
-    return strcmp(scheme, "mqtt") == 0 ? &ops : NULL;
-}
-
-const struct actor_transport_info *actor_transport_describe(const char *url)
-{
-    static const struct actor_transport_info info = {.ops = &ops};
-    return url != NULL && strncmp(url, "mqtt:", 5) == 0 ? &info : NULL;
-}
-
 static void read_it(struct settings *settings, const char *text, struct diagnostics *diagnostics)
 {
     *settings = (struct settings){.link = actor_link_config_new(),
