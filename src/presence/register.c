@@ -151,8 +151,11 @@ static struct register_entry *oldest_in_block(const struct name_register *names,
     if (*cached == OLDEST_NONE) {
         return NULL;
     }
-    if (*cached != OLDEST_UNKNOWN && may_drop(names, &names->entries[*cached - 1])) {
-        return &names->entries[*cached - 1];
+    if (*cached != OLDEST_UNKNOWN) {
+        struct register_entry *entry = &names->entries[*cached - 1];
+        if (may_drop(names, entry)) {
+            return entry;
+        }
     }
     struct register_entry *oldest = NULL;
     uint32_t end = MIN((block + 1) * BLOCK_ENTRIES, names->used);
