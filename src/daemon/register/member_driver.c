@@ -497,3 +497,32 @@ bool member_driver_open(struct group_register *self)
     publisher->is_stored = self->member_store.is_intact;
     return has_memory;
 }
+
+// --- First joins ---------------------------------------------------------------------------------
+
+static const struct register_entry *find_member(const struct agent_group *group, const char *name)
+{
+    return group->names != NULL ? register_find(&group->names->members.publisher.names, name)
+                                : NULL;
+}
+
+bool register_has_met(const struct agent_group *group, const char *member)
+{
+    const struct register_entry *entry = find_member(group, member);
+    return entry != NULL && entry->member.has_joined;
+}
+
+bool register_is_initial(const struct agent_group *group, const char *member)
+{
+    enum { GREETING_GAPS = 2 };
+    const struct register_entry *entry = find_member(group, member);
+    if (group->names == NULL || register_has_met(group, member)) {
+        return false;
+    }
+    // The stored row or the broker's record says whether the member was there.
+    if (entry != NULL) {
+        return name_is_joined(entry->observed.state);
+    }
+    const int64_t linked_ns = group->names->linked_ns;
+    return linked_ns == 0 || clock_boottime_ns() - linked_ns < GREETING_GAPS * group->state.gap_ns;
+}
