@@ -160,10 +160,10 @@ def register_limits_and_duplicates(world: World) -> None:
 
 @case(seconds=30, timing=STEADY)
 def flood_of_reports_costs_no_lease(world: World) -> None:
-    """A flood of new names costs no lease, and a slow hook says how many events it has lost."""
+    """A flood of new names costs no lease, and a slow hook still gets every join."""
     world.start_broker()
-    gate = world.dir / "gate"
-    hook = f"join=while [ ! -e {gate} ]; do sleep 0.2; done"
+    gate, hooked = world.dir / "gate", world.dir / "hooked"
+    hook = f"join=while [ ! -e {gate} ]; do sleep 0.2; done; echo $ACTOR_MEMBER >>{hooked}"
     agent = start_keeper(world, "--stations-max", "1500", "--on", hook)
     world.await_event("steady", 15)
     sender, begin = world.tap("nothing"), now()
@@ -175,7 +175,7 @@ def flood_of_reports_costs_no_lease(world: World) -> None:
         not world.events(("unsteady", "link-down"), begin), "the flood has cost the lease", begin
     )
     gate.touch()
-    world.wait("the count of lost events", 60, lambda: agent.said(r"\d+ events were dropped because the hooks"))
+    world.wait("all joins in the hook", 60, lambda: hooked.exists() and len(set(hooked.read_text().split())) == 1500)
 
 
 @case(seconds=20, timing=TOLERANT, long_lease=True)
