@@ -15,7 +15,6 @@ struct link_group_ops; // defined in context.h
 struct link_group {
     const struct link_group_ops *ops;
     const char *group;
-    bool is_name_taken;                // set by the actor; this node's record then omits the group
     struct link_group *next;           // in insertion order
     struct link_group **at;            // the list pointer that points to this entry
     struct link_group *next_in_bucket; // the next entry in the hash bucket
@@ -24,7 +23,8 @@ struct link_group {
     int64_t due_ns;
     uint32_t heap_position;
     bool has_requests, is_awaiting;
-    int64_t awaits_ns; // the send time of the packet whose acknowledgement the group waits for
+    bool is_name_taken; // set by the actor; this node's record then omits the group
+    int64_t awaits_ns;  // the send time of the packet whose acknowledgement the group waits for
     TAILQ_ENTRY(link_group) requesting, awaiting;
 };
 TAILQ_HEAD(link_group_list, link_group);
