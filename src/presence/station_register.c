@@ -215,6 +215,19 @@ static struct station_absence explain_return(const struct station_register *s,
     return absence;
 }
 
+// Rule R7: a sleep that is likely to recur, unlike one planned absence of a station that is
+// otherwise online. Waking renews `since_ms`, but is no event.
+static bool is_regular_sleep(const struct station_register *s, const struct register_entry *entry)
+{
+    const struct register_row *row = &entry->row;
+    const bool has_slept = entry->observed.slept_s != 0 || row->since_ms > row->known_ms;
+    if (has_slept || row->state != NAME_ONLINE) {
+        return true;
+    }
+    const int64_t awake_ms = s->now.ms - row->since_ms;
+    return awake_ms < entry->observed.for_s * MS_PER_S / 2;
+}
+
 static void on_report(struct station_register *s, struct register_entry *entry,
                       const struct station_message *report)
 {
@@ -237,7 +250,7 @@ static void on_report(struct station_register *s, struct register_entry *entry,
         observed->for_s = old.for_s;
         observed->source = old.source;
     }
-    if (report->state == NAME_ASLEEP) {
+    if (report->state == NAME_ASLEEP && is_regular_sleep(s, entry)) {
         observed->slept_s = observed->for_s;
     }
     if (!report->is_telemetry) {

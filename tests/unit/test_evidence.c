@@ -237,11 +237,39 @@ END_TEST
 
 START_TEST(station_may_have_fallen_asleep_unheard)
 {
+    SAY(NAME_ONLINE, .for_s = 10);
+    run(20);
     SAY(NAME_ASLEEP, .for_s = 1000);
     SAY(NAME_ONLINE, .for_s = 10);
     run(5);
     restart(false);
     ck_assert_int_eq(agent.memory[0].observed.seen_ms, 0);
+    expect_leave_after(1125 + LEAVE_AFTER_S);
+}
+END_TEST
+
+static void work_sleep_and_wake(void)
+{
+    SAY(NAME_ONLINE, .for_s = 1100);
+    run(2000);
+    SAY(NAME_ASLEEP, .for_s = 1000);
+    run(900);
+    SAY(NAME_ONLINE, .for_s = 110);
+    run(5);
+    restart(true);
+}
+
+START_TEST(one_planned_absence_delays_no_later_leave)
+{
+    work_sleep_and_wake();
+    expect_leave_after(120 + 242 + LEAVE_AFTER_S);
+}
+END_TEST
+
+START_TEST(second_sleep_is_regular_however_long_the_station_was_awake)
+{
+    work_sleep_and_wake();
+    work_sleep_and_wake();
     expect_leave_after(1125 + LEAVE_AFTER_S);
 }
 END_TEST
@@ -361,6 +389,8 @@ int main(void)
     add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
     add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
     add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
+    add_case(suite, "R7: one absence", one_planned_absence_delays_no_later_leave);
+    add_case(suite, "R7: second sleep", second_sleep_is_regular_however_long_the_station_was_awake);
     add_case(suite, "R7: session", will_of_another_session_waits_for_the_promise);
     add_case(suite, "R8: identifier", same_file_and_clock_give_another_identifier);
     add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
