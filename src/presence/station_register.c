@@ -59,13 +59,18 @@ static int64_t unheard_sleep_ns(const struct station_register *s,
            s->leave_after_ns;
 }
 
+// Returns the deadline for a retained will, which a broker may have stored while it was stopping.
+static int64_t old_will_ns(const struct station_register *s)
+{
+    return s->now.ns + OLD_WILL_DELAYS * s->leave_after_ns;
+}
+
 // Returns the end of a full timeout that begins now.
 static int64_t grace_ns(const struct station_register *s, const struct observation *observed)
 {
     const int64_t connected_ns = s->now.ns + retry_ns(observed);
     if (observed->for_s == 0) {
-        return MAX(connected_ns + s->leave_after_ns,
-                   s->now.ns + OLD_WILL_DELAYS * s->leave_after_ns);
+        return MAX(connected_ns + s->leave_after_ns, old_will_ns(s));
     }
     return MAX(expiry_ns(s, observed, connected_ns), unheard_sleep_ns(s, observed));
 }
@@ -418,15 +423,18 @@ static void weigh_word(struct station_register *s, struct register_entry *entry)
 {
     struct observation *observed = &entry->observed;
     const enum name_state word = entry->station.retained;
+    // Having heard the same will before an interruption must not delay the leave.
+    if (word == NAME_OFFLINE && observed->for_s == 0 && name_is_joined(observed->state)) {
+        observed->deadline_ns = MIN(observed->deadline_ns, old_will_ns(s));
+    }
     if (!is_new_word(entry, word)) {
         return;
     }
     observed->word = word;
     observed->graces = 0;
     if (word == NAME_OFFLINE) {
-        // A broker may have stored the will while it was stopping.
         observed->reason = NAME_LOST;
-        observed->deadline_ns = s->now.ns + OLD_WILL_DELAYS * s->leave_after_ns;
+        observed->deadline_ns = old_will_ns(s);
     } else {
         observed->state = word;
         observed->reason = NAME_EXPIRED;

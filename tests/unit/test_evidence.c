@@ -181,6 +181,17 @@ START_TEST(retained_word_counts_if_it_differs)
 }
 END_TEST
 
+START_TEST(retained_will_counts_as_soon_if_it_was_pending)
+{
+    SAY(NAME_ONLINE, .for_s = 0);
+    run(1);
+    WILL(.for_s = 0);
+    restart(true);
+    WILL(.is_old = true);
+    expect_leave_after(5 * LEAVE_AFTER_S);
+}
+END_TEST
+
 START_TEST(retained_word_revives_no_expired_or_forgotten_name)
 {
     for (uint32_t for_s = 0; for_s <= 10; for_s += 10) {
@@ -384,6 +395,7 @@ int main(void)
     add_case(suite, "R4: old", old_row_introduces_a_name_and_starts_its_timeout);
     add_case(suite, "R5: unknown", retained_will_of_an_unknown_name_counts_at_once);
     add_case(suite, "R5: word", retained_word_counts_if_it_differs);
+    add_case(suite, "R5: same will", retained_will_counts_as_soon_if_it_was_pending);
     add_case(suite, "R5: ended", retained_word_revives_no_expired_or_forgotten_name);
     add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
     add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
