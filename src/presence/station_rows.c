@@ -22,12 +22,22 @@ static bool is_event(enum name_state old, enum name_state state)
     return name_is_joined(old) != name_is_joined(state);
 }
 
+// Rule R4: the first row of a name may have a leave that a fresh report has already ended.
+static bool is_outdated_leave(const struct register_entry *entry, const struct register_row *row)
+{
+    if (entry->row.state != NAME_UNKNOWN || name_is_joined(row->state) || row->owes_event) {
+        return false;
+    }
+    return entry->observed.is_present && name_is_joined(entry->observed.state) &&
+           entry->observed.reason == NAME_EXPIRED;
+}
+
 // Every agent reports a change of the topic locally, whichever agent has published it.
 static void set_row(struct station_publisher *p, struct register_entry *entry,
                     const struct register_row *row)
 {
     struct name_register *names = &p->stations.names;
-    if (is_event(entry->row.state, row->state)) {
+    if (is_event(entry->row.state, row->state) && !is_outdated_leave(entry, row)) {
         bool is_news = row->owes_event && row->seen_ms != 0;
         bool is_initial = p->is_new && entry->row.state == NAME_UNKNOWN && !is_news;
         // A name that is removed leaves first.

@@ -158,6 +158,15 @@ START_TEST(old_row_introduces_a_name_and_starts_its_timeout)
 }
 END_TEST
 
+START_TEST(hooks_get_no_old_leave_of_a_station_that_has_just_reported)
+{
+    SAY(NAME_ONLINE, .for_s = 600);
+    receive_old_row(NAME_OFFLINE);
+    run(1);
+    ck_assert(agent.joins == 1 && agent.initials == 0);
+}
+END_TEST
+
 START_TEST(retained_will_of_an_unknown_name_counts_at_once)
 {
     WILL(.is_old = true, .for_s = 300);
@@ -393,6 +402,7 @@ int main(void)
     Suite *suite = suite_create("evidence");
     add_case(suite, "R4: fresh", old_evidence_overrides_no_fresh_will);
     add_case(suite, "R4: old", old_row_introduces_a_name_and_starts_its_timeout);
+    add_case(suite, "R4: hooks", hooks_get_no_old_leave_of_a_station_that_has_just_reported);
     add_case(suite, "R5: unknown", retained_will_of_an_unknown_name_counts_at_once);
     add_case(suite, "R5: word", retained_word_counts_if_it_differs);
     add_case(suite, "R5: same will", retained_will_counts_as_soon_if_it_was_pending);
