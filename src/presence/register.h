@@ -105,12 +105,11 @@ struct register_entry {
             int64_t heard_ns;
             uint64_t claimed_id; // of another agent's claim of a change that is not yet observed
             int64_t claimed_ns;
-            bool is_confirmed;  // `row` comes from a receipt since the last interruption
-            bool is_announced;  // this agent's last local event was a join
-            bool has_joined;    // the engine of this process
-            bool is_missed;     // it has not been heard since the last interruption
-            bool owes_forget;   // an agent has missed that the name was forgotten
-            bool is_state_held; // its state topic waits until it has shown itself
+            bool is_confirmed; // `row` comes from a receipt since the last interruption
+            bool is_announced; // this agent's last local event was a join
+            bool has_joined;   // the engine of this process
+            bool is_missed;    // it has not been heard since the last interruption
+            bool owes_forget;  // an agent has missed that the name was forgotten
         } member;
         struct {
             int64_t replaced_ns;  // when `old_session` last gave way to another
@@ -123,8 +122,9 @@ struct register_entry {
             bool is_witnessed;        // this agent has published its event since taking over
         } station;
     };
-    char *details; // for the caller
-    uint32_t next; // the next entry of the bucket or of the unused ones, from 1
+    char *details;      // for the caller
+    uint32_t next;      // the next entry of the bucket or of the unused ones, from 1
+    bool is_state_held; // see state_topics_hold()
     char name[REGISTER_NAME_BYTES];
 };
 

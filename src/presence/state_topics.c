@@ -19,6 +19,34 @@ void state_topics_owe_all(struct name_register *names, int64_t now_ns)
     }
 }
 
+void state_topics_hold(struct name_register *names, struct register_entry *entry, bool holds)
+{
+    if (entry->is_state_held && !holds) {
+        register_owe(names, entry, DEBT_STATE_AGAIN);
+    }
+    entry->is_state_held = holds;
+}
+
+// Whether another agent may have written a later state of the member.
+static bool may_be_outdated(const struct register_entry *member)
+{
+    if (member->row.state == NAME_OFFLINE) {
+        return name_is_joined(member->observed.state);
+    }
+    if (member->row.state != NAME_ONLINE) {
+        return false;
+    }
+    const bool is_only_stored = !member->member.has_joined && !member->member.is_confirmed;
+    return is_only_stored || member->observed.state == NAME_OFFLINE;
+}
+
+void state_topics_hold_members(struct name_register *members)
+{
+    FOR_ENTRIES (entry, members) {
+        state_topics_hold(members, entry, may_be_outdated(entry));
+    }
+}
+
 static bool owes_any(const struct name_register *names)
 {
     return names->owed[DEBT_STATE] > 0 || names->owed[DEBT_STATE_AGAIN] > 0;
@@ -52,10 +80,11 @@ static void write_some(struct name_register *names, enum register_debt debt, int
     struct pace *pace = &names->states.pace;
     for (uint32_t left = names->owed[debt]; left > 0 && pace->sent < limit; left--) {
         struct register_entry *entry = register_next_owed(names, debt);
+        const bool is_held = entry->is_state_held && !register_owes(names, entry, DEBT_STATE);
         register_acquit(names, entry, DEBT_STATE);
         register_acquit(names, entry, DEBT_STATE_AGAIN);
         // A state follows its event, whose acknowledgement makes it owed again.
-        if (register_awaits_event(names, entry)) {
+        if (is_held || register_awaits_event(names, entry)) {
             continue;
         }
         entry->stated_ns = now_ns;

@@ -8,6 +8,10 @@
 // A connection has come up, so the broker may have lost any state topic.
 void state_topics_owe_all(struct name_register *names, int64_t now_ns);
 
+// Rule R6: a row that may be outdated is not repeated until its hold ends. Changes are written.
+void state_topics_hold(struct name_register *names, struct register_entry *entry, bool holds);
+void state_topics_hold_members(struct name_register *members);
+
 // Ends the open batch, and begins the next if it is due. Call these only while the broker has
 // answered everything.
 void state_topics_settle(struct name_register *names, int64_t now_ns);

@@ -2,6 +2,7 @@
 // Single rules of doc/protocol/presence.md for one agent, with exact times.
 #include <check.h>
 
+#include "presence/state_topics.h"
 #include "presence/station_publisher.h"
 #include "util/time_units.h"
 
@@ -388,6 +389,23 @@ START_TEST(retained_word_counts_after_an_overrun)
 }
 END_TEST
 
+START_TEST(state_of_a_member_that_has_returned_is_not_repeated)
+{
+    struct name_register *names = &agent.publisher.stations.names;
+    struct register_entry *member =
+        register_restore(names, "x", &(struct register_row){.state = NAME_OFFLINE}, now());
+    state_topics_owe_all(names, agent.now_ns);
+    member->observed.state = NAME_ONLINE;
+    state_topics_hold_members(names);
+    state_topics_write(names, agent.now_ns);
+    ck_assert_int_eq(agent.states, 0);
+    member->observed.state = NAME_OFFLINE;
+    state_topics_hold_members(names);
+    state_topics_write(names, agent.now_ns);
+    ck_assert_int_eq(agent.states, 1);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *tests = tcase_create(name);
@@ -409,6 +427,7 @@ int main(void)
     add_case(suite, "R5: ended", retained_word_revives_no_expired_or_forgotten_name);
     add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
     add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
+    add_case(suite, "R6: member", state_of_a_member_that_has_returned_is_not_repeated);
     add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
     add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
     add_case(suite, "R7: one absence", one_planned_absence_delays_no_later_leave);

@@ -106,25 +106,6 @@ void register_connection_event(struct group_register *self, const struct actor_c
 
 // --- The state topics of members -----------------------------------------------------------------
 
-// Rule R6: only a file says that the member is online, and the topic may know better.
-static bool is_only_stored(const struct register_entry *entry)
-{
-    return entry->row.state == NAME_ONLINE && !entry->member.has_joined &&
-           !entry->member.is_confirmed;
-}
-
-static void hold_stored_states(struct name_register *names)
-{
-    FOR_ENTRIES (entry, names) {
-        if (is_only_stored(entry)) {
-            register_acquit(names, entry, DEBT_STATE_AGAIN);
-        } else if (entry->member.is_state_held) {
-            register_owe(names, entry, DEBT_STATE_AGAIN);
-        }
-        entry->member.is_state_held = is_only_stored(entry);
-    }
-}
-
 int64_t register_write_member_states(struct group_register *self)
 {
     struct publisher *publisher = &self->members.publisher;
@@ -155,7 +136,7 @@ int64_t register_write_member_states(struct group_register *self)
         (is_suspect && station_publisher_has_news(&self->stations))) {
         return now_ns + PACE_PAUSE_MS * NS_PER_MS;
     }
-    hold_stored_states(names);
+    state_topics_hold_members(names);
     state_topics_write(names, now_ns);
     return state_topics_deadline(names);
 }
