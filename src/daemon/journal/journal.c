@@ -3,6 +3,7 @@
 
 #include "daemon/base/log.h"
 #include "os/clock.h"
+#include "segment_file.h"
 #include "segments.h"
 
 #include <limits.h>
@@ -14,6 +15,7 @@
 enum {
     HEARTBEAT_MS = 15 * 60 * 1000, // a crash makes at most this much of the history unknown
     CLOSE_MS = 2000,
+    CREATION_MS = 3000, // from the first line of a segment to its file
 };
 
 struct receiver {
@@ -30,6 +32,8 @@ struct journal {
     uint64_t changes_end;           // no change follows this position
     struct journal_hearing hearing; // as last noted; its time is 0 before that
     int64_t heartbeat_ms;           // the time in the last line of that type
+    int64_t stored_ms;              // the same, when the journal was opened
+    bool is_copy;
     int receiver_count;
     struct receiver receivers[JOURNAL_RECEIVERS_MAX];
 };
@@ -253,7 +257,11 @@ static void restore_line(void *context, struct journal_text line)
 {
     struct journal *journal = context;
     struct journal_receiver stored;
+    struct journal_hearing hearing;
     int format;
+    if (journal_parse_hearing(line, &hearing)) {
+        journal->stored_ms = hearing.time_ms;
+    }
     if (journal_parse_header(line, &format)) {
         journal->format = MAX(journal->format, format);
     }
@@ -281,7 +289,19 @@ static bool restore(struct journal *journal, const char *directory)
     journal->changes_end = extent.end;
     journal->receiver_count = 0;
     segments_scan(journal->segments, extent.previous, extent.end, restore_line, journal);
+    // Each segment begins with the time, so only a copy is younger than its content.
+    if (directory != NULL && journal->stored_ms != 0) {
+        const int64_t birth_ms = segment_file_birth_ms(directory, extent.last);
+        journal->is_copy = birth_ms - journal->stored_ms > CREATION_MS;
+    }
     return true;
+}
+
+bool journal_take_copy_notice(struct journal *journal)
+{
+    const bool is_copy = journal->is_copy;
+    journal->is_copy = false;
+    return is_copy;
 }
 
 static bool set_aside(struct journal *journal, const char *directory)

@@ -25,6 +25,9 @@ void journal_close_unused(bool (*is_needed)(void *context, const char *group), v
 // Flushes all journals, for which it blocks up to 2 s, and closes those that are not held.
 void journal_close_all(void);
 
+// Returns true once if the files were copied after their last use, and so may be a backup.
+bool journal_take_copy_notice(struct journal *journal);
+
 // --- Reading changes ---
 
 uint64_t journal_end(const struct journal *journal);

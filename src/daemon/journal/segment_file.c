@@ -2,6 +2,7 @@
 #include "segment_file.h"
 
 #include "daemon/base/atomic_file.h"
+#include "util/time_units.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -15,6 +16,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <uv.h>
 
 enum { NAME_DIGITS = 16, LOCK_ATTEMPTS = 20, LOCK_PAUSE_MS = 10 };
 
@@ -86,6 +88,15 @@ int segment_file_list(const char *directory,
     }
     free(entries);
     return 0;
+}
+
+int64_t segment_file_birth_ms(const char *directory, uint64_t start)
+{
+    uv_fs_t request;
+    const int error = uv_fs_lstat(NULL, &request, path_of(directory, start).text, NULL);
+    const int64_t birth_s = error == 0 ? request.statbuf.st_birthtim.tv_sec : 0;
+    uv_fs_req_cleanup(&request);
+    return birth_s * MS_PER_S;
 }
 
 int segment_file_read(const char *directory, uint64_t start, char *text, size_t len)

@@ -27,4 +27,7 @@ int segment_file_flush(const char *directory, uint64_t start, bool is_new);
 
 int segment_file_remove_before(const char *directory, uint64_t position);
 
+// Returns when the file was created, to the second, or 0 if that is unknown.
+int64_t segment_file_birth_ms(const char *directory, uint64_t start);
+
 #endif
