@@ -120,6 +120,8 @@ struct register_entry {
             enum name_state retained; // its retained word, unless a message has followed that
             bool was_heard;           // by this process
             bool is_witnessed;        // this agent has published its event since taking over
+            bool is_unverified;       // rule R16: the row is not announced yet
+            bool may_lack_join;       // rule R16: the topic may have a leave that the row lacks
         } station;
     };
     char *details;      // for the caller

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// What the three files of the stations' publisher share.
+// What the files of the stations' publisher share.
 #ifndef PRESENCE_STATION_PARTS_H
 #define PRESENCE_STATION_PARTS_H
 
@@ -18,6 +18,17 @@ void station_rows_review(struct station_publisher *p);
 
 // Notes that the broker has the row's event.
 void station_rows_confirm(struct station_publisher *p, struct register_entry *entry);
+
+// Publishes the name's present state as a new event.
+void station_rows_repeat(struct station_publisher *p, struct register_entry *entry);
+
+// --- station_recovery.c ---
+
+// Call this whenever the agent has caught up.
+void station_recovery_begin(struct station_publisher *p);
+
+// Needs no deadline, since the probes wake the agent once in a gap.
+void station_recovery_run(struct station_publisher *p);
 
 // --- station_outbox.c ---
 

@@ -63,6 +63,9 @@ static void set_progress(struct station_publisher *p, enum station_progress prog
     if (p->is_connected && reads != (p->progress == STATIONS_READ_STATES)) {
         p->ops->read_states(p->stations.names.context, reads);
     }
+    if (progress == STATIONS_CAUGHT_UP && p->progress != STATIONS_CAUGHT_UP) {
+        station_recovery_begin(p);
+    }
     p->progress = progress;
     p->progress_ns = now_of(p);
 }
@@ -271,6 +274,7 @@ void station_publisher_run(struct station_publisher *p)
     if (may_take_over(p)) {
         take_over(p);
     }
+    station_recovery_run(p);
     if (now_ns >= work_ns(p)) {
         p->pause_ns = now_ns + PACE_PAUSE_MS * NS_PER_MS;
         // The rows, and so this agent's lists and hooks, do not wait for the broker.

@@ -45,13 +45,14 @@ struct station_publisher_ops {
 // The steps after an interruption.
 enum station_progress { STATIONS_AWAIT_ROWS, STATIONS_READ_STATES, STATIONS_CAUGHT_UP };
 
-// Initialize with zeros, `stations`, `ops`, `self`, `is_new` and a random `seed`.
+// Initialize with zeros, `stations`, `ops`, `self`, `is_new`, `is_restored` and a random `seed`.
 struct station_publisher {
     struct station_register stations;
     const struct station_publisher_ops *ops;
     const char *self;
     uint64_t seed;
-    bool is_new; // no row was restored
+    bool is_new;      // no row was stored
+    bool is_restored; // the stored rows come from a backup; cleared once the agent has caught up
     // The caller keeps these current:
     int64_t gap_ns, forget_ns;
     bool is_acked;          // the broker has answered everything
@@ -78,6 +79,11 @@ struct station_publisher {
         uint64_t key;
         int64_t number; // of the agent's last message
     } peers[STATION_PEERS_MAX];
+
+    struct {
+        bool is_running;
+        int64_t caught_up_ns, next_ns;
+    } recovery; // for station_recovery.c
 
     bool owes_question;
     struct {

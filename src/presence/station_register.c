@@ -117,6 +117,12 @@ static void end_observation(struct observation *observed)
 
 // --- Differences ---------------------------------------------------------------------------------
 
+bool station_is_reporting(const struct register_entry *entry)
+{
+    const struct observation *observed = &entry->observed;
+    return observed->is_present && name_is_joined(observed->state) && !has_will(observed);
+}
+
 static bool needs_event(const struct register_entry *entry)
 {
     const struct observation *observed = &entry->observed;
@@ -527,7 +533,7 @@ static bool outweighs_row(const struct register_entry *entry, bool is_old)
     }
     // Accept a leave, unless a report contradicts it.
     if (!name_is_joined(entry->row.state)) {
-        return is_alive && !has_will(observed);
+        return station_is_reporting(entry);
     }
     if (is_old) {
         return observed->is_present;

@@ -28,8 +28,14 @@ static bool is_outdated_leave(const struct register_entry *entry, const struct r
     if (entry->row.state != NAME_UNKNOWN || name_is_joined(row->state) || row->owes_event) {
         return false;
     }
-    return entry->observed.is_present && name_is_joined(entry->observed.state) &&
-           entry->observed.reason == NAME_EXPIRED;
+    return station_is_reporting(entry);
+}
+
+// Rule R16: an event leaves nothing to verify.
+static void end_verification(struct name_register *names, struct register_entry *entry)
+{
+    entry->station.is_unverified = entry->station.may_lack_join = false;
+    state_topics_hold(names, entry, false);
 }
 
 // Every agent reports a change of the topic locally, whichever agent has published it.
@@ -45,6 +51,7 @@ static void set_row(struct station_publisher *p, struct register_entry *entry,
         announced.state = row->state == NAME_FORGOTTEN ? NAME_OFFLINE : row->state;
         register_set_row(names, entry, &announced, p->stations.now);
         p->ops->announce(names->context, entry, is_initial);
+        end_verification(names, entry);
     }
     register_set_row(names, entry, row, p->stations.now);
     station_register_note(&p->stations, entry);
@@ -132,6 +139,13 @@ void station_rows_review(struct station_publisher *p)
         }
     }
     p->stations.review_ns = next_ns;
+}
+
+void station_rows_repeat(struct station_publisher *p, struct register_entry *entry)
+{
+    end_verification(&p->stations.names, entry);
+    entry->row.is_doubted = true;
+    adopt_observation(p, entry);
 }
 
 void station_rows_confirm(struct station_publisher *p, struct register_entry *entry)
@@ -314,6 +328,11 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     }
     entry = register_add(names, name);
     row.known_ms = MAX(row.since_ms, MIN(entry->row.known_ms + 1, REGISTER_TIME_MAX_MS));
+    // Rule R16: a broker that has crashed has older states than the hooks.
+    if (p->is_new && entry->row.state == NAME_UNKNOWN) {
+        register_set_row(names, entry, &row, p->stations.now);
+        entry->station.is_unverified = true;
+    }
     set_row(p, entry, &row);
     station_register_follow(&p->stations, entry, &no_memo, true);
     register_owe(names, entry, DEBT_SHARE);

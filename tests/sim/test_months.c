@@ -270,6 +270,7 @@ static void replace_disk(struct agent *agent)
     stop_agent(agent, true);
     trace(agent->name, has_backup ? "gets its backup" : "loses its files", "");
     agent->disk = has_backup ? agent->backup : (struct disk){0};
+    agent->disk.is_copy = has_backup;
     restart_bounds();
     // Only stations have their serials on the state topics, and a removal leaves nothing there.
     for (int name = 0; name < DEVICES; name++) {

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 
 import api
 from cases import case
@@ -71,6 +72,37 @@ def emulated_fleet_under_faults(world: World) -> None:
     check(listed == [station.name for station in fleet.stations], "the pages do not list each station once")
     check(len(api.ask(agents[0].socket, "/v1/groups/g")[1]["members"]) == 1, "stations count as members")
     topic.expect_nothing()
+
+
+@case(seconds=30, timing=TOLERANT, long_lease=True)
+def backup_meets_a_broker_without_states(world: World) -> None:
+    """The backup lacks two leaves. The station that has returned gets its join, and the other is never called online."""
+    world.start_broker()
+    topic = Subscriber(world, stations=True)
+    agent = start_keeper(world, "--leave-after", "5")
+    fleet = Fleet([world.broker.port], 2, 2)
+    world.stack.callback(fleet.close)
+    mended, dead = fleet.stations
+    topic.expect("join", fleet.apply("start"))
+    for station in fleet.stations:
+        read_state(world, station.name, "online")
+    agent.terminate()
+    agent.wait(10)
+    shutil.copytree(world.dir / "a", world.dir / "backup")
+    agent = start_keeper(world, "--leave-after", "5")
+    topic.expect("leave", fleet.apply("crash"), 20)
+    agent.terminate()
+    agent.wait(10)
+    with topic.broker_restart([]):
+        shutil.rmtree(world.dir / "a")
+        shutil.copytree(world.dir / "backup", world.dir / "a")
+    states = world.tap(f"actor/g/state/{dead.name}")
+    start_keeper(world, "--leave-after", "5")
+    topic.expect("join", fleet.apply("start", [mended]))
+    topic.expect("leave", [dead.name], 20)
+    read_state(world, mended.name, "online")
+    read_state(world, dead.name, "offline")
+    check(not any(b"online" in heard.payload for heard in states.heard), "the dead station was called online")
 
 
 BAD_REPORTS = [

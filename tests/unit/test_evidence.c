@@ -60,6 +60,12 @@ static void probe(void *context, int64_t now_ns)
     agent.probe_ns = now_ns;
 }
 
+static void read_states(void *context, bool begins)
+{
+    (void)context;
+    (void)begins;
+}
+
 static struct register_time now(void)
 {
     return (struct register_time){agent.now_ns, agent.now_ns / NS_PER_MS};
@@ -78,7 +84,8 @@ static void run(double seconds)
 static void open_agent(void)
 {
     static const struct register_ops register_ops = {.write_state = write_state};
-    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe, NULL};
+    static const struct station_publisher_ops ops = {send_rows, publish, announce, probe,
+                                                     read_states};
     static uint64_t starts;
     memset(agent.memory, 0, sizeof agent.memory);
     agent.publisher = (struct station_publisher){
@@ -406,6 +413,83 @@ START_TEST(state_of_a_member_that_has_returned_is_not_repeated)
 }
 END_TEST
 
+static void restore_backup(void)
+{
+    restart(false);
+    agent.publisher.is_restored = true;
+    agent.joins = agent.leaves = agent.states = agent.initials = 0;
+}
+
+static void read_state_topic(struct register_row state)
+{
+    agent.publisher.is_reading_denied = false;
+    while (agent.publisher.progress != STATIONS_READ_STATES) {
+        run(0.1);
+    }
+    station_publisher_read(&agent.publisher, "x", &state);
+}
+
+START_TEST(restored_station_joins_again_with_its_next_report)
+{
+    SAY(NAME_ONLINE, .for_s = 110);
+    run(1);
+    const uint64_t first = agent.id;
+    restore_backup();
+    run(100);
+    ck_assert(agent.joins == 0 && agent.states == 0);
+    SAY(NAME_ONLINE, .for_s = 110);
+    run(100);
+    ck_assert(agent.joins == 1 && agent.states == 1 && agent.initials == 1 && agent.id != first);
+}
+END_TEST
+
+START_TEST(restored_station_that_is_dead_is_never_called_online)
+{
+    SAY(NAME_ONLINE, .for_s = 110);
+    run(1);
+    restore_backup();
+    expect_leave_after(120 + 242 + LEAVE_AFTER_S);
+    run(200);
+    ck_assert(agent.joins == 0 && agent.states == 1 && agent.initials == 0);
+}
+END_TEST
+
+START_TEST(restored_sleeper_gets_its_state_before_it_wakes)
+{
+    SAY(NAME_ASLEEP, .for_s = DAY_S);
+    run(1);
+    restore_backup();
+    run(490);
+    ck_assert(agent.joins == 0 && agent.states == 1);
+    SAY(NAME_ASLEEP, .for_s = DAY_S);
+    run(2);
+    ck_assert_int_eq(agent.joins, 1);
+}
+END_TEST
+
+START_TEST(restored_row_that_the_broker_confirms_is_not_repeated)
+{
+    SAY(NAME_ONLINE, .for_s = 110);
+    run(1);
+    restore_backup();
+    read_state_topic(agent.memory[0].row);
+    SAY(NAME_ONLINE, .for_s = 110);
+    run(100);
+    ck_assert(agent.joins == 0 && agent.states == 0 && agent.initials == 0);
+}
+END_TEST
+
+START_TEST(new_agent_announces_an_offline_state_after_two_missed_reports)
+{
+    station_publisher_connect(&agent.publisher, true);
+    read_state_topic((struct register_row){.serial = 1, .state = NAME_OFFLINE, .for_s = 110});
+    run(218);
+    ck_assert(agent.memory[0].row.state == NAME_OFFLINE && agent.initials == 0);
+    run(6);
+    ck_assert(agent.initials == 1 && agent.leaves == 0);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *tests = tcase_create(name);
@@ -439,6 +523,12 @@ int main(void)
     add_case(suite, "R13: stuck events", refused_events_stop_neither_rows_nor_states);
     add_case(suite, "R5: pending will", replay_of_a_bridge_cancels_no_pending_will);
     add_case(suite, "R5: overrun", retained_word_counts_after_an_overrun);
+    add_case(suite, "R16: alive", restored_station_joins_again_with_its_next_report);
+    add_case(suite, "R16: dead", restored_station_that_is_dead_is_never_called_online);
+    add_case(suite, "R16: sleeper", restored_sleeper_gets_its_state_before_it_wakes);
+    add_case(suite, "R16: confirmed", restored_row_that_the_broker_confirms_is_not_repeated);
+    add_case(suite, "R16: new agent",
+             new_agent_announces_an_offline_state_after_two_missed_reports);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -283,5 +283,12 @@ bool station_driver_open(struct group_register *self)
         return false;
     }
     self->stations.is_new = register_next(&self->stations.stations.names, NULL) == NULL;
+    self->stations.is_restored = journal_take_copy_notice(self->group->journal);
+    if (self->stations.is_restored) {
+        log_printf(ACTOR_LOG_NOTICE,
+                   "group %s: the stored stations are a copy, as from a backup -> those that "
+                   "neither an agent nor the broker confirms will join again",
+                   self->group->settings->name);
+    }
     return add_filters(self) && watch_driver_open(self);
 }

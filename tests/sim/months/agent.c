@@ -360,6 +360,9 @@ void agent_start(struct agent *agent)
     register_init(table_of(agent, false), agent->member_memory, NAMES - STATIONS, 0, &register_ops,
                   agent);
     load(agent);
+    agent->stations.is_new = register_next(table_of(agent, true), NULL) == NULL;
+    agent->stations.is_restored = agent->disk.is_copy;
+    agent->disk.is_copy = false;
 }
 
 void agent_stop(struct agent *agent, bool is_orderly)
@@ -525,6 +528,12 @@ bool agent_is_idle(const struct agent *agent)
     if (stations->progress != STATIONS_CAUGHT_UP || stations->owes_question ||
         site.policy[ROWS] != ACCEPT) {
         return false;
+    }
+    FOR_ENTRIES (entry, &stations->stations.names) {
+        bool owes_join = entry->station.may_lack_join && station_is_reporting(entry);
+        if (entry->station.is_unverified || owes_join) {
+            return false;
+        }
     }
     uint32_t debts = owed[DEBT_ROW] + owed[DEBT_SHARE] + owed[DEBT_EVENT];
     if (stations->publishes) {

@@ -46,7 +46,7 @@ struct packet {
 };
 
 struct disk {
-    bool was_orderly;
+    bool was_orderly, is_copy;
     struct {
         struct register_row row;
         struct register_memo memo;

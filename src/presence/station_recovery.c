@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Rule R16: an agent whose files are lost or restored may have published more than it knows. If no
+// other agent publishes, it verifies each name before it passes on what it has read.
+#include "station_parts.h"
+
+#include "util/time_units.h"
+
+#include <sys/param.h>
+
+enum {
+    WAIT_MAX_S = 480, // more than a full timeout at the defaults; a sleeper's may be days
+    CHECKS_MAX = 500, // names that are verified at once
+};
+
+void station_recovery_begin(struct station_publisher *p)
+{
+    struct name_register *names = &p->stations.names;
+    const bool is_needed = p->is_restored && !p->follows;
+    p->is_restored = false;
+    p->recovery.is_running = true;
+    p->recovery.caught_up_ns = now_of(p);
+    if (!is_needed) {
+        return;
+    }
+    FOR_ENTRIES (entry, names) {
+        // A state topic that confirms the row has ended this debt.
+        if (register_owes(names, entry, DEBT_STATE_AGAIN) && entry->row.state != NAME_FORGOTTEN) {
+            entry->station.is_unverified = true;
+            state_topics_hold(names, entry, true);
+            entry->station.may_lack_join = name_is_joined(entry->row.state);
+        }
+    }
+}
+
+// Whether the name has had the time to contradict its row, by a report or by its timeout.
+static bool has_waited(const struct station_publisher *p, const struct register_entry *entry)
+{
+    int64_t wait_ns = WAIT_MAX_S * NS_PER_S;
+    if (entry->observed.deadline_ns == REGISTER_NEVER) {
+        const int64_t reports_ns = 2 * NS_PER_S * entry->row.for_s;
+        wait_ns = MIN(wait_ns, MAX(reports_ns, p->stations.leave_after_ns));
+    }
+    return p->stations.names.heard_ns - p->recovery.caught_up_ns >= wait_ns;
+}
+
+// Returns whether the name's state was passed on.
+static bool verify(struct station_publisher *p, struct register_entry *entry)
+{
+    struct name_register *names = &p->stations.names;
+    const bool is_alive = name_is_joined(entry->row.state) && station_is_reporting(entry);
+    // Only the publisher's rows count, and this agent has them by now.
+    if (p->follows) {
+        entry->station.may_lack_join = false;
+    }
+    if (is_alive && entry->station.may_lack_join) {
+        station_rows_repeat(p, entry);
+    } else if (entry->station.is_unverified && (is_alive || has_waited(p, entry))) {
+        entry->station.is_unverified = false;
+        state_topics_hold(names, entry, false);
+    } else {
+        return false;
+    }
+    if (entry->row.state != NAME_FORGOTTEN) {
+        p->ops->announce(names->context, entry, true);
+    }
+    return true;
+}
+
+void station_recovery_run(struct station_publisher *p)
+{
+    int count = 0;
+    if (!p->recovery.is_running || now_of(p) < p->recovery.next_ns) {
+        return;
+    }
+    if (p->progress != STATIONS_CAUGHT_UP || (!p->publishes && !p->follows)) {
+        return;
+    }
+    p->recovery.next_ns = now_of(p) + p->gap_ns / 2;
+    p->recovery.is_running = false;
+    FOR_ENTRIES (entry, &p->stations.names) {
+        if (count < CHECKS_MAX && verify(p, entry)) {
+            count++;
+        }
+        if (entry->station.is_unverified || entry->station.may_lack_join) {
+            p->recovery.is_running = true;
+        }
+    }
+}
