@@ -256,6 +256,18 @@ START_TEST(crash_keeps_events_tags_removals_and_longer_sleeps)
 }
 END_TEST
 
+START_TEST(row_follows_its_event_without_a_pause)
+{
+    set("a", NAME_ONLINE, 60);
+    pass_ms(1000);
+    set("a", NAME_OFFLINE, 60);
+    pass_ms(1);
+    crash();
+    start();
+    ck_assert_int_eq(state_of("a"), NAME_OFFLINE);
+}
+END_TEST
+
 START_TEST(change_is_flushed_without_a_request)
 {
     char text[1024];
@@ -584,6 +596,7 @@ int main(int argc, char **argv)
     tcase_set_timeout(tests, 120);
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, crash_keeps_events_tags_removals_and_longer_sleeps);
+    tcase_add_test(tests, row_follows_its_event_without_a_pause);
     tcase_add_test(tests, change_is_flushed_without_a_request);
     tcase_add_test(tests, punctual_sleepers_cost_one_snapshot_an_hour);
     tcase_add_test(tests, snapshot_waits_until_the_journal_outweighs_it);

@@ -146,6 +146,7 @@ void register_store_add_change(struct register_store *store, const struct regist
     add_held(store, slot, change->time.ns);
     journal_add_change(store->journal, change);
     flush_spend_line(&slot->budget, change->time.ns);
+    store->pause_ns = 0; // a crash must not separate a published event from its row
 }
 
 // Adds a change that is no event. `serial` is 0 unless the row is dropped.
