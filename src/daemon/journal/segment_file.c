@@ -16,7 +16,6 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <uv.h>
 
 enum { NAME_DIGITS = 16, LOCK_ATTEMPTS = 20, LOCK_PAUSE_MS = 10 };
 
@@ -92,11 +91,17 @@ int segment_file_list(const char *directory,
 
 int64_t segment_file_birth_ms(const char *directory, uint64_t start)
 {
-    uv_fs_t request;
-    const int error = uv_fs_lstat(NULL, &request, path_of(directory, start).text, NULL);
-    const int64_t birth_s = error == 0 ? request.statbuf.st_birthtim.tv_sec : 0;
-    uv_fs_req_cleanup(&request);
-    return birth_s * MS_PER_S;
+#ifdef STATX_BTIME
+    struct statx status;
+    const int result = statx(AT_FDCWD, path_of(directory, start).text, 0, STATX_BTIME, &status);
+    if (result == 0 && (status.stx_mask & STATX_BTIME) != 0) {
+        return status.stx_btime.tv_sec * MS_PER_S;
+    }
+#else
+    (void)directory;
+    (void)start;
+#endif
+    return 0;
 }
 
 int segment_file_read(const char *directory, uint64_t start, char *text, size_t len)
