@@ -82,8 +82,9 @@ struct station_publisher {
 
     struct {
         bool is_running;
-        int64_t caught_up_ns, next_ns;
-    } recovery; // for station_recovery.c
+        int64_t checked_ns;
+        int64_t waited_ns; // without interruptions
+    } recovery;            // for station_recovery.c
 
     bool owes_question;
     struct {

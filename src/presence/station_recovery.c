@@ -17,8 +17,11 @@ void station_recovery_begin(struct station_publisher *p)
     struct name_register *names = &p->stations.names;
     const bool is_needed = p->is_restored && !p->follows;
     p->is_restored = false;
-    p->recovery.is_running = true;
-    p->recovery.caught_up_ns = now_of(p);
+    if (!p->recovery.is_running) {
+        p->recovery.is_running = true;
+        p->recovery.waited_ns = 0;
+    }
+    p->recovery.checked_ns = now_of(p);
     if (!is_needed) {
         return;
     }
@@ -36,11 +39,13 @@ void station_recovery_begin(struct station_publisher *p)
 static bool has_waited(const struct station_publisher *p, const struct register_entry *entry)
 {
     int64_t wait_ns = WAIT_MAX_S * NS_PER_S;
-    if (entry->observed.deadline_ns == REGISTER_NEVER) {
+    const bool awaits_event =
+        name_is_joined(entry->row.state) != name_is_joined(entry->observed.state);
+    if (!awaits_event && entry->observed.deadline_ns == REGISTER_NEVER) {
         const int64_t reports_ns = 2 * NS_PER_S * entry->row.for_s;
         wait_ns = MIN(wait_ns, MAX(reports_ns, p->stations.leave_after_ns));
     }
-    return p->stations.names.heard_ns - p->recovery.caught_up_ns >= wait_ns;
+    return p->recovery.waited_ns >= wait_ns;
 }
 
 // Returns whether the name's state was passed on.
@@ -69,13 +74,14 @@ static bool verify(struct station_publisher *p, struct register_entry *entry)
 void station_recovery_run(struct station_publisher *p)
 {
     int count = 0;
-    if (!p->recovery.is_running || now_of(p) < p->recovery.next_ns) {
+    if (!p->recovery.is_running || now_of(p) < p->recovery.checked_ns + p->gap_ns / 2) {
         return;
     }
     if (p->progress != STATIONS_CAUGHT_UP || (!p->publishes && !p->follows)) {
         return;
     }
-    p->recovery.next_ns = now_of(p) + p->gap_ns / 2;
+    p->recovery.waited_ns += now_of(p) - p->recovery.checked_ns;
+    p->recovery.checked_ns = now_of(p);
     p->recovery.is_running = false;
     FOR_ENTRIES (entry, &p->stations.names) {
         if (count < CHECKS_MAX && verify(p, entry)) {

@@ -430,7 +430,8 @@ static void weigh_word(struct station_register *s, struct register_entry *entry)
     struct observation *observed = &entry->observed;
     const enum name_state word = entry->station.retained;
     // Having heard the same will before an interruption must not delay the leave.
-    if (word == NAME_OFFLINE && observed->for_s == 0 && name_is_joined(observed->state)) {
+    const bool is_will_pending = name_is_joined(observed->state) && has_will(observed);
+    if (is_will_pending && word == NAME_OFFLINE && observed->for_s == 0) {
         observed->deadline_ns = MIN(observed->deadline_ns, old_will_ns(s));
     }
     if (!is_new_word(entry, word)) {

@@ -209,6 +209,19 @@ START_TEST(retained_will_counts_as_soon_if_it_was_pending)
 }
 END_TEST
 
+START_TEST(retained_will_does_not_count_again_after_telemetry)
+{
+    WILL(.for_s = 0);
+    expect_leave_after(LEAVE_AFTER_S);
+    SAY(NAME_ONLINE, .is_telemetry = true);
+    run(5);
+    restart(true);
+    WILL(.is_old = true);
+    run(10 * LEAVE_AFTER_S);
+    ck_assert(agent.joins == 1 && agent.leaves == 1);
+}
+END_TEST
+
 START_TEST(retained_word_revives_no_expired_or_forgotten_name)
 {
     for (uint32_t for_s = 0; for_s <= 10; for_s += 10) {
@@ -459,7 +472,9 @@ START_TEST(restored_sleeper_gets_its_state_before_it_wakes)
     SAY(NAME_ASLEEP, .for_s = DAY_S);
     run(1);
     restore_backup();
-    run(490);
+    run(250);
+    station_publisher_connect(&agent.publisher, true);
+    run(250);
     ck_assert(agent.joins == 0 && agent.states == 1);
     SAY(NAME_ASLEEP, .for_s = DAY_S);
     run(2);
@@ -508,6 +523,7 @@ int main(void)
     add_case(suite, "R5: unknown", retained_will_of_an_unknown_name_counts_at_once);
     add_case(suite, "R5: word", retained_word_counts_if_it_differs);
     add_case(suite, "R5: same will", retained_will_counts_as_soon_if_it_was_pending);
+    add_case(suite, "R5: telemetry", retained_will_does_not_count_again_after_telemetry);
     add_case(suite, "R5: ended", retained_word_revives_no_expired_or_forgotten_name);
     add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
     add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);

@@ -287,7 +287,7 @@ bool station_driver_open(struct group_register *self)
     if (self->stations.is_restored) {
         log_printf(ACTOR_LOG_NOTICE,
                    "group %s: the stored stations are a copy, as from a backup -> those that "
-                   "neither an agent nor the broker confirms will join again",
+                   "neither a publishing agent nor the broker confirms will join again",
                    self->group->settings->name);
     }
     return add_filters(self) && watch_driver_open(self);
