@@ -22,7 +22,14 @@ static int send_nine_in_ten(struct actor_transport *transport, const char *group
                             size_t len)
 {
     static int count;
-    return ++count % 10 == 0 ? 0 : sound->send(transport, group, bytes, len);
+    static const char too_long[8192];
+    if (++count % 10 != 0) {
+        return sound->send(transport, group, bytes, len);
+    }
+    // Only a packet that the transport would accept is lost. An oversized one tests the connection,
+    // and reaches nobody.
+    int result = sound->send(transport, group, too_long, sizeof too_long);
+    return result == -EMSGSIZE ? 0 : result;
 }
 
 static int send_the_beginning(struct actor_transport *transport, const char *group,
@@ -126,8 +133,7 @@ static const struct fault {
                  "delivers_a_paced_burst "
                  "accounts_for_a_burst "
                  "a_frozen_reader_costs_the_others_nothing "
-                 "a_slow_reader_costs_the_others_nothing "
-                 "sends_nothing_from_before_it_was_up "},
+                 "a_slow_reader_costs_the_others_nothing "},
     {.name = "takes packets that are too long",
      .ops.send = send_the_beginning,
      .found_by = "refuses_a_longer_packet "},
