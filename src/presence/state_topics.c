@@ -44,6 +44,10 @@ void state_topics_hold_members(struct name_register *members)
 {
     FOR_ENTRIES (entry, members) {
         state_topics_hold(members, entry, may_be_outdated(entry));
+        // A change that has stayed owed through an interruption is as old as a repeat.
+        if (entry->is_state_held && !entry->member.is_confirmed) {
+            register_acquit(members, entry, DEBT_STATE);
+        }
     }
 }
 
