@@ -518,6 +518,15 @@ def serve_gives_up_a_frozen_keeper(world: World) -> None:
     pair.await_log((pair.first, ["stop:disk"], 0), (pair.second, ["start:disk"], 0), seconds=15)
 
 
+def try_lock_resources(descriptor: int) -> bool:
+    """Takes LOCK_RESOURCES, for which a keeper waits. A host holds it for as long as it runs the service."""
+    try:
+        fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, 2)
+    except BlockingIOError:
+        return False
+    return True
+
+
 @case(seconds=25, timing=STEADY)
 def serve_keeps_the_role_of_an_unsupervised_start(world: World) -> None:
     """Runner and supervisor freeze before the address is added. The keeper goes on, so no other host may start."""
@@ -528,7 +537,7 @@ def serve_keeps_the_role_of_an_unsupervised_start(world: World) -> None:
     older = set(family_of(server))
     locks = {path for path in open_files(server) if path.endswith(".lock")}
     with open(locks.pop(), "r+") as lock:
-        fcntl.lockf(lock, fcntl.LOCK_EX, 1, 2)  # LOCK_RESOURCES, for which the keeper waits
+        world.wait("the standby's lock", 10, lambda: try_lock_resources(lock.fileno()))
         ctl(pair.agents[pair.first], "handover", "--steady")
         world.wait("the keeper", 10, lambda: keepers_of(server))
         send_all(older, signal.SIGSTOP)
