@@ -34,9 +34,12 @@ class Subscriber:
 
         self.taps.append(self.world.wait("subscription", 60, attempt))
 
-    def count(self, kind):
+    def events(self, kind):
         events = (json.loads(heard.payload) for tap in self.taps for heard in list(tap.heard))
-        return collections.Counter(event["member"] for event in events if event["event"] == kind)
+        return [event for event in events if event["event"] == kind]
+
+    def count(self, kind):
+        return collections.Counter(event["member"] for event in self.events(kind))
 
 
 def survive_restarts(world, broker, *options, site=None):
@@ -68,7 +71,7 @@ def survive_restarts(world, broker, *options, site=None):
         )
     wait_until(now() + CALM)
     world.wait("leave of the dead member", 240, lambda: subscriber.count("leave"))
-    check(subscriber.count("leave") == {"victim": 1}, f"the leaves are {subscriber.count('leave')}")
+    check(subscriber.count("leave") == {"victim": 1}, f"the leaves are {subscriber.events('leave')}")
     check(set(subscriber.count("join").values()) == {1}, f"the joins are {subscriber.count('join')}")
 
 
