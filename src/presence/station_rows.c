@@ -7,9 +7,18 @@
 
 #include <sys/param.h>
 
+// Sleeping and waking raise the serial. That of the join was its time, unless a clock was wrong.
+static int64_t event_serial(const struct register_row *row)
+{
+    if (row->owes_event || !name_is_joined(row->state)) {
+        return row->serial;
+    }
+    return MAX(row->since_ms, row->seen_ms) > row->known_ms ? row->known_ms : row->serial;
+}
+
 uint64_t station_event_id(const struct register_entry *entry)
 {
-    uint64_t id = splitmix_mix(entry->key ^ splitmix_mix((uint64_t)entry->row.serial));
+    uint64_t id = splitmix_mix(entry->key ^ splitmix_mix((uint64_t)event_serial(&entry->row)));
     return splitmix_mix(id ^
                         ((uint64_t)entry->row.session << 1 | name_is_joined(entry->row.state)));
 }

@@ -337,6 +337,13 @@ START_TEST(same_file_and_clock_give_another_identifier)
 }
 END_TEST
 
+START_TEST(row_of_a_sleeper_keeps_the_identifier_of_its_join)
+{
+    work_sleep_and_wake();
+    ck_assert_uint_eq(station_event_id(agent.memory), agent.id);
+}
+END_TEST
+
 START_TEST(restless_sleeper_changes_its_state_every_two_seconds)
 {
     for (int i = 0; i < 200; i++) {
@@ -535,6 +542,7 @@ int main(void)
     add_case(suite, "R7: second sleep", second_sleep_is_regular_however_long_the_station_was_awake);
     add_case(suite, "R7: session", will_of_another_session_waits_for_the_promise);
     add_case(suite, "R8: identifier", same_file_and_clock_give_another_identifier);
+    add_case(suite, "R8: sleeper", row_of_a_sleeper_keeps_the_identifier_of_its_join);
     add_case(suite, "R10: state topic", restless_sleeper_changes_its_state_every_two_seconds);
     add_case(suite, "R12: pace", failure_halves_the_batch_and_doubles_the_pause);
     add_case(suite, "R13: stuck events", refused_events_stop_neither_rows_nor_states);
