@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 #include "member_register.h"
 
+#include "state_topics.h"
 #include "util/time_units.h"
 
 #include <string.h>
@@ -304,6 +305,14 @@ static void check_hearing(struct member_register *m)
     FOR_ENTRIES (entry, &m->publisher.names) {
         excuse(m, entry, outage_ns);
     }
+}
+
+void member_register_hold_states(struct member_register *m)
+{
+    const int64_t resumed_ns = m->settled_ns - m->facts.timeout_ns;
+    const int64_t hearing_ns = m->is_hearing ? MAX(now_of(m).ns - resumed_ns, 0) : 0;
+    const bool may_return = hearing_ns < state_topics_return_ns(m->facts.leave_after_ns);
+    state_topics_hold_members(&m->publisher.names, may_return);
 }
 
 // Takes an unknown name in the broker's records as online, so that a dead one gets its leave.

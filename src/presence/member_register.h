@@ -75,4 +75,7 @@ static inline int64_t member_register_timeout_ns(int64_t retry_ns, int64_t disco
 // a gap.
 int64_t member_register_step(struct member_register *members, const struct member_input *input);
 
+// Holds back the state topics that may be outdated (rule R6). Call it before writing any.
+void member_register_hold_states(struct member_register *m);
+
 #endif

@@ -3,7 +3,10 @@
 
 #include "util/time_units.h"
 
+#include <sys/param.h>
+
 enum {
+    RETURN_MAX_S = 30,
     BATCH_MAX = 100,
     REPEATS_MAX = 20, // of a batch: the pace at which topics that the broker may have lost return
     CLEARED_DAYS = 7, // for this long, a broker's old database may bring a cleared topic back
@@ -40,12 +43,19 @@ static bool may_be_outdated(const struct register_entry *member)
     return is_only_stored || member->observed.state == NAME_OFFLINE;
 }
 
-void state_topics_hold_members(struct name_register *members)
+int64_t state_topics_return_ns(int64_t leave_after_ns)
+{
+    return MIN(leave_after_ns, RETURN_MAX_S * NS_PER_S);
+}
+
+void state_topics_hold_members(struct name_register *members, bool may_return)
 {
     FOR_ENTRIES (entry, members) {
-        state_topics_hold(members, entry, may_be_outdated(entry));
+        const bool is_doubted = may_be_outdated(entry);
+        const bool is_awaited = may_return && entry->row.state == NAME_OFFLINE;
+        state_topics_hold(members, entry, is_doubted || is_awaited);
         // A change that has stayed owed through an interruption is as old as a repeat.
-        if (entry->is_state_held && !entry->member.is_confirmed) {
+        if (is_doubted && !entry->member.is_confirmed) {
             register_acquit(members, entry, DEBT_STATE);
         }
     }

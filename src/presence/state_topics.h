@@ -10,7 +10,13 @@ void state_topics_owe_all(struct name_register *names, int64_t now_ns);
 
 // Rule R6: a row that may be outdated is not repeated until its hold ends. Changes are written.
 void state_topics_hold(struct name_register *names, struct register_entry *entry, bool holds);
-void state_topics_hold_members(struct name_register *members);
+
+// `may_return`: offline members have not had state_topics_return_ns() since the last interruption.
+void state_topics_hold_members(struct name_register *members, bool may_return);
+
+// The time in which a name that has returned during an outage can show itself, before a repeated
+// `offline` alarms the subscribers.
+int64_t state_topics_return_ns(int64_t leave_after_ns);
 
 // Ends the open batch, and begins the next if it is due. Call these only while the broker has
 // answered everything.

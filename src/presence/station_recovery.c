@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Rule R16: an agent whose files are lost or restored may have published more than it knows. If no
-// other agent publishes, it verifies each name before it passes on what it has read.
+// other agent publishes, it verifies each name before it passes on what it has read. The same clock
+// times the correction of a broker's outdated states (rule R6).
 #include "station_parts.h"
 
 #include "util/time_units.h"
@@ -83,11 +84,16 @@ void station_recovery_run(struct station_publisher *p)
     p->recovery.waited_ns += now_of(p) - p->recovery.checked_ns;
     p->recovery.checked_ns = now_of(p);
     p->recovery.is_running = false;
+    const bool may_correct =
+        p->recovery.waited_ns >= state_topics_return_ns(p->stations.leave_after_ns);
     FOR_ENTRIES (entry, &p->stations.names) {
         if (count < CHECKS_MAX && verify(p, entry)) {
             count++;
         }
-        if (entry->station.is_unverified || entry->station.may_lack_join) {
+        if (may_correct && !entry->station.is_unverified) {
+            state_topics_hold(&p->stations.names, entry, false);
+        }
+        if (entry->is_state_held || entry->station.is_unverified || entry->station.may_lack_join) {
             p->recovery.is_running = true;
         }
     }

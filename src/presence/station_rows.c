@@ -329,6 +329,12 @@ void station_publisher_read(struct station_publisher *p, const char *name,
     if (entry != NULL && row.serial <= entry->row.serial) {
         bool is_current = row.serial == entry->row.serial && row.state == entry->row.state;
         (is_current ? register_acquit : register_owe)(names, entry, DEBT_STATE_AGAIN);
+        // The station may have returned during the outage; station_recovery.c ends the hold.
+        // A broker that fails to take states has not gone back, and must be reported soon.
+        const bool lacks_leave = name_is_joined(row.state) && entry->row.state == NAME_OFFLINE;
+        if (lacks_leave && names->states.pace.slowness == 0) {
+            state_topics_hold(names, entry, true);
+        }
         return;
     }
     // A running publisher sends the row itself, with more than the state topic has.

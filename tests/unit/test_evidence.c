@@ -424,11 +424,14 @@ START_TEST(state_of_a_member_that_has_returned_is_not_repeated)
     register_owe(names, member, DEBT_STATE);
     state_topics_owe_all(names, agent.now_ns);
     member->observed.state = NAME_ONLINE;
-    state_topics_hold_members(names);
+    state_topics_hold_members(names, false);
     state_topics_write(names, agent.now_ns);
     ck_assert_int_eq(agent.states, 0);
     member->observed.state = NAME_OFFLINE;
-    state_topics_hold_members(names);
+    state_topics_hold_members(names, true);
+    state_topics_write(names, agent.now_ns);
+    ck_assert_int_eq(agent.states, 0);
+    state_topics_hold_members(names, false);
     state_topics_write(names, agent.now_ns);
     ck_assert_int_eq(agent.states, 1);
 }
@@ -449,6 +452,19 @@ static void read_state_topic(struct register_row state)
     }
     station_publisher_read(&agent.publisher, "x", &state);
 }
+
+START_TEST(outdated_online_of_the_broker_is_corrected_after_leave_after)
+{
+    WILL(.is_old = true);
+    run(1);
+    restart(true);
+    read_state_topic((struct register_row){.serial = 1, .state = NAME_ONLINE});
+    run(LEAVE_AFTER_S - 1);
+    ck_assert_int_eq(agent.states, 1);
+    run(4);
+    ck_assert_int_eq(agent.states, 2);
+}
+END_TEST
 
 START_TEST(restored_station_joins_again_with_its_next_report)
 {
@@ -536,6 +552,7 @@ int main(void)
     add_case(suite, "R5: bridge", replay_of_a_bridge_revives_nothing_in_either_order);
     add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
     add_case(suite, "R6: member", state_of_a_member_that_has_returned_is_not_repeated);
+    add_case(suite, "R6: broker", outdated_online_of_the_broker_is_corrected_after_leave_after);
     add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
     add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
     add_case(suite, "R7: one absence", one_planned_absence_delays_no_later_leave);

@@ -136,7 +136,7 @@ int64_t register_write_member_states(struct group_register *self)
         (is_suspect && station_publisher_has_news(&self->stations))) {
         return now_ns + PACE_PAUSE_MS * NS_PER_MS;
     }
-    state_topics_hold_members(names);
+    member_register_hold_states(&self->members);
     state_topics_write(names, now_ns);
     return state_topics_deadline(names);
 }

@@ -531,7 +531,7 @@ bool agent_is_idle(const struct agent *agent)
     }
     FOR_ENTRIES (entry, &stations->stations.names) {
         bool owes_join = entry->station.may_lack_join && station_is_reporting(entry);
-        if (entry->station.is_unverified || owes_join) {
+        if (entry->is_state_held || entry->station.is_unverified || owes_join) {
             return false;
         }
     }
