@@ -207,13 +207,30 @@ static bool accepts_answer(const struct publisher *p, const struct register_entr
     return p->is_stored && known_ms > entry->row.known_ms;
 }
 
+// A new agent queries the joins of the members that it finds. A published leave answers that query.
+static void drop_first_join(struct publisher *p, const struct register_entry *entry)
+{
+    const int position = changes_find(p, entry->key);
+    if (position < 0 || entry->row.state != NAME_UNKNOWN || entry->observed.is_present) {
+        return;
+    }
+    const struct change *change = &p->changes[position];
+    if (change->is_join && !change->is_witnessed && change->id == 0) {
+        changes_remove(p, position);
+    }
+}
+
 static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int64_t known_ms)
 {
     struct register_entry *entry = register_find_key(&p->names, key);
-    int position = changes_match(p, key, id);
     if (entry == NULL) {
         return;
     }
+    const bool is_prompt_leave = !has_flag(key, REGISTER_KEY_FLAGS);
+    if (is_prompt_leave && p->facts.is_ordered) {
+        drop_first_join(p, entry);
+    }
+    int position = changes_match(p, key, id);
     bool has_same_id = position >= 0 && p->changes[position].id == id;
     if (has_flag(key, KEY_QUERY) &&
         !accepts_answer(p, entry, has_same_id && position < p->batch, known_ms)) {
@@ -406,6 +423,18 @@ static void check_vanished(struct publisher *p, const struct change *change)
     }
 }
 
+// A leave that follows no confirmed join is marked as late, so that drop_first_join() does not
+// apply.
+static uint64_t receipt_key(const struct publisher *p, uint64_t key)
+{
+    const struct register_entry *entry = register_find_key(&p->names, key);
+    if (entry == NULL || has_flag(key, REGISTER_KEY_FLAGS)) {
+        return key;
+    }
+    const bool has_join = entry->member.is_confirmed && name_is_joined(entry->row.state);
+    return has_join ? key : key | KEY_LATE;
+}
+
 static void send_receipt(struct publisher *p)
 {
     struct notice notice;
@@ -418,7 +447,7 @@ static void send_receipt(struct publisher *p)
         if (!p->facts.is_ordered || p->changes[0].is_crossed) {
             p->unsure_ns = p->facts.now.ns + p->facts.gap_ns;
         }
-        add_item(&notice, p->changes[0].key, p->changes[0].id);
+        add_item(&notice, receipt_key(p, p->changes[0].key), p->changes[0].id);
         row_note_published(p, p->changes[0].key, &p->changes[0], 0);
         check_vanished(p, &p->changes[0]);
         changes_remove(p, 0);

@@ -2,6 +2,7 @@
 // Single rules of doc/protocol/presence.md for one agent, with exact times.
 #include <check.h>
 
+#include "presence/notice.h"
 #include "presence/state_topics.h"
 #include "presence/station_publisher.h"
 #include "util/time_units.h"
@@ -437,6 +438,21 @@ START_TEST(state_of_a_member_that_has_returned_is_not_repeated)
 }
 END_TEST
 
+START_TEST(new_agent_repeats_no_join_of_a_member_whose_leave_is_published)
+{
+    static struct publisher members = {.facts = {.self = "a", .is_ordered = true}};
+    struct notice receipt;
+    register_init(&members.names, agent.memory, 2, 0, NULL, NULL);
+    struct register_entry *member = register_add(&members.names, "x");
+    publisher_submit(&members, member, (struct change){.is_join = true});
+    publisher_submit(&members, member, (struct change){.is_join = false});
+    begin_notice(&receipt, receipt_prefix);
+    add_item(&receipt, member->key, 2);
+    publisher_receive(&members, "b", receipt.bytes, receipt.len);
+    ck_assert(members.count == 0 && member->row.state == NAME_OFFLINE);
+}
+END_TEST
+
 static void restore_backup(void)
 {
     restart(false);
@@ -571,6 +587,7 @@ int main(void)
     add_case(suite, "R16: confirmed", restored_row_that_the_broker_confirms_is_not_repeated);
     add_case(suite, "R16: new agent",
              new_agent_announces_an_offline_state_after_two_missed_reports);
+    add_case(suite, "S8: newcomer", new_agent_repeats_no_join_of_a_member_whose_leave_is_published);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
