@@ -76,7 +76,7 @@ def emulated_fleet_under_faults(world: World) -> None:
 
 @case(seconds=30, timing=TOLERANT, long_lease=True)
 def backup_meets_a_broker_without_states(world: World) -> None:
-    """The backup lacks two leaves. The station that has returned gets its join, and the other is never called online."""
+    """The backup lacks two leaves. The returned station gets its join, and the other is never called online."""
     world.start_broker()
     topic = Subscriber(world, stations=True)
     agent = start_keeper(world, "--leave-after", "5")
