@@ -84,6 +84,7 @@ struct station_publisher {
         bool is_running;
         int64_t checked_ns;
         int64_t waited_ns; // without interruptions
+        int64_t hold_ns;   // the time left until outdated states are corrected
     } recovery;            // for station_recovery.c
 
     bool owes_question;

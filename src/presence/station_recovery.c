@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Rule R16: an agent whose files are lost or restored may have published more than it knows. If no
-// other agent publishes, it verifies each name before it passes on what it has read. The same clock
+// other agent publishes, it verifies each name before it passes on what it has read. This file also
 // times the correction of a broker's outdated states (rule R6).
 #include "station_parts.h"
 
@@ -21,6 +21,11 @@ void station_recovery_begin(struct station_publisher *p)
     if (!p->recovery.is_running) {
         p->recovery.is_running = true;
         p->recovery.waited_ns = 0;
+        p->recovery.hold_ns = 0;
+    }
+    // A running hold is not renewed, so that it also ends on a link that keeps breaking.
+    if (p->recovery.hold_ns <= 0) {
+        p->recovery.hold_ns = state_topics_return_ns(p->stations.leave_after_ns);
     }
     p->recovery.checked_ns = now_of(p);
     if (!is_needed) {
@@ -81,16 +86,16 @@ void station_recovery_run(struct station_publisher *p)
     if (p->progress != STATIONS_CAUGHT_UP || (!p->publishes && !p->follows)) {
         return;
     }
-    p->recovery.waited_ns += now_of(p) - p->recovery.checked_ns;
+    const int64_t elapsed_ns = now_of(p) - p->recovery.checked_ns;
+    p->recovery.waited_ns += elapsed_ns;
+    p->recovery.hold_ns -= elapsed_ns;
     p->recovery.checked_ns = now_of(p);
     p->recovery.is_running = false;
-    const bool may_correct =
-        p->recovery.waited_ns >= state_topics_return_ns(p->stations.leave_after_ns);
     FOR_ENTRIES (entry, &p->stations.names) {
         if (count < CHECKS_MAX && verify(p, entry)) {
             count++;
         }
-        if (may_correct && !entry->station.is_unverified) {
+        if (p->recovery.hold_ns <= 0 && !entry->station.is_unverified) {
             state_topics_hold(&p->stations.names, entry, false);
         }
         if (entry->is_state_held || entry->station.is_unverified || entry->station.may_lack_join) {

@@ -482,6 +482,28 @@ START_TEST(outdated_online_of_the_broker_is_corrected_after_leave_after)
 }
 END_TEST
 
+START_TEST(correction_also_waits_while_a_restored_device_stays_silent)
+{
+    const struct register_row online = {.serial = 1, .state = NAME_ONLINE};
+    WILL(.is_old = true);
+    run(1);
+    restore_backup();
+    struct register_entry *silent =
+        register_restore(&agent.publisher.stations.names, "silent", &online, now());
+    memo_restore_station(silent, &(struct register_memo){0}, false, now());
+    station_publisher_connect(&agent.publisher, true);
+    run(100);
+    ck_assert(silent->station.may_lack_join);
+    agent.states = 0;
+    station_publisher_connect(&agent.publisher, true);
+    read_state_topic(online);
+    run(LEAVE_AFTER_S - 1);
+    ck_assert_int_eq(agent.states, 1); // of the silent device
+    run(4);
+    ck_assert_int_eq(agent.states, 2);
+}
+END_TEST
+
 START_TEST(restored_station_joins_again_with_its_next_report)
 {
     SAY(NAME_ONLINE, .for_s = 110);
@@ -569,6 +591,7 @@ int main(void)
     add_case(suite, "R5: sleep", word_of_sleep_keeps_the_timeout_of_the_readings);
     add_case(suite, "R6: member", state_of_a_member_that_has_returned_is_not_repeated);
     add_case(suite, "R6: broker", outdated_online_of_the_broker_is_corrected_after_leave_after);
+    add_case(suite, "R6: restored", correction_also_waits_while_a_restored_device_stays_silent);
     add_case(suite, "R7: due time", sleeper_keeps_its_due_time);
     add_case(suite, "R7: last sleep", station_may_have_fallen_asleep_unheard);
     add_case(suite, "R7: one absence", one_planned_absence_delays_no_later_leave);
