@@ -37,8 +37,13 @@ class Engine:
         self.variables["DOCKER_HOST"] = f"unix://{self.directory}/socket"
         done = self.run(LOAD, on_lan=False)
         check(done.returncode == 0, done)
-        world.stack.callback(self.run, "podman rm --all --force --time 0")
+        world.stack.callback(self.remove_containers)
         self.start_api(world)
+
+    def remove_containers(self) -> None:
+        """A container's monitor outlives it, and runs Podman once more, which would recreate a deleted storage."""
+        self.run("podman rm --all --force --time 0")
+        self.run('pidwait --full -- "--root .*$DIR/root"')
 
     def start_api(self, world: World) -> None:
         """Serves Docker's API for docker-compose, as podman.socket does."""
