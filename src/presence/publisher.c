@@ -88,6 +88,8 @@ static void yield(struct publisher *p, const char *sender, int position, uint64_
             return;
         }
         changes_abandon_batch(p);
+    } else if (p->batch == 0) {
+        changes_abandon_batch(p); // an empty claim ends too, since the claimant will take the post
     }
     p->changes[position].id = id;
     p->changes[position].key |= KEY_REPEAT;

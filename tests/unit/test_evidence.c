@@ -453,6 +453,41 @@ START_TEST(new_agent_repeats_no_join_of_a_member_whose_leave_is_published)
 }
 END_TEST
 
+static void count_notice(void *context, const uint8_t *notice, size_t len)
+{
+    (void)notice;
+    (void)len;
+    ++*(int *)context;
+}
+
+START_TEST(agent_that_asks_for_the_publisher_yields_to_a_claim)
+{
+    static const struct publisher_ops ops = {.tell = count_notice};
+    static int notices;
+    static struct publisher members = {
+        .ops = &ops,
+        .owes_claim = true,
+        .facts = {.self = "a", .gap_ns = NS_PER_S, .is_ordered = true, .is_connected = true}};
+    struct notice claim;
+    register_init(&members.names, agent.memory, 2, 0, NULL, &notices);
+    struct register_entry *member = register_add(&members.names, "x");
+    members.facts.now.ns = NS_PER_S;
+    publisher_run(&members);
+    ck_assert_int_eq(notices, 1);
+    publisher_submit(&members, member, (struct change){.is_join = false});
+    begin_notice(&claim, claim_prefix);
+    add_item(&claim, member->key, 2);
+    publisher_receive(&members, "b", claim.bytes, claim.len);
+    members.facts.now.ns += 3 * NS_PER_S - 1;
+    const int64_t next_ns = publisher_run(&members);
+    ck_assert(notices == 1 && !members.is_publisher);
+    // Without the claimant's receipt, this agent takes the change over.
+    members.facts.now.ns = next_ns;
+    publisher_run(&members);
+    ck_assert(notices == 2 && members.batch == 1 && members.changes[0].id == 2);
+}
+END_TEST
+
 static void restore_backup(void)
 {
     restart(false);
@@ -611,6 +646,7 @@ int main(void)
     add_case(suite, "R16: new agent",
              new_agent_announces_an_offline_state_after_two_missed_reports);
     add_case(suite, "S8: newcomer", new_agent_repeats_no_join_of_a_member_whose_leave_is_published);
+    add_case(suite, "S8: empty claim", agent_that_asks_for_the_publisher_yields_to_a_claim);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
