@@ -25,6 +25,7 @@ static bool may_run(const struct mode *mode, int host)
 static void judge_start(struct order_referee *r, const struct job_event *event)
 {
     r->started_ns[event->host] = event->now_ns;
+    r->last_host = event->host;
     if (!may_run(&r->confirmed, event->host)) {
         order_referee_report(r, JOB_DISOBEYED, event->host,
                              "starts the job after a confirmed stop or pause");
@@ -38,6 +39,10 @@ static void judge_start(struct order_referee *r, const struct job_event *event)
 
 static void note_end(struct order_referee *r, const struct job_event *event)
 {
+    // A frozen job may be killed after its successor has run. That does not make it the last run.
+    if (event->host != r->last_host) {
+        return;
+    }
     bool is_recorded = event->now_ns - r->started_ns[event->host] >= RECORDED_NS;
     for (int host = 0; host < r->config->hosts; host++) {
         r->is_stale[host] = is_recorded && host != event->host && !fleet_has_agent(*r->fleet, host);

@@ -14,6 +14,7 @@ struct order_referee {
     struct mode confirmed; // the stop or pause that binds the hosts; version 0: none
     struct mode issued;    // the order with the highest version
     int64_t started_ns[JOB_HOSTS_MAX];
+    int last_host;                // of the run that has started last
     bool is_stale[JOB_HOSTS_MAX]; // the host has missed the end of the last run
 };
 
