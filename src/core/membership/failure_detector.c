@@ -167,14 +167,28 @@ static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effe
     node->is_actord = true;
 }
 
+// Whether a message shows the return of a process that has only just gone. Gossip may deliver an
+// `init` after the `left` of its process, so there a return takes an `init` and a `vers` (rule H1).
+static bool note_return(const struct engine *e, struct node *node, const struct message *m)
+{
+    if (!CORE_HAS_PRESENCE || !e->config.has_ghosts || !node->has_left) {
+        return m->type == MESSAGE_INIT;
+    }
+    if (m->type == MESSAGE_VERS) {
+        node->last_message_ns = e->now_ns;
+        return node->joined_ns > node->gone_ns;
+    }
+    return m->type == MESSAGE_INIT && node->last_message_ns > node->gone_ns;
+}
+
 // Marks the sender of a message as alive (rule H1). The exception is a message that arrives within
 // the maximum latency after its sender was reported as gone, since it may have been sent before. A
-// join message, or a message from a new process, always counts.
+// return, or a message from a new process, always counts.
 static void note_alive(struct engine *e, node_id id, const struct message *m, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    bool in_flight = node->gone && !is_outdated(node, m->nonce) && m->type != MESSAGE_INIT &&
-                     e->now_ns - node->gone_ns < e->params.gap_ns;
+    bool in_flight = node->gone && !is_outdated(node, m->nonce) &&
+                     e->now_ns - node->gone_ns < e->params.gap_ns && !note_return(e, node, m);
     node->heard = true;
     if (message_is_lease_type(m->type)) {
         node->is_actord = true;
