@@ -80,6 +80,41 @@ void publisher_question(struct publisher *p, struct register_entry *entry)
     publisher_set_row(p, entry, row);
 }
 
+// Returns the member's place, or else the oldest.
+static struct early_join *early_join_place(struct publisher *p, uint64_t key)
+{
+    struct early_join *oldest = p->early_joins;
+    for (struct early_join *at = p->early_joins; at < p->early_joins + EARLY_JOINS_MAX; at++) {
+        if (is_same_member(at->key, key)) {
+            return at;
+        }
+        oldest = at->until_ns < oldest->until_ns ? at : oldest;
+    }
+    return oldest;
+}
+
+void early_joins_note(struct publisher *p, uint64_t key, bool is_receipt)
+{
+    if (p->facts.is_ordered) {
+        return;
+    }
+    struct early_join *place = early_join_place(p, key);
+    if (is_receipt && (key & REGISTER_KEY_FLAGS) == KEY_JOIN) {
+        *place = (struct early_join){key, p->facts.now.ns + RECEIPT_GAPS * p->facts.gap_ns};
+    } else if (!has_flag(key, KEY_JOIN) && is_same_member(place->key, key)) {
+        place->until_ns = 0;
+    }
+}
+
+static bool has_early_join(struct publisher *p, const struct register_entry *entry)
+{
+    if (entry->row.state != NAME_UNKNOWN) {
+        return false;
+    }
+    const struct early_join *place = early_join_place(p, entry->key);
+    return is_same_member(place->key, entry->key) && p->facts.now.ns < place->until_ns;
+}
+
 // --- What it lacks -------------------------------------------------------------------------------
 
 int changes_find(const struct publisher *p, uint64_t key)
@@ -134,6 +169,10 @@ void publisher_submit(struct publisher *p, struct register_entry *entry, struct 
         return;
     }
     change.key = entry->key | (change.is_join ? KEY_JOIN : 0);
+    if (change.is_join && has_early_join(p, entry)) {
+        row_note_published(p, change.key, &change, 0);
+        return;
+    }
     change.key |= p->facts.is_connected ? 0 : KEY_LATE;
     // Take over the identifier of an agent that has seen the change sooner. Its lowest bit is the
     // kind of the change.

@@ -30,6 +30,10 @@ bool change_may_be_outdated(const struct publisher *p, uint64_t key);
 void row_note_published(struct publisher *p, uint64_t key, const struct change *change,
                         int64_t known_ms);
 
+// Notes an item about a name that has no row yet. Gossip may deliver the receipt of a join before
+// the join, which the agent would otherwise publish again.
+void early_joins_note(struct publisher *p, uint64_t key, bool is_receipt);
+
 // Returns the position of the member's oldest waiting change, or -1.
 int changes_find(const struct publisher *p, uint64_t key);
 

@@ -162,6 +162,7 @@ static void on_claim(struct publisher *p, const char *sender, const uint8_t *ite
             add_item(&answer, key, id);
         }
         if (entry == NULL) {
+            early_joins_note(p, key, false);
             continue;
         }
         int position = changes_match(p, key, id);
@@ -226,6 +227,7 @@ static void on_receipt_item(struct publisher *p, uint64_t key, uint64_t id, int6
 {
     struct register_entry *entry = register_find_key(&p->names, key);
     if (entry == NULL) {
+        early_joins_note(p, key, true);
         return;
     }
     const bool is_prompt_leave = !has_flag(key, REGISTER_KEY_FLAGS);

@@ -42,6 +42,14 @@ struct publisher_ops {
     void (*list_members)(void *context);
 };
 
+enum { EARLY_JOINS_MAX = 32 };
+
+// The receipt of a join that has arrived before the first message of that member.
+struct early_join {
+    uint64_t key;
+    int64_t until_ns; // it counts until then
+};
+
 enum publisher_phase { PHASE_WAITING, PHASE_CLAIMED, PHASE_PUBLISHED };
 
 // Initialize with zeros, `names`, `ops`, `is_stored` and a random `seed`. `ops` gets the context of
@@ -60,6 +68,7 @@ struct publisher {
     bool has_overflowed;             // a change was dropped
     int64_t pause_ns;                // this agent claims nothing before this time
     int64_t unsure_ns;               // until then, a notice may have crossed this agent's receipt
+    struct early_join early_joins[EARLY_JOINS_MAX];
     struct pace pace;
     enum publisher_phase phase;
     int batch; // the number of changes, from the first, that `phase` applies to

@@ -453,6 +453,43 @@ START_TEST(new_agent_repeats_no_join_of_a_member_whose_leave_is_published)
 }
 END_TEST
 
+static void receive_item(struct publisher *members, const char *prefix, uint64_t key)
+{
+    struct notice notice;
+    begin_notice(&notice, prefix);
+    add_item(&notice, key, 2);
+    publisher_receive(members, "b", notice.bytes, notice.len);
+}
+
+// Returns whether the agent queues the join of a new name.
+static bool queues_join(struct publisher *members, const char *name)
+{
+    const int before = members->count;
+    struct register_entry *member = register_add(&members->names, name);
+    publisher_submit(members, member, (struct change){.is_join = true});
+    return members->count > before;
+}
+
+START_TEST(receipt_that_overtakes_a_join_covers_it)
+{
+    static struct publisher members = {.facts = {.self = "a", .gap_ns = NS_PER_S}};
+    static struct register_entry memory[8];
+    register_init(&members.names, memory, 4, 0, NULL, NULL);
+    receive_item(&members, receipt_prefix, register_key("prompt") | KEY_JOIN);
+    receive_item(&members, receipt_prefix, register_key("late") | KEY_JOIN);
+    receive_item(&members, receipt_prefix, register_key("left") | KEY_JOIN);
+    receive_item(&members, claim_prefix, register_key("prompt") | KEY_JOIN);
+    receive_item(&members, claim_prefix, register_key("claimed") | KEY_JOIN);
+    receive_item(&members, claim_prefix, register_key("left"));
+    ck_assert(!queues_join(&members, "prompt"));
+    ck_assert_int_eq(register_find(&members.names, "prompt")->row.state, NAME_ONLINE);
+    ck_assert(queues_join(&members, "claimed"));
+    ck_assert(queues_join(&members, "left"));
+    members.facts.now.ns += 2 * NS_PER_S;
+    ck_assert(queues_join(&members, "late"));
+}
+END_TEST
+
 static void count_notice(void *context, const uint8_t *notice, size_t len)
 {
     (void)notice;
@@ -646,6 +683,7 @@ int main(void)
     add_case(suite, "R16: new agent",
              new_agent_announces_an_offline_state_after_two_missed_reports);
     add_case(suite, "S8: newcomer", new_agent_repeats_no_join_of_a_member_whose_leave_is_published);
+    add_case(suite, "S8: early receipt", receipt_that_overtakes_a_join_covers_it);
     add_case(suite, "S8: empty claim", agent_that_asks_for_the_publisher_yields_to_a_claim);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
