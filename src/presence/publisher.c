@@ -79,6 +79,15 @@ static void note_crossing(struct publisher *p, uint64_t key)
     }
 }
 
+// Whether a notice about this member may be older than this agent's last event about it.
+static bool may_have_crossed(const struct publisher *p, const struct register_entry *entry)
+{
+    if (p->facts.is_ordered || p->facts.now.ns >= p->unsure_ns) {
+        return false;
+    }
+    return entry->row.state != NAME_UNKNOWN && p->facts.now.ns - entry->ended_ns < p->facts.gap_ns;
+}
+
 // Leaves a change to another agent's claim, and takes over its identifier for a repeat. Of two
 // claims that cross, that of the lower name wins.
 static void yield(struct publisher *p, const char *sender, int position, uint64_t id)
@@ -166,7 +175,7 @@ static void on_claim(struct publisher *p, const char *sender, const uint8_t *ite
             continue;
         }
         int position = changes_match(p, key, id);
-        if (position >= 0) {
+        if (position >= 0 && !may_have_crossed(p, entry)) {
             yield(p, sender, position, id);
         }
         note_crossing(p, key);

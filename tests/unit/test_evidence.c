@@ -525,6 +525,38 @@ START_TEST(agent_that_asks_for_the_publisher_yields_to_a_claim)
 }
 END_TEST
 
+static void count_join(void *context, const struct change *change)
+{
+    (void)context;
+    agent.joins += change->is_join;
+}
+
+START_TEST(join_that_may_precede_the_own_leave_event_is_published_again)
+{
+    static const struct publisher_ops ops = {.tell = count_notice, .publish = count_join};
+    static int notices;
+    static struct publisher members = {
+        .ops = &ops, .facts = {.self = "a", .gap_ns = NS_PER_S, .is_connected = true}};
+    register_init(&members.names, agent.memory, 2, 0, NULL, &notices);
+    struct register_entry *member = register_add(&members.names, "x");
+    publisher_submit(&members, member, (struct change){.is_join = false});
+    publisher_submit(&members, member, (struct change){.is_join = true});
+    while (members.phase != PHASE_PUBLISHED) {
+        members.facts.now.ns = publisher_run(&members);
+    }
+    members.facts.is_acked = true;
+    const int64_t next_ns = publisher_run(&members);
+    ck_assert_int_eq(member->row.state, NAME_OFFLINE);
+    receive_item(&members, claim_prefix, member->key | KEY_JOIN);
+    receive_item(&members, receipt_prefix, member->key | KEY_JOIN);
+    ck_assert_int_eq(members.count, 1);
+    agent.joins = 0;
+    members.facts.now.ns = next_ns;
+    publisher_run(&members);
+    ck_assert(agent.joins == 1 && members.changes[0].id != 2);
+}
+END_TEST
+
 static void restore_backup(void)
 {
     restart(false);
@@ -685,6 +717,7 @@ int main(void)
     add_case(suite, "S8: newcomer", new_agent_repeats_no_join_of_a_member_whose_leave_is_published);
     add_case(suite, "S8: early receipt", receipt_that_overtakes_a_join_covers_it);
     add_case(suite, "S8: empty claim", agent_that_asks_for_the_publisher_yields_to_a_claim);
+    add_case(suite, "S8: crossing", join_that_may_precede_the_own_leave_event_is_published_again);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
