@@ -427,6 +427,7 @@ END_TEST
 START_TEST(with_tls_the_first_address_is_told_of)
 {
     a.config.address = "dead.localhost";
+    setenv("SSL_CERT_FILE", "/dev/null", 1); // a busy machine needs seconds to load its own CAs
     a.config.scheme = "mqtts";
     host_open(&a);
     RUN_UNTIL(a.downs == 1, SOON_MS);
@@ -545,6 +546,7 @@ END_TEST
 START_TEST(a_port_without_tls_is_told)
 {
     mosquitto_run(&broker, "allow_anonymous true\n");
+    setenv("SSL_CERT_FILE", "/dev/null", 1); // a busy machine needs seconds to load its own CAs
     a.config.scheme = "mqtts";
     host_open(&a);
     RUN_UNTIL(a.downs == 1, 15000);
