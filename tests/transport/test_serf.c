@@ -401,7 +401,7 @@ START_TEST(has_dots_for_the_slashes_of_a_prefix)
     host_open(&a);
     host_join(&a, "g");
     RUN_UNTIL(a.is_up, SOON_MS);
-    ck_assert_str_eq(fake.types, "user:fleet.north.g\n");
+    ck_assert_str_eq(fake.types, "user:fleet.north.g,user:fleet.north.g/@\n");
     fake_agent_send_event(&fake, "fleet.north.g", 1, "x");
     RUN_UNTIL(a.messages == 1, SOON_MS);
     ck_assert_str_eq(a.group, "g");
@@ -443,9 +443,64 @@ START_TEST(refuses_a_name_that_leaves_no_room)
                        "the user event name has 397 bytes, but the limit is 396: Serf allows 460 "
                        "for name and packet together, and a packet needs 64: ppp"));
     host_join(&a, "g");
+    ck_assert_int_eq(host_try_join(&a, "g/@"), -ENAMETOOLONG);
     ck_assert_uint_eq(transport_serf.packet_max(a.transport, "g"), 64);
     RUN_UNTIL(a.is_up, SOON_MS);
     stop_fake(&a, &fake);
+}
+END_TEST
+
+// --- A group's two channels ----------------------------------------------------------------------
+
+// The channels are joined in either order, before or after the link is up, and left in that order.
+START_TEST(shares_one_stream_between_the_channels_of_a_group)
+{
+    static const char *const names[] = {"g", "g/@"}, *const events[] = {"actor.g", "actor.g/@"};
+    int first = _i % 2, second = 1 - first;
+    struct host a;
+    struct fake_agent fake;
+    prepare_fake(&a, &fake);
+    host_open(&a);
+    host_join(&a, names[first]);
+    RUN_UNTIL(a.is_up || _i < 2, SOON_MS);
+    ck_assert_int_eq(host_send(&a, names[second], "x", 1), -EINVAL);
+    host_join(&a, names[second]);
+    RUN_UNTIL(a.is_up, SOON_MS);
+    settle(&a);
+    ck_assert_str_eq(fake.types, "user:actor.g,user:actor.g/@\n");
+    fake_agent_send_event(&fake, events[first], 1, "joined");
+    RUN_UNTIL(a.messages == 1, SOON_MS);
+    ck_assert_str_eq(a.group, names[first]);
+
+    host_leave(&a, names[first]);
+    fake_agent_send_event(&fake, events[first], 2, "left");
+    fake_agent_send_event(&fake, events[second], 3, "still joined");
+    settle(&a);
+    ck_assert_int_eq(a.messages, 2);
+    ck_assert_str_eq(a.group, names[second]);
+    ck_assert_uint_eq(fake.stopped, 0);
+    host_leave(&a, names[second]);
+    RUN_UNTIL(fake.stopped == fake.stream, SOON_MS);
+    stop_fake(&a, &fake);
+}
+END_TEST
+
+// The last packet of each burst must arrive last, although it is on the other channel.
+START_TEST(keeps_the_order_across_the_channels_of_a_group)
+{
+    struct host a;
+    serf_agents_run(&agents, 0, "");
+    start_host(&a, 0);
+    host_join(&a, "g/@");
+    settle(&a);
+    for (int burst = 1; burst <= 100; burst++) {
+        host_say(&a, "g", "init");
+        host_say(&a, "g", "vers");
+        host_say(&a, "g/@", "release");
+        RUN_UNTIL(a.messages == 3 * burst, SOON_MS);
+        ck_assert_str_eq(a.last, "release");
+    }
+    host_stop(&a);
 }
 END_TEST
 
@@ -782,6 +837,9 @@ int main(void)
     tcase_add_test(tests, has_dots_for_the_slashes_of_a_prefix);
     tcase_add_test(tests, hears_only_its_own_of_a_name_with_a_comma);
     tcase_add_test(tests, refuses_a_name_that_leaves_no_room);
+    tests = add_case(suite, "channels");
+    tcase_add_loop_test(tests, shares_one_stream_between_the_channels_of_a_group, 0, 4);
+    tcase_add_test(tests, keeps_the_order_across_the_channels_of_a_group);
     tests = add_case(suite, "sending");
     tcase_add_test(tests, tells_that_an_event_is_refused);
     tcase_add_test(tests, waits_for_its_last_event_before_it_closes);

@@ -19,8 +19,9 @@
 enum {
     DEPTH_MAX = 4,
     REASON_MAX = 512,
-    ERROR_MAX = 128, // buffer size for an error message from the agent
-    LATE_MS = 100,   // a timer that fires this late shows that the process was stalled
+    ERROR_MAX = 128,    // buffer size for an error message from the agent
+    FILTERS_MAX = 1040, // enough for two names of 512 bytes, which is Serf's limit for an event
+    LATE_MS = 100,      // a timer that fires this late shows that the process was stalled
 };
 
 struct request {
@@ -299,20 +300,16 @@ bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file)
     return true;
 }
 
-// Subscribes to all user events if `name` contains a comma, because Serf would treat the comma as a
+// Subscribes to all user events if a name contains a comma, because Serf would treat the comma as a
 // separator between two filters.
-uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name)
+uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *first, const char *second)
 {
-    static const char type[] = "user:";
+    char filters[FILTERS_MAX];
+    int len = snprintf(filters, sizeof filters, "user:%s,user:%s", first, second);
+    bool has_comma = strchr(first, ',') != NULL || strchr(second, ',') != NULL;
     uint64_t stream = begin_request(rpc, SERF_STREAM, "stream", 1);
     pack_text(rpc, "Type");
-    if (strchr(name, ',') != NULL) {
-        pack_text(rpc, "user");
-    } else {
-        msgpack_pack_str(&rpc->packer, strlen(type) + strlen(name));
-        msgpack_pack_str_body(&rpc->packer, type, strlen(type));
-        msgpack_pack_str_body(&rpc->packer, name, strlen(name));
-    }
+    pack_text(rpc, has_comma || len >= FILTERS_MAX ? "user" : filters);
     flush(rpc);
     return stream;
 }

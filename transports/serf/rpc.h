@@ -86,9 +86,9 @@ void serf_rpc_handshake(struct serf_rpc *rpc);
 // Sends the Serf agent's RPC key, read from `file` or, if `file` is NULL, given in `key`. Returns
 // false, and sends nothing, if both are NULL.
 bool serf_rpc_auth(struct serf_rpc *rpc, const char *key, const char *file);
-// Subscribes to the user events called `name`, or to all user events if `name` contains a comma.
-// Returns the stream ID.
-uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *name);
+// Subscribes to the user events with either name, in one stream. If Serf's filters cannot express
+// the names, the stream has all user events. Returns the stream ID.
+uint64_t serf_rpc_stream(struct serf_rpc *rpc, const char *first, const char *second);
 void serf_rpc_stop(struct serf_rpc *rpc, uint64_t stream);
 // Subscribes to membership changes. Call once per connection.
 void serf_rpc_watch(struct serf_rpc *rpc);
