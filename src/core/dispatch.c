@@ -95,6 +95,9 @@ static void handle_main_channel(struct engine *e, const struct message *m, struc
         handle_leave(e, m, fx);
         return;
     }
+    if (m->type == MESSAGE_VERS && !is_params_only) {
+        steady_before_vers(e, m);
+    }
     if (!is_params_only) {
         failure_detector_note_sender(e, m, fx);
     }

@@ -192,6 +192,10 @@ void steady_step_down(struct engine *e UNUSED, enum untag_reason reason UNUSED,
 {
 }
 
+void steady_before_vers(struct engine *e UNUSED, const struct message *vers UNUSED)
+{
+}
+
 void steady_received(struct engine *e UNUSED, const struct message *m UNUSED,
                      struct effects *fx UNUSED)
 {

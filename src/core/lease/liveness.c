@@ -96,13 +96,27 @@ static int64_t overdue_ns(const struct engine *e, const struct node *node)
 }
 
 // A newcomer cannot time a member out before it has that member's promise. On Serf the next
-// heartbeat may be a cycle away, so it is brought forward.
+// heartbeat may be a cycle away, so it is brought forward, at least to the `vers` from which the
+// newcomer learns of this node.
 static void hasten_for_newcomer(struct engine *e)
 {
     if (e->config.has_ghosts && e->liveness.promised_ms > 0) {
         int64_t promised_ns = e->liveness.promised_ms * NS_PER_MS;
         int64_t at_ns = e->now_ns + random_up_to_ns(e, promised_ns / 8);
+        at_ns = earlier(at_ns, e->vers.introduce_ns);
         e->liveness.sent_ns = earlier(e->liveness.sent_ns, at_ns - promised_ns);
+    }
+}
+
+void liveness_vers_received(struct engine *e, const struct message *vers)
+{
+    node_id id = nodes_find(&e->nodes, vers->node);
+    if (!e->config.has_ghosts || id == NODE_UNKNOWN) {
+        return;
+    }
+    struct node *node = nodes_get(&e->nodes, id);
+    if (node->incarnation != vers->nonce) {
+        node->promised_ms = 0;
     }
 }
 
@@ -110,9 +124,13 @@ void liveness_received(struct engine *e, node_id sender, const struct message *m
 {
     struct liveness *liveness = &e->liveness;
     struct node *node = nodes_get(&e->nodes, sender);
-    if (m->type != MESSAGE_CLAIM) {
+    if (m->type == MESSAGE_BEAT || m->type == MESSAGE_RELEASE) {
         // A leader without a promise times out with its lease (rule L1).
-        node->promised_ms = m->type != MESSAGE_INIT ? m->lease.next_ms : 0;
+        node->promised_ms = m->lease.next_ms;
+    }
+    // An `init` names no process, and gossip may deliver it after the promise of its own.
+    if (m->type == MESSAGE_INIT && !e->config.has_ghosts) {
+        node->promised_ms = 0;
     }
     if (node->promised_ms > 0) {
         liveness->check_ns = earlier(liveness->check_ns, overdue_ns(e, node));
@@ -156,6 +174,13 @@ static void count_round(struct engine *e)
     liveness->ask_ns = asks ? e->now_ns + random_up_to_ns(e, round_ns(e) / 2) : NEVER;
 }
 
+// Whether a member on Serf has left, joined again, and sent no nonce since. A Python node has then
+// taken the name, and the promise is not its own.
+static bool is_replaced_by_python(const struct node *node)
+{
+    return node->is_end_reported && node->joined_ns >= node->gone_ns;
+}
+
 // Lets one member expire, because a step has room for few events.
 static void expire_one(struct engine *e, struct effects *fx)
 {
@@ -165,7 +190,9 @@ static void expire_one(struct engine *e, struct effects *fx)
             node->silent_rounds = 0;
             if (!node->gone && e->now_ns >= overdue_ns(e, node)) {
                 node->promised_ms = 0;
-                failure_detector_timed_out(e, e->nodes.order[i], fx);
+                if (!is_replaced_by_python(node)) {
+                    failure_detector_timed_out(e, e->nodes.order[i], fx);
+                }
             }
             return;
         }
@@ -193,7 +220,8 @@ int64_t liveness_send_ns(const struct engine *e)
     if (e->lease.state == LEASE_IDLE && (makes_promises(e) || liveness->promised_ms > 0)) {
         at_ns = earlier(at_ns, liveness->sent_ns + liveness->promised_ms * NS_PER_MS);
     }
-    // Gossip reorders, so this node's `init` may have withdrawn the promise that followed it.
+    // The first promise may have overtaken this node's `vers`, or its `init`, at which releases up
+    // to 0.7.0 withdraw it.
     int64_t repeat_ns = e->join.listen_start_ns + e->params.gap_ns / 2;
     if (e->config.has_ghosts && liveness->promised_ms > 0 && liveness->sent_ns < repeat_ns) {
         at_ns = earlier(at_ns, repeat_ns);

@@ -18,6 +18,10 @@ void liveness_set_other_groups(struct engine *e, uint32_t count);
 // Adds this node's promise and question to an outgoing lease message.
 void liveness_complete(struct engine *e, struct message *m);
 
+// On Serf, withdraws the promise of the sender's previous process. Call before the failure detector
+// records the nonce.
+void liveness_vers_received(struct engine *e, const struct message *vers);
+
 // Handles a lease message or an `init` that the node's current process has sent itself.
 void liveness_received(struct engine *e, node_id sender, const struct message *m);
 

@@ -51,15 +51,21 @@ void steady_params_changed(struct engine *e)
 
 // --- Messages ----------------------------------------------------------------------------------
 
+// Whether a lease message may be from the sender's current process. On Serf it can overtake the
+// `vers` of a new process, so any nonce counts once the known process has left (rule H5).
+static bool is_of_current_process(const struct node *node, const struct message *m)
+{
+    return node->incarnation == 0 || node->incarnation == m->nonce || node->is_end_reported;
+}
+
 // Marks the message's sender as alive. Skipped for a delayed message from an earlier process with
 // the same name, and for a `wait` message, which carries the leader's name but is sent by another
 // node.
 static void note_sender(struct engine *e, node_id sender, const struct message *m,
                         struct effects *fx)
 {
-    uint64_t incarnation = nodes_get(&e->nodes, sender)->incarnation;
     if (m->type != MESSAGE_WAIT && sender != SELF &&
-        (incarnation == 0 || incarnation == m->nonce)) {
+        is_of_current_process(nodes_get(&e->nodes, sender), m)) {
         failure_detector_note_sender(e, m, fx);
         index_channel_works(e, sender);
         liveness_received(e, sender, m);
@@ -130,6 +136,11 @@ static void handle_lease_message(struct engine *e, const struct message *m, stru
         standby_received(e, sender, m);
     }
     voter_received(e, m, is_current, fx);
+}
+
+void steady_before_vers(struct engine *e, const struct message *vers)
+{
+    liveness_vers_received(e, vers);
 }
 
 void steady_received(struct engine *e, const struct message *m, struct effects *fx)

@@ -16,6 +16,9 @@ void steady_link_down(struct engine *e, enum untag_reason reason, struct effects
 // disabled, loses its tie-breaking value or shuts down.
 void steady_step_down(struct engine *e, enum untag_reason reason, struct effects *fx);
 
+// Handles a `vers` that has a nonce and no `left`. Call before all other handlers.
+void steady_before_vers(struct engine *e, const struct message *vers);
+
 // Passes a received message to the election of the steady leader. Call after all other handlers.
 void steady_received(struct engine *e, const struct message *m, struct effects *fx);
 
