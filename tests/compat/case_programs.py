@@ -82,7 +82,7 @@ def help_words(program: str) -> set[str]:
 
 def metric_names(socket: pathlib.Path) -> set[str]:
     """Each metric as NAME{LABEL,...}, and each type as NAME:TYPE."""
-    text = api.ask(socket, "/metrics")[1]
+    text = "".join(api.ask(socket, path)[1] for path in ("/metrics", "/metrics/presence"))
     samples = re.findall(r"^(\w+)(\{.*\})? ", text, re.MULTILINE)
     return {name + re.sub(r'="[^"]*"', "", labels) for name, labels in samples} | {
         f"{name}:{kind}" for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", text, re.MULTILINE)}
