@@ -40,7 +40,8 @@ def store_registers(world, folder):
     for name in NAMES:
         report(name)
     topic.expect("join", NAMES)
-    world.wait("the stored names", 10, lambda: any(NAMES[-1] in file.read_text() for file in world.dir.glob("a/g+*")))
+    world.wait("the stored names", 10, lambda: any(
+        NAMES[-1] in segment.read_text() for segment in world.dir.glob("a/g+a.journal/*.jsonl")))
     report("pump1", asleep=True, ip="192.0.2.7", version="1.2", tags={"site": 'Süd "2"'})
     report("pump2", gone="lost")
     report("pump3", gone="left")
