@@ -12,7 +12,8 @@ from fleet_emulator import Fleet
 from subscriber import Subscriber, read_state, stored_agent
 from world import TOLERANT
 
-# The agents' part of doc/acl/stations.acl in 0.6.0, which lets them read no state topic.
+# What the previous release's doc/acl/stations.acl requires for agents. Its optional lines, such as the one that lets
+# them read the state topics, are left out.
 READ_WRITE = ("g", "g/@", "g/leader", "g/steady", "g/roster", "@/+", "g/station/+", "g/register")
 WRITE = ("g/event/#", "g/members", "g/incident", "g/verdict/+", "g/state/+")
 ACL = "\n".join(["topic readwrite #", "user agent", "topic read +/status",

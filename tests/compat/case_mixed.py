@@ -126,9 +126,8 @@ def mixed_bridge(world: World) -> None:
     site = start_site(world)
     new = start_agent(world, "new")
     world.node("silent", "--value", "null", program=previous_actord())
-    world.wait("join of the silent member", 20, lambda: reasons(world, new, "silent", 0))
-    # Up to 0.6.0, a node deletes an unanswered record that is older than its connection, which looks like a will.
     dead = world.node("dead", program=previous_actord(), url=site.url)
+    world.wait("join of the silent member", 20, lambda: reasons(world, new, "silent", 0))
     world.await_all_tagged([new, dead])
     cut = site.kill()
     dead.kill()

@@ -20,14 +20,13 @@ def mixed_stations(world):
         return stored_agent(world, name, "--stations", "--leave-after", "0", program=programs[name])
 
     def await_both(state):
-        world.wait(f"three stations {state} on each agent", 20, lambda: all(
-            api.ask(agent.socket, "/v1/groups/g/stations")[1]["counts"][state] == 3 for agent in agents.values()))
+        world.wait(f"four stations {state} on each agent", 20, lambda: all(
+            api.ask(agent.socket, "/v1/groups/g/stations")[1]["counts"][state] == 4 for agent in agents.values()))
 
     agents = {name: start_keeper(name) for name in programs}
     for _ in programs:
-        stations = [world.node(f"{name}-station", "--profile", "station", "--keepalive", "5", program=program)
-                    for name, program in programs.items()]
-        stations.append(world.node("quiet-station", "--profile", "quiet", "--keepalive", "5"))
+        stations = [world.node(f"{name}-{profile}", "--profile", profile, "--keepalive", "5", program=program)
+                    for name, program in programs.items() for profile in ("station", "quiet")]
         topic.expect("join", [station.name for station in stations], 20)
         await_both("online")
         for station in stations:
