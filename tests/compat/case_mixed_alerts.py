@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: MIT
+"""Agents of this build and of the previous release share a receiver of alerts. Needs MIXED=yes."""
+
+import json
+import os
+
+from case_mixed import previous_actord
+from cases import case
+from clock import check
+from processes import ACTORD
+from subscriber import Subscriber, stored_agent
+from webhook_server import Webhook
+from world import STEADY
+
+OPTIONS = ("--stations", "--leave-after=0", "--alert-wait=1", "--alert-interval=1")
+
+
+class Alerts:
+    """Agents with one receiver. Each expect() accounts for all messages since the last one."""
+
+    def __init__(self, world):
+        self.world, self.chat = world, Webhook(world)
+        self.agents, self.missing, self.expected = {}, set(), []
+
+    def start(self, name, program):
+        self.agents[name] = stored_agent(self.world, name, *OPTIONS, f"--on=alert={self.chat.url}", program=program)
+
+    def stop(self, name):
+        agent = self.agents.pop(name)
+        agent.terminate()
+        agent.wait(10)
+
+    def has_stored_delivery(self, name):
+        path = self.world.dir / name / f"g+{name}.alerts"
+        receivers = json.loads(path.read_text())["record"].values() if path.exists() else ()
+        return any(entry["hash"] is not None and set(entry.get("names", ())) == self.missing for entry in receivers)
+
+    def expect(self, sender, gone=(), back=()):
+        """An agent that has stored the delivery has nothing left to send, so no repeat can follow."""
+        self.missing = self.missing.union(gone).difference(back)
+        self.expected.append((sender, list(gone), list(back), sorted(self.missing)))
+        self.world.wait(f"the alert {self.expected[-1]}", 20, lambda: len(self.chat.taken) >= len(self.expected))
+        self.world.wait("stored delivery on each agent", 20, lambda: all(map(self.has_stored_delivery, self.agents)))
+        found = [(body["node"], body["gone"], body["back"], sorted(body["names"])) for body in self.chat.taken]
+        check(found == self.expected, f"the alerts are {found}, not {self.expected}")
+
+
+def mixed_alerts(world):
+    """Each death is one message, whichever release sends, while the agents are upgraded one at a time."""
+    world.start_broker()
+    old, alerts, topic = previous_actord(), Alerts(world), Subscriber(world, stations=True)
+    alerts.start("a", old)
+    alerts.expect("a")
+    alerts.start("b", old)
+    world.wait("the receipt at b", 20, lambda: alerts.has_stored_delivery("b"))
+    stations = [world.node(f"pump{number}", "--profile", "quiet", program=program)
+                for number, program in enumerate((ACTORD, old, old))]
+    topic.expect("join", [station.name for station in stations], 20)
+
+    # The agent that keeps running takes the post. So the previous release sends beside this build, then this build
+    # beside the previous release, and at last beside itself.
+    steps = ("a", ACTORD, "b"), ("b", old, "a"), ("b", ACTORD, "a")
+    for (name, program, sender), station in zip(steps, stations, strict=True):
+        alerts.stop(name)
+        alerts.expect(sender, gone=[name])
+        alerts.start(name, program)
+        alerts.expect(sender, back=[name])
+        station.kill()
+        alerts.expect(sender, gone=[station.name])
+        topic.expect("leave", [station.name])
+
+
+if os.environ.get("MIXED") == "yes":
+    case(seconds=35, timing=STEADY, long_lease=True)(mixed_alerts)
