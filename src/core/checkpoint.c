@@ -255,7 +255,7 @@ static const struct field engine_fields[] = {
     TIME(epoch.of_heartbeats),
     TIME(epoch.claimed),
     TIME(epoch.clock_offset_us),
-    FLAG(has_met_older),
+    RETIRED(has_met_older),
 
     TIME(lease.unheard_ns),
     DUE(lease.linger_ns),
@@ -378,7 +378,7 @@ static const struct field node_fields[] = {
     TIME(unconfirmed_ns),
     NUMBER(promised_ms, LEASE_MAX_MS),
     NUMBER(silent_rounds, 0),
-    FLAG(lacks_lease),
+    RETIRED(lacks_lease),
     FLAG(has_rejoined),
     FLAG(has_other_voters),
     TIME(drained_view),
@@ -521,6 +521,10 @@ static void put_fields(struct out *out, const void *from, const struct field *fi
 {
     uint64_t before = 0;
     for (const struct field *m = fields; m < fields + count && !out->is_full; m++) {
+        if (m->encoding == AS_RETIRED) {
+            put_number(out, 0);
+            continue;
+        }
         const char *at = (const char *)from + m->offset;
         uint64_t length = m->capacity > 1 ? before : 1;
         if (m->encoding == AS_TEXT) {
@@ -556,6 +560,10 @@ static void get_fields(struct in *in, void *to, const struct field *fields, size
 {
     uint64_t before = 0;
     for (const struct field *m = fields; m < fields + count && !in->is_bad; m++) {
+        if (m->encoding == AS_RETIRED) {
+            get_number(in);
+            continue;
+        }
         char *at = (char *)to + m->offset;
         uint64_t length = m->capacity > 1 ? before : 1;
         const char *text = m->encoding == AS_TEXT ? get_text(in, (size_t)length) : NULL;

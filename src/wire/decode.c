@@ -381,8 +381,11 @@ static enum drop read_view_channel_key(struct reader *r, enum key key,
     if (key == KEY_SETTLED || key == KEY_SHARED) {
         return read_bool(r, key == KEY_SETTLED ? &m->settled : &m->shared);
     }
-    if (key == KEY_TURN || key == KEY_STEADY) {
-        return read_uint32(r, 1, MEMBERS_MAX, key == KEY_TURN ? &m->turn : &m->steady);
+    if (key == KEY_TURN) {
+        return read_uint32(r, 1, MEMBERS_MAX, &m->turn);
+    }
+    if (key == KEY_STEADY) {
+        return skip_item(r, 1); // releases up to 0.7.0 send it for nodes of release 0.2.0
     }
     if (key == KEY_DATA) {
         return read_data(r, m);
@@ -607,7 +610,7 @@ static enum drop read_map(struct reader *r, struct members_buffer *buffer, struc
 static bool has_stray_number(const struct message *m)
 {
     const struct members *members = &m->members;
-    return m->turn > members->count || m->steady > members->count ||
+    return m->turn > members->count ||
            count_numbers(members->preferences, MEMBERS_MAX) > members->count ||
            count_numbers(members->waits, MEMBERS_MAX + 1) > members->count + 1 ||
            count_numbers(members->away_s, MEMBERS_MAX) > members->count;

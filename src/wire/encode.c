@@ -110,8 +110,6 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
         write_numbers(w, members->preferences, members->count);
     } else if (key == KEY_WAITS) {
         write_numbers(w, members->waits, members->count + 1);
-    } else if (key == KEY_STEADY) {
-        write_int(w, m->steady);
     } else {
         write_numbers(w, members->away_s, members->count);
     }
@@ -119,12 +117,13 @@ static void write_view_value(struct writer *w, enum key key, const struct messag
 
 // Writes the value of the key `steady` or `away` in a status message. Member lists use the same two
 // keys with other meanings, and are handled elsewhere.
-static void write_vers_value(struct writer *w, enum key key, const struct message *m)
+// The key `away` has the sender's number in a `vers`, and each member's in a member list.
+static void write_away(struct writer *w, const struct message *m)
 {
-    if (key == KEY_STEADY) {
-        write_bool(w, false); // the sender is no longer the steady leader
-    } else {
+    if (m->type == MESSAGE_VERS) {
         write_int(w, m->away_s);
+    } else {
+        write_view_value(w, KEY_AWAY, m);
     }
 }
 
@@ -251,8 +250,10 @@ static void write_entry(struct writer *w, enum key key, const struct message *m)
         write_bool(w, key != KEY_READY);
         break;
     case KEY_STEADY:
+        write_bool(w, false); // the sender is no longer the steady leader
+        break;
     case KEY_AWAY:
-        (m->type == MESSAGE_VERS ? write_vers_value : write_view_value)(w, key, m);
+        write_away(w, m);
         break;
     case KEY_VIEW:
     case KEY_SETTLED:
@@ -302,7 +303,7 @@ static void list_optional_keys(const struct message *m, enum key optional[OPTION
         {KEY_WAITS, is_view && m->members.waits != NULL},
         {KEY_SHARED, is_view && m->shared},
         {KEY_TURN, is_view && m->turn > 0},
-        {KEY_STEADY, is_vers ? m->resigns : is_view && m->steady > 0},
+        {KEY_STEADY, is_vers && m->resigns},
         {KEY_AWAY, is_vers ? m->away_s > 0 : is_view && m->members.away_s != NULL},
         {KEY_RULES, (is_vers || is_view) && m->rules > 0},
         {KEY_USED, is_vers && m->use != USE_GROUP},

@@ -64,8 +64,8 @@ static bool same_members(const struct members *a, const struct members *b)
 static bool same_view(const struct message *a, const struct message *b)
 {
     return name_equal(a->node, b->node) && a->view == b->view && a->settled == b->settled &&
-           a->shared == b->shared && a->turn == b->turn && a->steady == b->steady &&
-           a->epoch == b->epoch && a->rules == b->rules && same_members(&a->members, &b->members);
+           a->shared == b->shared && a->turn == b->turn && a->epoch == b->epoch &&
+           a->rules == b->rules && same_members(&a->members, &b->members);
 }
 
 static bool same_lease(const struct message *a, const struct message *b)

@@ -95,12 +95,13 @@ def no_leader_is_named_after_its_lease(world: World) -> None:
 
 
 @case(seconds=8, timing=STEADY)
-def member_without_lease_is_an_error(world: World) -> None:
-    """A member of release 0.2.0 would elect a steady leader of its own."""
+def member_of_old_release_is_logged(world: World) -> None:
+    """A member of release 0.2.0 elects a steady leader of its own, so one warning names it."""
     world.start_broker()
     tap, node = world.tap(TOPIC), world.node("a")
     world.await_event("link-up", 5)
-    tap.say(TOPIC, vers("old", 0, cycle=STEADY.cycle, gap=STEADY.gap, nonce=7, rules=3))
-    world.await_word(node, r"error: .*0\.2\.0.*upgrade that member \(old\)")
-    world.await_turns(1)  # which begins after a leader would
-    check(not world.events("steady"), "the node leads beside a member that cannot know of it")
+    for name in ("old", "old", "other"):
+        tap.say(TOPIC, vers(name, 0, cycle=STEADY.cycle, gap=STEADY.gap, nonce=7, rules=3))
+    world.await_word(node, r"warning: .*0\.2\.0.*upgrade or stop that member \(other\)")
+    lines = [line for line in list(node.log) if "upgrade or stop that member (old)" in line]
+    check(len(lines) == 1, f"not one warning: {lines}")

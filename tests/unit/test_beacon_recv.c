@@ -390,16 +390,6 @@ START_TEST(f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody)
 }
 END_TEST
 
-START_TEST(f2_a_node_of_older_rules_follows_without_a_word)
-{
-    listens_to_h();
-    hear_older(s, "x");
-    slot_at(4);
-    hear_ping(s, 0, "x h");
-    expect_line(s, "  F1: x");
-}
-END_TEST
-
 // x has followed the turn before.
 START_TEST(f2_who_follows_a_turn_has_crossed_the_next_one)
 {
@@ -1933,7 +1923,6 @@ static void add_f2(Suite *suite)
     TCase *tcase = add_case(suite, "F2: two beacons have crossed");
     tcase_add_loop_test(tcase, f2_of_two_that_have_crossed_the_worse_one_is_followed_by_nobody, 0,
                         COUNT(crossed));
-    tcase_add_test(tcase, f2_a_node_of_older_rules_follows_without_a_word);
     tcase_add_test(tcase, f2_who_follows_a_turn_has_crossed_the_next_one);
     tcase_add_test(tcase, f2_is_no_new_slot_but_a_turn_begins_anew);
     tcase_add_test(tcase, f2_a_head_that_was_beaten_is_on_no_ring);

@@ -570,18 +570,20 @@ END_TEST
 
 // --- Nodes of older rules ----------------------------------------------------------------------
 
-START_TEST(a_node_of_older_rules_is_told_of_once)
+// Release 0.2.0 sends version 3, and earlier ones less or none.
+START_TEST(o1_old_release_is_logged_once)
 {
+    const uint32_t rules = (uint32_t)_i;
     alone_at(8);
-    hear_older(s, "o");
-    expect(s, "8.000   I1: o\n"
+    hear_older(s, "o", rules);
+    expect(s, "8.000   O1: o\n"
               "8.000 join o new\n");
-    hear_older(s, "o");
+    hear_older(s, "o", rules);
     hear_vers(s, "n", 6);
     expect(s, "8.000 join n new\n");
-    hear_vers(s, "o", 7); // it was updated, and then not any longer
-    hear_older(s, "o");
-    expect(s, "8.000   I1: o\n");
+    hear_vers(s, "o", 7); // upgraded, and then downgraded
+    hear_older(s, "o", rules);
+    expect(s, "8.000   O1: o\n");
 }
 END_TEST
 
@@ -638,8 +640,8 @@ static void add_j6_who_is_remembered(Suite *suite)
 
 static void add_j7_the_good_bye(Suite *suite)
 {
-    TCase *rules = add_case(suite, "Nodes of older rules");
-    tcase_add_test(rules, a_node_of_older_rules_is_told_of_once);
+    TCase *rules = add_case(suite, "O1: unsupported releases");
+    tcase_add_loop_test(rules, o1_old_release_is_logged_once, 0, 4);
     TCase *tcase = add_case(suite, "J2: the good-bye");
     tcase_add_test(tcase, j2_a_node_that_ends_says_so);
     tcase_add_loop_test(tcase, j2_whoever_has_a_link_and_a_name_does, 0, COUNT(endings));

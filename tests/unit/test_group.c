@@ -252,6 +252,7 @@ static void hear_view(int64_t view, bool settled, const uint32_t *waits)
     struct name names[] = {name_of("b"), name_of("a")};
     struct message m = {.type = MESSAGE_VIEW, .view = view, .settled = settled, .turn = 1};
     m.node = name_of("b");
+    m.rules = RULES_CURRENT;
     m.members = (struct members){.count = 2, .names = names, .waits = waits};
     hear("g/@", &m);
 }

@@ -302,33 +302,20 @@ START_TEST(h2_it_does_so_until_the_end_of_the_turn)
 }
 END_TEST
 
-static void h_follows_older_rules(void)
-{
-    hear_older(s, "h");
-}
-
-static void h_is_a_python_node(void)
-{
-}
-
-// Such a head might take the beacon for the next turn from 7.4575 + gap on, and does not read that
-// m follows it. A Python node is followed at the end of the cycle.
+// A Python head might take the beacon for the next turn from 7.4575 + gap on, and does not read
+// that m follows it. A Python node is followed at the end of the cycle.
 static const struct {
-    void (*is)(void);
     hear_turn *hear;
     double gone, at;
 } deaf_to_follows[] = {
-    {h_follows_older_rules, hear_ping, 7.372, 7.372},
-    {h_follows_older_rules, hear_ping, 7.373, 10.5},
-    {h_follows_older_rules, hear_hist, 5, 10.5},
-    {h_is_a_python_node, hear_ping, 7.372, 7.372},
-    {h_is_a_python_node, hear_ping, 7.373, 12},
+    {hear_ping, 7.372, 7.372},
+    {hear_ping, 7.373, 12},
+    {hear_hist, 5, 12},
 };
 
 START_TEST(h2_a_head_that_does_not_read_it_is_followed_late_in_its_turn_only_in_time)
 {
     join(s, "k", deaf_to_follows[_i].hear, 0, "h k m");
-    deaf_to_follows[_i].is();
     at(s, deaf_to_follows[_i].gone);
     gone(s, "h");
     ck_speaks_at(deaf_to_follows[_i].at);

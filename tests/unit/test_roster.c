@@ -508,19 +508,14 @@ static const struct {
     double at;          // 0: never
     const char *holder; // "": it is not said
     bool is_missed;
-    bool is_older; // b runs release 0.2.0
-} views_of_b[] = {{0, "", true, false},     {32.4, "", false, true},   {32.4, "b", false, false},
-                  {25.6, "a", true, false}, {32.43, "b", true, false}, {28, "b", false, false},
-                  {32.4, "", true, false}};
+} views_of_b[] = {{0, "", true},      {32.4, "b", false}, {25.6, "a", true},
+                  {32.43, "b", true}, {28, "b", false},   {32.4, "", true}};
 
 START_TEST(s2_a_turn_of_ours_that_brings_no_view_is_a_doubt)
 {
     settled();
     enable(s, false); // else m has the next turn
     at(s, 25.5);
-    if (views_of_b[_i].is_older) {
-        hear_rules_3(s, "b");
-    }
     hear_ping(s, 0, "b a");
     forget(s);
     if (views_of_b[_i].at > 0) {

@@ -133,8 +133,9 @@ static const char *const note_texts[] = {
     [NOTE_PARAMS_LOCKED] =
         ("V1: the group uses other parameters, but the local ones are locked, so two nodes may "
          "lead at once; configure the same parameters on all nodes"),
-    [NOTE_LEGACY_RULES] = ("I1: a peer runs an older protocol revision, so two nodes may briefly "
-                           "lead at once; upgrade the peer"),
+    [NOTE_OLD_RELEASE] =
+        ("O1: a member runs release 0.2.0 or older, which is not supported, so two "
+         "nodes may lead at once; upgrade or stop that member"),
     [NOTE_NO_ACK] = "J3: no acknowledgement from the link; skipping this turn as leader",
     [NOTE_VIEW_NEW] = "S1: received a new member list; adopting it",
     [NOTE_VIEW_SEND_ONLY] = "F6: ignoring a member list from a send-only peer",
@@ -169,8 +170,6 @@ static const char *const note_texts[] = {
                        "node remains the leader",
     [NOTE_SILENT_DEPUTY] =
         "L11: the deputy does not confirm heartbeats; assuming that it has failed",
-    [NOTE_LACKS_LEASE] = ("O1: a member runs release 0.2.0 or older and may lead beside this node, "
-                          "which therefore claims no steady role; upgrade that member"),
     [NOTE_OTHER_VOTERS] = ("U1: a member that can lead has other voters or none, so two nodes may "
                            "lead at once; configure the same voters on all nodes"),
     [NOTE_WITNESS_SHARED] =

@@ -564,7 +564,6 @@ struct engine {
     PART(witness) struct witness witness;
     PART(proof) struct proof proof;
     PART(voter) struct voter voter;
-    PART(candidates) bool has_met_older; // some member has had no lease (rule O1)
 #endif
 };
 

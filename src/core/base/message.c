@@ -5,7 +5,7 @@ void message_clear(struct message *m)
 {
     m->nonce = 0;
     m->unready = m->asks = m->left = m->resigns = m->minimal = m->shared = false;
-    m->turn = m->steady = 0;
+    m->turn = 0;
 #if CORE_HAS_LEASE
     m->epoch = 0;
     m->lease = (struct lease_fields){0};

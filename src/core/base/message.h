@@ -141,9 +141,8 @@ struct members {
 
 enum { AWAY_MAX_S = 604800 }; // longest absence that a node may announce: a week
 
-// Protocol versions. Version 3 added the rules that provably keep two leaders' turns from
-// overlapping, and version 4 added leases. A node that sends no version is treated as the oldest.
-enum { RULES_SAFE_TURN = 3, RULES_LEASE = 4, RULES_CURRENT = RULES_LEASE, RULES_MAX = 1000000 };
+// Protocol versions. Release 0.2.0 sends 3, and earlier ones less or none (rule O1).
+enum { RULES_SUPPORTED_MIN = 4, RULES_CURRENT = 4, RULES_MAX = 1000000 };
 
 // How many nodes use a parameter set (rule V1). Older releases do not send this information, and
 // count as USE_GROUP.
@@ -186,8 +185,7 @@ struct message {
     struct name follows; // the leader that the sender is about to replace early, if any (rule W2)
     struct preference preference; // the sender's leadership preference
     uint32_t away_s;              // seconds for which the sender may be absent, or 0 (rule S5)
-    // The sender's protocol version, or 0. In a member list: the version that all possible leaders
-    // support (rule O1).
+    // The sender's protocol version, or 0. A turn holder's member list carries it too (rule O1).
     uint32_t rules;
     // In a message that says who leads: the value with which that leader breaks ties in elections.
     struct value value;
@@ -202,7 +200,6 @@ struct message {
     bool shared;
     // Position in the member list of the sender, if it is currently the turn holder; else 0.
     uint32_t turn;
-    uint32_t steady;        // the steady leader's position in the member list, or 0 (rule O1)
     struct members members; // the member list's nodes, at least one
     const uint8_t *data;    // payload of an application (`tell`) message
     size_t data_len;

@@ -56,8 +56,8 @@ struct node {
         bool is_actord;          // known to run actord, not the Python implementation
         bool heard;              // the node's current process has sent a message
         bool needs_lists;        // has sent a `vers` without `minimal` (rule S9)
-        bool is_legacy; // runs an actord release with a protocol version before RULES_SAFE_TURN
-        bool gone;      // has left or was reported as gone, and has been silent since (rule H1)
+        bool is_legacy;          // has been logged as running release 0.2.0 or older (rule O1)
+        bool gone; // has left or was reported as gone, and has been silent since (rule H1)
         bool
             // The node is marked as gone only because its leader lease timed out. Such a node keeps
             // its place in the leader rotation.
@@ -134,8 +134,7 @@ struct node {
         uint32_t promised_ms;  // the node's longest silence, as it has promised, or 0 (rule H5)
         uint8_t silent_rounds; // for how many checks the node has been overdue
     };
-    PART(candidates) bool lacks_lease; // runs release 0.2.0 or older (rule O1)
-    PART(candidates) uint8_t work;     // an enum work; only a passive node records WORK_SOME
+    PART(candidates) uint8_t work; // an enum work; only a passive node records WORK_SOME
     // The node has joined again since its last claim or heartbeat (rule L1).
     PART(lease_waits) bool has_rejoined;
     PART(voter) bool has_other_voters; // does not use this node's list of voters (rule U1)

@@ -55,12 +55,11 @@ static int compare_beacons(const struct beacon *a, const struct beacon *b)
 // Whether two leadership announcements conflict. They do if they are so close in time that the
 // second sender may not have seen the first. The exception is a second announcement that names the
 // first sender as its predecessor, and either comes at the regular time or was preceded by a
-// takeover notice (rule W2). Older releases send no such notice, so none is required of them.
+// takeover notice (rule W2).
 static bool collides(const struct engine *e, const struct received_turn *h, int64_t since_ns,
                      bool names_sender, int64_t next_ns)
 {
-    bool is_announced =
-        h->sender == e->turn.head.follower || nodes_get(&e->nodes, h->sender)->is_legacy;
+    bool is_announced = h->sender == e->turn.head.follower;
     bool has_followed = names_sender && (is_announced || since_ns >= next_ns);
     return since_ns < collision_window_ns(e) && !has_followed;
 }

@@ -106,16 +106,14 @@ static int64_t first_due_ns(const struct engine *e)
 }
 
 // Whether the leader's time is so nearly up that this node should wait instead of taking over
-// early. This applies only if the leader runs the Python implementation or an older release. Those
-// ignore takeover notices, could mistake the takeover for the regular change of leader, and keep
-// leading.
+// early. This applies only if the leader may run the Python implementation, which ignores takeover
+// notices, could mistake the takeover for the regular change of leader, and keep leading.
 static bool is_too_late(const struct engine *e)
 {
     const struct node *head = nodes_get(&e->nodes, e->turn.ring.ids[0]);
     int64_t latest_ns = e->turn.head.heard_ns + on_schedule_ns(e) - 2 * e->params.gap_ns -
                         params_slack_ns(&e->params);
-    bool reads_follows = head->is_actord && !head->is_legacy;
-    return !reads_follows && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
+    return !head->is_actord && (!e->turn.head.in_time || first_due_ns(e) >= latest_ns);
 }
 
 // Returns when this node replaces a leader that has stopped or is gone, or NEVER (rule H2). The

@@ -34,8 +34,7 @@ bool is_lease_candidate(const struct engine *e, node_id id)
 
 bool may_succeed(const struct engine *e, node_id id)
 {
-    return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id) &&
-           !nodes_get(&e->nodes, id)->lacks_lease;
+    return id != SELF && is_lease_candidate(e, id) && !deputy_is_silent(e, id);
 }
 
 // Visits the members and possibly other nodes; `at` starts at 0. The member list is shorter than
@@ -149,27 +148,7 @@ void candidates_note_work(struct engine *e, node_id id, const struct message *m)
     }
 }
 
-// --- Members without a lease (rule O1) -----------------------------------------------------------
-
-void candidates_note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
-{
-    struct node *node = nodes_get(&e->nodes, id);
-    if (rules < RULES_LEASE && !node->lacks_lease) {
-        emit_note(fx, NOTE_LACKS_LEASE, nodes_name(&e->nodes, id));
-        e->has_met_older = true;
-    }
-    node->lacks_lease = rules < RULES_LEASE;
-}
-
-static bool is_older_candidate(const struct engine *e, node_id id)
-{
-    return is_lease_candidate(e, id) && nodes_get(&e->nodes, id)->lacks_lease;
-}
-
-node_id older_candidate(const struct engine *e)
-{
-    return e->has_met_older ? best_of(e, is_older_candidate) : NODE_ABSENT;
-}
+// --- Members with other voters (rule U1) ---------------------------------------------------------
 
 static bool has_other_voters(const struct engine *e, node_id id)
 {

@@ -37,12 +37,6 @@ void candidates_set_work(struct engine *e, bool has_work, struct effects *fx);
 // Records from its `vers` or heartbeat whether another member is passive.
 void candidates_note_work(struct engine *e, node_id id, const struct message *m);
 
-// Records a member's protocol version, and reports a member that has no lease as an error.
-void candidates_note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx);
-
-// Returns the best candidate that has no lease, and so may lead unnoticed, or NODE_ABSENT.
-node_id older_candidate(const struct engine *e);
-
 // Returns a candidate that does not use this node's voters (rule U1), or NODE_ABSENT.
 node_id candidate_with_other_voters(const struct engine *e);
 

@@ -36,8 +36,8 @@ static bool is_eligible(const struct engine *e)
     if (must_give_way(e)) {
         return false;
     }
-    return lease_is_linked(e) && is_lease_candidate(e, SELF) && older_candidate(e) == NODE_ABSENT &&
-           !partition_is_likely(e) && !lease_awaits_input(e);
+    return lease_is_linked(e) && is_lease_candidate(e, SELF) && !partition_is_likely(e) &&
+           !lease_awaits_input(e);
 }
 
 // Returns when every candidate with a higher `prefer` has waited long enough to claim. In a group

@@ -163,7 +163,6 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         epoch_raise(e, m->epoch);
     }
     if (m->type == MESSAGE_VERS && !is_python_params(m) && !m->left) {
-        candidates_note_rules(e, node_cache_intern(e, m->node), m->rules, fx);
         candidates_note_work(e, node_cache_intern(e, m->node), m);
         voter_note_settings(e, node_cache_intern(e, m->node), m, fx);
     }
@@ -171,7 +170,7 @@ void steady_received(struct engine *e, const struct message *m, struct effects *
         voter_forget(e, m->node);
     }
     if (m->type == MESSAGE_VIEW) {
-        failure_detector_view_received(e, m);
+        failure_detector_view_received(e, m, fx);
     }
 }
 
@@ -210,18 +209,6 @@ static node_id find_successor(const struct engine *e, struct name name)
 {
     node_id id = name_is_none(name) ? best_other_candidate(e) : nodes_find(&e->nodes, name);
     return id != NODE_UNKNOWN && may_succeed(e, id) ? id : NODE_ABSENT;
-}
-
-// Members of release 0.2.0 take the steady leader from the member list. Naming the lease holder
-// keeps them from leading beside it (rule O1).
-void steady_complete_view(const struct engine *e, struct message *view)
-{
-    node_id older = older_candidate(e);
-    node_id leader = holds_lease(e)                  ? SELF
-                     : lease_waits_leader(e) != NULL ? e->lease_waits.leader
-                                                     : older;
-    view->steady = leader != NODE_ABSENT ? nodes_get(&e->nodes, leader)->rank : 0;
-    view->rules = older == NODE_ABSENT ? RULES_LEASE : 0;
 }
 
 bool steady_may_hand_over(const struct engine *e, struct name successor)

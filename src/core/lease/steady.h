@@ -39,9 +39,6 @@ int64_t steady_due_ns(const struct engine *e);
 // Call with all effects of a step. After the leader has left, its next heartbeat is reported again.
 void steady_note_effects(struct engine *e, const struct effects *fx);
 
-// Adds the steady leader and the members' protocol version to a turn holder's member list.
-void steady_complete_view(const struct engine *e, struct message *view);
-
 // Whether this node could hand the steady role over to `successor` now. NAME_NONE stands for any
 // candidate.
 bool steady_may_hand_over(const struct engine *e, struct name successor);

@@ -154,17 +154,16 @@ void failure_detector_present(struct engine *e, const struct peer *peer, struct 
     mark_alive(e, id, fx);
 }
 
-// Logs a warning the first time a node is seen to run an older release, and again if it is upgraded
-// and later downgraded.
+// Logs a warning the first time a node is seen to run an unsupported release, and again if it is
+// upgraded and later downgraded (rule O1).
 static void note_rules(struct engine *e, node_id id, uint32_t rules, struct effects *fx)
 {
     struct node *node = nodes_get(&e->nodes, id);
-    bool is_legacy = rules < RULES_SAFE_TURN;
+    bool is_legacy = rules < RULES_SUPPORTED_MIN;
     if (is_legacy && !node->is_legacy) {
-        emit_note(fx, NOTE_LEGACY_RULES, nodes_name(&e->nodes, id));
+        emit_note(fx, NOTE_OLD_RELEASE, nodes_name(&e->nodes, id));
     }
     node->is_legacy = is_legacy;
-    node->is_actord = true;
 }
 
 // Whether a message shows the return of a process that has only just gone. Gossip may deliver an
@@ -194,6 +193,7 @@ static void note_alive(struct engine *e, node_id id, const struct message *m, st
         node->is_actord = true;
         node->timed_out = false;
     } else if (m->type == MESSAGE_VERS) {
+        node->is_actord = true;
         note_rules(e, id, m->rules, fx);
         if (CORE_HAS_PRESENCE && e->config.is_minimal) {
             node->needs_lists = !m->minimal;
@@ -286,12 +286,19 @@ void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx)
     mark_expired(e, id, fx);
 }
 
-void failure_detector_view_received(struct engine *e, const struct message *view)
+void failure_detector_view_received(struct engine *e, const struct message *view,
+                                    struct effects *fx)
 {
     node_id sender =
         view->turn > 0 ? nodes_find(&e->nodes, view->members.names[view->turn - 1]) : NODE_UNKNOWN;
-    if (sender != NODE_UNKNOWN) {
-        nodes_get(&e->nodes, sender)->timed_out = false;
+    if (sender == NODE_UNKNOWN) {
+        return;
+    }
+    struct node *node = nodes_get(&e->nodes, sender);
+    node->timed_out = false;
+    // A node's `vers` may be lost, or sent during a partition. Its list then shows its release.
+    if (!node->is_actord) {
+        note_rules(e, sender, view->rules, fx);
     }
 }
 

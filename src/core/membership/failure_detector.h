@@ -38,8 +38,10 @@ void failure_detector_vanished(struct engine *e, node_id id, struct effects *fx)
 void failure_detector_timed_out(struct engine *e, node_id id, struct effects *fx);
 
 // Clears the `timed_out` flag of the node that sent a member list. Heartbeats use the same channel
-// as member lists, so the list proves that the node's heartbeats can arrive again (rule L2).
-void failure_detector_view_received(struct engine *e, const struct message *view);
+// as member lists, so the list proves that the node's heartbeats can arrive again (rule L2). Logs
+// a warning if the list reveals an unsupported release (rule O1).
+void failure_detector_view_received(struct engine *e, const struct message *view,
+                                    struct effects *fx);
 
 // Updates the sender's table entry from a message: whether it is alive, whether it can lead, and
 // its priority as leader. A third node's report of who leads updates only whether that leader can

@@ -196,16 +196,11 @@ void index_channel_works(struct engine *e, node_id id)
 }
 
 // Records that a leader has published its member list as required. The list may come from the
-// previous leader. Lists from older releases may not identify their sender, and are credited to
-// such a leader. Other lists without a sender are responses, which prove nothing about the leader.
+// previous leader. Lists without a sender are responses, which prove nothing about the leader.
 void index_view_received(struct engine *e, const struct message *m)
 {
-    bool is_due =
-        e->index.view_due_ns != NEVER && nodes_get(&e->nodes, e->index.view_of)->lacks_lease;
-    node_id sender = is_due ? e->index.view_of : NODE_UNKNOWN;
-    if (m->turn > 0) {
-        sender = nodes_find(&e->nodes, m->members.names[m->turn - 1]);
-    }
+    node_id sender =
+        m->turn > 0 ? nodes_find(&e->nodes, m->members.names[m->turn - 1]) : NODE_UNKNOWN;
     if (sender != NODE_UNKNOWN) {
         index_forget_misses(e, sender);
     }

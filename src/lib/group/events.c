@@ -243,7 +243,6 @@ void events_emit_transport(const struct event_listener *to, bool up, const char 
 enum actor_log_level events_level(enum note note)
 {
     switch (note) {
-    case NOTE_LACKS_LEASE:
     case NOTE_SHARD_LAYOUT:
     case NOTE_SHARD_TABLE_FULL:
     case NOTE_WITNESS_SHARED:
@@ -255,7 +254,7 @@ enum actor_log_level events_level(enum note note)
     case NOTE_VIEW_NO_CANDIDATE:
     case NOTE_SEND_ONLY:
     case NOTE_VIEW_MISSED:
-    case NOTE_LEGACY_RULES:
+    case NOTE_OLD_RELEASE:
     case NOTE_PARAMS_LOCKED:
     case NOTE_NO_SUCCESSOR:
     case NOTE_OTHER_VOTERS:

@@ -238,8 +238,8 @@ static const struct {
     [NOTE_PARAMS_LOCKED] = {EXPLAIN_TURN, false,
                             "the group uses other parameters, and this node keeps its own (locked) "
                             "-> two nodes may lead"},
-    [NOTE_LEGACY_RULES] = {EXPLAIN_MEMBERS, true,
-                           "runs an older version -> two nodes may lead briefly"},
+    [NOTE_OLD_RELEASE] = {EXPLAIN_MEMBERS, true,
+                          "runs release 0.2.0 or older -> two nodes may lead at once"},
     [NOTE_VIEW_MISSED] = {EXPLAIN_INDEX, true,
                           "leads, but its member list does not arrive -> no index"},
     [NOTE_VIEW_TOO_LONG] = {EXPLAIN_INDEX, false,
@@ -263,8 +263,6 @@ static const struct {
                         "leads too, but was isolated -> this node keeps the role"},
     [NOTE_SILENT_DEPUTY] = {EXPLAIN_STEADY, true,
                             "does not confirm heartbeats -> it is no longer the deputy"},
-    [NOTE_LACKS_LEASE] = {EXPLAIN_STEADY, true,
-                          "runs release 0.2.0 or older -> this node claims no steady role"},
     [NOTE_SOLO] = {EXPLAIN_STEADY, false,
                    "the operator has overridden the quorum -> this node may lead on its own vote"},
 };

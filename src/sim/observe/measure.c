@@ -78,7 +78,6 @@ static uint64_t view_bytes(const struct message *m)
     return bytes + list_bytes("wishes", members->preferences, members->count) +
            list_bytes("waits", members->waits, members->count + 1) + (m->shared ? 8 : 0) +
            (m->turn > 0 ? 5 + header_bytes(m->turn) : 0) +
-           (m->steady > 0 ? 7 + header_bytes(m->steady) : 0) +
            list_bytes("away", members->away_s, members->count);
 }
 
