@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Encrypted groups against a broker client that records, replays and forges (K2 to K7), and members
+"""Encrypted groups against a broker client that records, replays and forges (K2 to K6), and members
 that are heard without a presence (S7)."""
 
 import json
-import os
-import pathlib
 import random
 import secrets
 from collections.abc import Sequence
@@ -12,9 +10,9 @@ from collections.abc import Sequence
 from case_clocks import build_shim
 from case_serf import start_agents
 from cases import case
-from clock import Skip, check, now
+from clock import check, now
 from mqtt import Heard, Tap
-from processes import ACTORD, ROOT, Node
+from processes import Node
 from reloading import Agent, quoted
 from world import NAMED, World
 
@@ -33,9 +31,9 @@ def prepare(world: World) -> Tap:
     return world.tap("actor/#")
 
 
-def start(world: World, name: str, program: pathlib.Path = ACTORD, prefix: Sequence[str] = ()) -> Node:
+def start(world: World, name: str, prefix: Sequence[str] = ()) -> Node:
     options = ("--key-file", str(world.dir / "key"), "--address", ADDRESSES[name])
-    return world.node(name, *options, program=program, prefix=prefix)
+    return world.node(name, *options, prefix=prefix)
 
 
 def addresses(node: Node) -> dict[str, str]:
@@ -107,31 +105,6 @@ def sealed_replay(world: World) -> None:
     for node in nodes[:2]:
         left = world.await_event("leave", 3, after=killed, node=node)
         check(left["member"] == "c" and left["reason"] == "lost", f"not the will: {left.data}")
-
-
-@case(seconds=45, long_lease=True)
-def sealed_upgrade(world: World) -> None:
-    """Release 0.2.0 is replaced node by node. Its packets then change nothing, but a node can
-    still go back to it."""
-    if "OLD_BUILD" not in os.environ:
-        raise Skip("needs release 0.2.0 in OLD_BUILD; ./check long_sealed_upgrade builds it")
-    old, tap = ROOT / os.environ["OLD_BUILD"] / "actord", prepare(world)
-    nodes = [start(world, name, old) for name in "abc"]
-    await_formed(world, nodes)
-
-    def replace(position: int, program: pathlib.Path) -> None:
-        nodes[position].terminate()
-        nodes[position].wait(5)
-        nodes[position] = start(world, nodes[position].name, program)
-        await_formed(world, nodes)
-
-    for position in range(len(nodes)):
-        replace(position, ACTORD)
-    # Release 0.2.0 drops the lease messages, as of an unknown type.
-    drops = [line for node in world.nodes for line in list(node.log) if "dropped a message" in line]
-    check(all("an unknown one" in line for line in drops), f"packets were dropped: {drops}")
-    check_unchanged(world, tap, recorded(tap))
-    replace(0, old)
 
 
 @case(seconds=6, long_lease=True)

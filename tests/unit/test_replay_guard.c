@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Replay protection (K2 to K7) in virtual time, between nodes whose clocks are decades apart.
+// Replay protection (K2 to K6) in virtual time, between nodes whose clocks are decades apart.
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,10 +56,8 @@ static void note_accepted(const struct node *node, int index)
 {
     struct packet *packet = &sent[index];
     ck_assert_uint_ne(packet->accepted_by[node - nodes], node->incarnation);
-    if (!packet->header.is_legacy) {
-        ck_assert_int_ge(packet->sent_ns, node->started_ns - 50 * MS);
-        ck_assert_int_le(now_ns - packet->sent_ns, 32 * NS_PER_S);
-    }
+    ck_assert_int_ge(packet->sent_ns, node->started_ns - 50 * MS);
+    ck_assert_int_le(now_ns - packet->sent_ns, 32 * NS_PER_S);
     packet->accepted_by[node - nodes] = node->incarnation;
     accepted++;
 }
@@ -519,56 +517,40 @@ START_TEST(an_earlier_response_does_not_pass_a_check)
 }
 END_TEST
 
-// --- K7: release 0.2.0 ---------------------------------------------------------------------------
+// --- K1: release 0.2.0 ---------------------------------------------------------------------------
 
-// Records a packet of an old process, stamped relative to b's clock.
-static int legacy(uint64_t incarnation, const char *name, int64_t ahead_s)
+// Delivers a new packet of an old process to b.
+static enum guard_verdict deliver_old(uint64_t incarnation, const char *name)
 {
     int index = sent_count++;
-    sent[index] =
-        (struct packet){.header = {incarnation, (uint64_t)index, time_of(b).wall_s + ahead_s, true},
-                        .sender = name};
-    return index;
+    sent[index] = (struct packet){.header = {incarnation, (uint64_t)index, time_of(b).wall_s, true},
+                                  .sender = name};
+    return deliver(b, index);
 }
 
-static const struct {
-    int64_t ahead_s;
-    enum guard_verdict verdict;
-} ages[] = {{300, GUARD_ACCEPT}, {301, GUARD_CLOCK}, {-300, GUARD_ACCEPT}, {-301, GUARD_CLOCK}};
-
-START_TEST(an_old_node_needs_a_right_clock)
+START_TEST(old_process_is_rejected_and_reported_once)
 {
-    int index = legacy(999, "old", ages[_i].ahead_s);
-    ck_assert_int_eq(deliver(b, index), ages[_i].verdict);
-    ck_assert_int_ne(deliver(b, index), GUARD_ACCEPT);
-    run(NS_PER_S);
+    accepted = 0;
+    ck_assert_int_eq(deliver_old(999, NULL), GUARD_OLD_PACKET);
+    ck_assert_int_eq(deliver_old(999, "old"), GUARD_OLD_SENDER);
+    for (int minute = 0; minute < 120; minute++) {
+        run(NS_PER_MINUTE);
+        ck_assert_int_eq(deliver_old(999, "old"), GUARD_OLD_PACKET);
+    }
+    ck_assert_int_eq(deliver_old(998, "other"), GUARD_OLD_SENDER);
+    ck_assert_int_eq(accepted, 0);
     ck_assert_int_eq(handshakes, 0);
 }
 END_TEST
 
-START_TEST(an_old_node_is_heard_once_it_names_itself)
+START_TEST(old_packets_do_not_affect_an_upgraded_node)
 {
-    int view = legacy(999, NULL, 0);
-    ck_assert_int_eq(deliver(b, view), GUARD_DEFER);
-    ck_assert_int_eq(deliver(b, legacy(999, "old", 0)), GUARD_ACCEPT);
-    ck_assert(has_accepted(b, view));
-}
-END_TEST
-
-START_TEST(an_upgraded_node_cannot_be_downgraded_by_replay)
-{
-    c->wall_offset_s = _i == 0 ? b->wall_offset_s : c->wall_offset_s;
-    ck_assert_int_eq(deliver(b, legacy(999, "c", 0)), GUARD_ACCEPT);
-    int view = legacy(999, NULL, 0), beacon = legacy(999, "c", 0), other = legacy(998, "c", -9);
-    start(c);
-    run(2 * NS_PER_S);
-    accepted = 0;
-    deliver(b, view);
-    deliver(b, beacon);
-    deliver(b, other);
-    deliver(b, legacy(997, "b", -60)); // this node before its own upgrade
-    ck_assert_int_eq(accepted, 0);
-    ck_assert_int_eq(deliver(b, legacy(996, "c", 0)), GUARD_ACCEPT); // a real downgrade
+    for (uint64_t incarnation = 900; incarnation < 999; incarnation++) {
+        deliver_old(incarnation, "a");
+    }
+    guard_note_departure(b->guard, name_of("nobody")); // recounts the group
+    ck_assert(!guard_is_crowded(b->guard));
+    ck_assert(has_accepted(b, say(a)));
 }
 END_TEST
 
@@ -660,9 +642,8 @@ int main(void)
     tcase_add_test(tests, a_false_report_changes_nothing);
     tcase_add_test(tests, a_true_report_is_confirmed_after_two_gaps);
     tcase_add_test(tests, an_earlier_response_does_not_pass_a_check);
-    tcase_add_loop_test(tests, an_old_node_needs_a_right_clock, 0, sizeof ages / sizeof *ages);
-    tcase_add_test(tests, an_old_node_is_heard_once_it_names_itself);
-    tcase_add_loop_test(tests, an_upgraded_node_cannot_be_downgraded_by_replay, 0, 2);
+    tcase_add_test(tests, old_process_is_rejected_and_reported_once);
+    tcase_add_test(tests, old_packets_do_not_affect_an_upgraded_node);
     tcase_add_test(tests, replays_of_many_processes_evict_no_member);
     tcase_add_test(tests, a_truncated_handshake_is_rejected);
     tcase_add_loop_test(tests, no_schedule_breaks_the_invariant, 0, 20);

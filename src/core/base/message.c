@@ -52,6 +52,7 @@ static const char *const drop_texts[DROP_COUNT] = {
     [DROP_AUTHENTICATION] = "sealed with another key, or changed on its way",
     [DROP_REPLAY] = "sealed, and said again",
     [DROP_TIMESTAMP] = "sealed over 300 s ago, or in the future, by this host's clock",
+    [DROP_OLD_RELEASE] = "encrypted by release 0.2.0 or older, which is not supported",
 };
 
 const char *drop_text(enum drop reason)

@@ -255,7 +255,8 @@ enum drop {
     DROP_UNENCRYPTED,    // the packet is not encrypted, but this node requires encryption
     DROP_AUTHENTICATION, // authentication failed: wrong key or modified packet
     DROP_REPLAY,         // replay of an encrypted packet
-    DROP_TIMESTAMP,      // encrypted, with a timestamp too far in the past or future
+    DROP_TIMESTAMP,      // never occurs; kept because the reasons' numbers and texts are public
+    DROP_OLD_RELEASE,    // encrypted by release 0.2.0, which cannot answer a challenge
     DROP_COUNT
 };
 

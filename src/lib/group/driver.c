@@ -146,8 +146,7 @@ static bool is_introduced(const struct actor *actor, struct name node)
 {
     char name[NAME_MAX_BYTES + 1];
     copy_name(name, node);
-    return actor->guard != NULL && !peers_is_legacy(&actor->link->peers, node) &&
-           peers_has_metadata(&actor->link->peers, name);
+    return actor->guard != NULL && peers_has_metadata(&actor->link->peers, name);
 }
 
 static void emit_event(struct actor *actor, const struct event *event)

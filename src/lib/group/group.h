@@ -94,7 +94,7 @@ struct actor {
     // interval between handshake retries if the connection is slow (rule K3).
     int64_t pace_ns;
     bool is_handshake_unacked;
-    struct ratelimit unanswered_log, clock_log; // limit the warnings of the replay protection
+    struct ratelimit unanswered_log; // limits the warnings about unanswered challenges
     char group[NAME_MAX_BYTES + 1];
     char views[CHANNEL_MAX]; // the name of the channel for member lists; "": none
     struct params wanted;    // the parameters that the application last requested

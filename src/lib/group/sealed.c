@@ -4,8 +4,6 @@
 #include "driver.h"
 #include "lib/seal/replay_guard.h"
 
-#include <stdlib.h>
-
 bool sealed_open(struct actor *actor)
 {
     struct actor_link *link = actor->link;
@@ -153,13 +151,10 @@ static void on_timer(struct actor *actor, const struct input *input)
 }
 
 // A transport's report that a node is gone is not authenticated, so the node is challenged first
-// (rule K6). A node of release 0.2.0 cannot respond to a challenge, so a report about such a
-// node is accepted unchecked.
+// (rule K6).
 static void on_gone(struct actor *actor, const struct input *input)
 {
-    if (peers_is_legacy(&actor->link->peers, input->peer.name)) {
-        driver_step(actor, input);
-    } else if (!peer_events_is_member(&actor->peer_events, input->peer.name)) {
+    if (!peer_events_is_member(&actor->peer_events, input->peer.name)) {
         // The node is not a member (it may be disabled), so its departure needs no verification.
         guard_note_departure(actor->guard, input->peer.name);
     } else if (actor->link->state == LINK_UP) {
@@ -209,25 +204,14 @@ static struct name sender_of(const struct message *m, const struct seal_header *
     return is_own ? m->node : NAME_NONE;
 }
 
-static void log_clock(struct actor *actor, const struct guard_time *time,
-                      const struct seal_header *header)
-{
-    long long ahead_s = header->time_s - time->wall_s;
-    if (ratelimit_allow(&actor->clock_log, time->now_ns)) {
-        link_log(actor->link, ACTOR_LOG_WARNING,
-                 "%s: a packet of release 0.2.0 is stamped %lld s %s this host's clock; unless it "
-                 "is a replay, its sender and this node ignore each other and may both lead: set "
-                 "the clocks or upgrade that node",
-                 actor->group, llabs(ahead_s), ahead_s > 0 ? "ahead of" : "behind");
-    }
-}
-
 static bool is_accepted(struct actor *actor, enum guard_verdict verdict)
 {
     // Duplicates are not counted as drops if the link has redundant transports, because each
     // transport delivers a copy (rule B1).
-    if ((verdict == GUARD_REPLAY && actor->link->bond == NULL) || verdict == GUARD_CLOCK) {
-        driver_count_drop(actor, verdict == GUARD_REPLAY ? DROP_REPLAY : DROP_TIMESTAMP, 1);
+    if (verdict == GUARD_REPLAY && actor->link->bond == NULL) {
+        driver_count_drop(actor, DROP_REPLAY, 1);
+    } else if (verdict == GUARD_OLD_PACKET || verdict == GUARD_OLD_SENDER) {
+        driver_count_drop(actor, DROP_OLD_RELEASE, 1);
     }
     return verdict == GUARD_ACCEPT;
 }
@@ -245,10 +229,12 @@ static bool is_fresh(struct actor *actor, const struct guard_time *time,
         .sender = sender_of(m, header),
     };
     enum guard_verdict verdict = guard_receive(actor->guard, time, header, &packet);
-    if (verdict == GUARD_CLOCK) {
-        log_clock(actor, time, header);
-    } else if (verdict == GUARD_ACCEPT && header->is_legacy && !name_is_none(packet.sender)) {
-        peers_set_legacy(&actor->link->peers, packet.sender, true);
+    if (verdict == GUARD_OLD_SENDER) {
+        link_log(
+            actor->link, ACTOR_LOG_WARNING,
+            "%s: node %.*s runs release 0.2.0 or older, which is not supported, so its packets "
+            "are dropped and two nodes may lead at once; upgrade or stop that node",
+            actor->group, (int)packet.sender.len, packet.sender.text);
     } else if (verdict == GUARD_DEFER && m->type == MESSAGE_SHARDS && actor->shards != NULL &&
                guard_is_verifying(actor->guard, header->incarnation)) {
         driver_step(actor, &(struct input){.type = INPUT_SHARDS_MISSED, .now_ns = time->now_ns});
@@ -265,7 +251,6 @@ bool sealed_receive(struct actor *actor, const char *channel, struct received_pa
     enum drop drop = packet_decrypt(link, channel, received, &header);
     if (drop == DROP_NONE && handshake_read(&handshake, received->packet, received->len)) {
         if (is_accepted(actor, guard_receive_handshake(actor->guard, &time, &header, &handshake))) {
-            peers_set_legacy(&link->peers, name_of(handshake.name), false);
             peers_note_verified(&link->peers, handshake.name, header.incarnation);
         }
         return false;

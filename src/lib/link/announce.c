@@ -57,8 +57,8 @@ int announce_publish(void *context, const char *about)
     if (link->announces_in_packets) {
         schedule_packets(&link->announcer, send_count(link), 0);
     }
-    // Send the metadata through the transport too, even if the link is encrypted. Nodes of release
-    // 0.2.0 read it there, and the transport needs it to report this node's departure.
+    // Send the metadata through the transport too, even if the link is encrypted: the transport
+    // needs it to report this node's departure.
     return link->ops->announce != NULL ? link->ops->announce(link->transport, about) : 0;
 }
 

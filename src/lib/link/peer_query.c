@@ -53,7 +53,7 @@ struct batch {
 static bool add_query(const struct actor_link *link, struct batch *batch, const char *name,
                       const char *group)
 {
-    if (!link->announces_in_packets || peers_is_legacy(&link->peers, name_of(name))) {
+    if (!link->announces_in_packets) {
         json_array_append_new(batch->names, peer_query_has_topic(link) ? json_string(name) : NULL);
         return true;
     }

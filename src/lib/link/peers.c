@@ -131,9 +131,7 @@ static json_t *about_of(const json_t *known)
 // Returns the node's entry if its metadata comes from a trusted source, or NULL.
 static const json_t *trusted_entry(const struct peers *peers, const char *name)
 {
-    const json_t *sealed = json_object_get(peers->sealed, name);
-    bool trusts_transport = !peers->is_sealed || json_object_get(peers->legacy, name) != NULL;
-    return sealed == NULL && trusts_transport ? json_object_get(peers->known, name) : sealed;
+    return json_object_get(peers->is_sealed ? peers->sealed : peers->known, name);
 }
 
 // Returns the incarnation (the random ID of a process) from a table entry or an announcement, or 0
@@ -435,28 +433,6 @@ void peers_note_verified(struct peers *peers, const char *name, uint64_t incarna
     }
 }
 
-bool peers_is_legacy(const struct peers *peers, struct name name)
-{
-    char key[NAME_MAX_BYTES + 1] = "";
-    memcpy(key, name.text, name.len);
-    return json_object_get(peers->legacy, key) != NULL;
-}
-
-void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy)
-{
-    char key[NAME_MAX_BYTES + 1] = "";
-    memcpy(key, name.text, name.len);
-    if (!is_legacy) {
-        json_object_del(peers->legacy, key);
-    } else if (json_object_get(peers->legacy, key) == NULL) {
-        evict_if_full(&peers->legacy, key);
-        json_object_set_new(peers->legacy, key, json_true());
-        if (json_object_del(peers->sealed, key) == 0) { // the node was downgraded to release 0.2.0
-            peers->ops->changed(peers->context, key);
-        }
-    }
-}
-
 void peers_store_metadata(struct peers *peers, const char *name, const char *text)
 {
     if (!is_another(peers, name)) {
@@ -486,7 +462,6 @@ void peers_remove_metadata(struct peers *peers, struct name name)
         json_object_del(peers->known, key);
     }
     json_object_del(peers->sealed, key);
-    json_object_del(peers->legacy, key);
 }
 
 void peers_on_report(struct peers *peers, const char *group,
@@ -626,7 +601,6 @@ void peers_close(struct peers *peers)
     local_address_unwatch(&peers->addresses);
     json_decref(peers->known);
     json_decref(peers->sealed);
-    json_decref(peers->legacy);
     json_decref(peers->asked);
     free(peers->announced);
 }

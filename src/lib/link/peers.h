@@ -46,9 +46,8 @@ struct peers {
     const struct peers_ops *ops;
     void *context;
     const struct actor_link_config *config;
-    // True if the link is encrypted. Metadata is then accepted only from authenticated packets,
-    // except for nodes of release 0.2.0 (rule K6). This flag and the next two are set before
-    // the transport opens.
+    // True if the link is encrypted. Metadata is then accepted only from authenticated packets
+    // (rule K6). This flag and the next two are set before the transport opens.
     bool is_sealed;
     bool ignores_presence;   // the transport's reports that a node is present are ignored
     bool needs_confirmation; // a node counts as present only after its first packet has arrived
@@ -56,7 +55,6 @@ struct peers {
     bool has_unconfirmed;    // some node was reported present, but may have sent no packet yet
     struct json_t *known;    // one entry for each node, by name
     struct json_t *sealed;   // the metadata from encrypted packets, by name
-    struct json_t *legacy;   // the names of the nodes that send encrypted packets of release 0.2.0
     struct json_t *asked;    // the names of the nodes whose next announcement answers a question
     uint64_t serial;         // counts the changes of `announced`
     uint64_t downs;          // how often the link has gone down
@@ -80,11 +78,6 @@ int peers_announce(struct peers *peers, uint64_t incarnation, struct json_t *gro
 // Returns this node's metadata for an encrypted packet, without the least important fields if the
 // text would exceed `max` bytes. The caller frees the result, which is NULL if memory runs out.
 char *peers_fit_announcement(const struct peers *peers, size_t max);
-
-// Records whether a node of an encrypted group runs release 0.2.0. The metadata and the departure
-// of such a node are known only from the transport (rule K7).
-void peers_set_legacy(struct peers *peers, struct name name, bool is_legacy);
-bool peers_is_legacy(const struct peers *peers, struct name name);
 
 // Handles a transport's presence report for one group, or for all groups if `group` is NULL, and
 // emits the resulting notifications.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The wire format of the challenge-response handshake (rule K3). A handshake travels as an
-// extra map key in a connectivity test packet (a "probe", M4), so that release 0.2.0 ignores it.
+// extra map key in a connectivity test packet (a "probe", M4).
 #ifndef LIB_SEAL_CHALLENGE_H
 #define LIB_SEAL_CHALLENGE_H
 

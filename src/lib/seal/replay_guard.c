@@ -23,7 +23,6 @@ enum {
     PAUSE_STEPS = 64,
     // The clocks of two hosts may drift apart by 1 part in DRIFT_DIVISOR (rule K4).
     DRIFT_DIVISOR = 1000,
-    LEGACY_AGE_MAX_S = 300, // tolerated clock difference to a node of release 0.2.0
 };
 
 #define NOT_DUE INT64_MAX
@@ -31,7 +30,7 @@ enum {
 // A process that sends to the group.
 struct sender {
     uint64_t incarnation;
-    bool is_legacy;    // the sender runs release 0.2.0, which cannot answer a challenge
+    bool is_reported;  // GUARD_OLD_SENDER has been returned for this process
     bool is_verified;  // packets with a counter of at least `floor` are accepted
     bool was_verified; // the sender has been verified at least once
     bool is_retired;   // the node has restarted, or did not answer a challenge in time
@@ -52,9 +51,6 @@ struct sender {
     // The estimated offset of the local clock from the sender's clock, and when it was estimated.
     // Used to detect delayed packets (rule K4).
     int64_t offset_ns, offset_at_ns;
-    // Packets in the format of release 0.2.0 that carry this node name are rejected as replays
-    // unless their time stamp is later than this (rule K7).
-    int64_t barrier_s;
     int challenges; // how often the current challenge to this sender has been sent
     // When this node repeats its challenge to the sender, or when the last attempt times out.
     int64_t challenge_ns;
@@ -86,7 +82,7 @@ struct held {
 
 struct replay_guard {
     struct guard_config config;
-    int64_t opened_s, up_ns;
+    int64_t up_ns;
     uint64_t first_counter, next_counter;
     struct mark marks[MARKS]; // a ring buffer of this node's recent send times
     uint64_t mark_count;
@@ -275,7 +271,7 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     struct sender *unused = NULL;
     for (size_t i = 0; i < guard->count; i++) {
         struct sender *sender = &guard->senders[i];
-        if (sender->incarnation == header->incarnation && sender->is_legacy == header->is_legacy) {
+        if (sender->incarnation == header->incarnation) {
             return sender;
         }
         if (time->now_ns - sender->heard_ns > SENDER_IDLE_S * NS_PER_S) {
@@ -287,7 +283,6 @@ static struct sender *sender_of(struct replay_guard *guard, const struct guard_t
     }
     if (unused != NULL) {
         *unused = (struct sender){.incarnation = header->incarnation,
-                                  .is_legacy = header->is_legacy,
                                   .is_new = true,
                                   .heard_ns = time->now_ns,
                                   .challenge_ns = NOT_DUE,
@@ -322,7 +317,7 @@ static void count_crowd(struct replay_guard *guard)
     guard->crowd = 0;
     for (size_t i = 0; i < guard->count; i++) {
         const struct sender *sender = &guard->senders[i];
-        guard->crowd += !sender->is_retired && !sender->is_legacy && !sender->has_departed;
+        guard->crowd += !sender->is_retired && !sender->has_departed;
     }
 }
 
@@ -502,9 +497,7 @@ void guard_link_down(struct replay_guard *guard)
     struct held *next;
     for (size_t i = 0; i < guard->count; i++) {
         struct sender *sender = &guard->senders[i];
-        if (!sender->is_legacy) {
-            distrust(guard, sender);
-        }
+        distrust(guard, sender);
         end_challenge(sender);
         sender->response_ns = NOT_DUE;
     }
@@ -517,11 +510,6 @@ void guard_link_down(struct replay_guard *guard)
 
 // --- Handshakes ----------------------------------------------------------------------------------
 
-static bool is_near(int64_t a_s, int64_t b_s)
-{
-    return llabs(a_s - b_s) <= LEGACY_AGE_MAX_S;
-}
-
 static int64_t offset_of(const struct guard_time *time, const struct seal_header *header)
 {
     return time->now_ns - header->time_s * NS_PER_S;
@@ -533,7 +521,7 @@ static void supersede(struct replay_guard *guard, const char *name)
 {
     for (size_t i = 0; i < guard->count; i++) {
         struct sender *other = &guard->senders[i];
-        if ((other->is_verified || other->was_verified) && strcmp(other->name, name) == 0) {
+        if (other->was_verified && strcmp(other->name, name) == 0) {
             other->is_retired = true;
             distrust(guard, other);
         }
@@ -546,7 +534,6 @@ static void verify(struct replay_guard *guard, const struct guard_time *time, st
     if (!sender->was_verified) {
         supersede(guard, sender->name);
         sender->successor_floor = guard->next_counter;
-        sender->barrier_s = is_near(header->time_s, time->wall_s) ? header->time_s : time->wall_s;
     }
     sender->is_verified = sender->was_verified = true;
     sender->is_retired = false;
@@ -650,43 +637,17 @@ static bool is_timely(struct sender *sender, const struct guard_time *time,
     return true;
 }
 
-// Whether the named node had already been upgraded from release 0.2.0, judged for a packet with the
-// time stamp `time_s`: a newer release is known to have run at or after that time. A packet in the
-// old format is then a replay (rule K7).
-static bool is_upgraded(const struct replay_guard *guard, struct name name, int64_t time_s)
+// Rejects a packet of release 0.2.0, which cannot answer a challenge (rule K1). The sender's entry
+// only ensures that each process is reported once, by the first packet that names it.
+static enum guard_verdict reject_old_release(struct sender *sender,
+                                             const struct guard_packet *packet)
 {
-    bool is_upgraded = name_equal(name, name_of(guard->config.name)) && time_s <= guard->opened_s;
-    for (size_t i = 0; i < guard->count && !is_upgraded; i++) {
-        const struct sender *other = &guard->senders[i];
-        is_upgraded = other->was_verified && time_s <= other->barrier_s &&
-                      name_equal(name, name_of(other->name));
+    sender->is_retired = true;
+    if (sender->is_reported || name_is_none(packet->sender)) {
+        return GUARD_OLD_PACKET;
     }
-    return is_upgraded;
-}
-
-// Handles a packet from release 0.2.0. Packets are buffered until one of them reveals the sender's
-// name, which is needed for the replay check.
-static enum guard_verdict receive_legacy(struct replay_guard *guard, struct sender *sender,
-                                         const struct seal_header *header,
-                                         const struct guard_packet *packet)
-{
-    if (sender->is_verified) {
-        return GUARD_ACCEPT;
-    }
-    if (name_is_none(packet->sender)) {
-        hold(guard, header, packet);
-        return GUARD_DEFER;
-    }
-    if (is_upgraded(guard, packet->sender, header->time_s)) {
-        settle_held(guard, sender->incarnation, UINT64_MAX);
-        sender->floor = sender->window.newest + 1;
-        return GUARD_REPLAY;
-    }
-    snprintf(sender->name, sizeof sender->name, "%.*s", (int)packet->sender.len,
-             packet->sender.text);
-    sender->is_verified = true;
-    settle_held(guard, sender->incarnation, sender->floor);
-    return GUARD_ACCEPT;
+    sender->is_reported = true;
+    return GUARD_OLD_SENDER;
 }
 
 enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_time *time,
@@ -696,12 +657,13 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
     if (header->incarnation == guard->config.incarnation) {
         return receive_own(guard, time, header);
     }
-    if (header->is_legacy && !is_near(header->time_s, time->wall_s)) {
-        return GUARD_CLOCK;
-    }
     struct sender *sender = sender_of(guard, time, header);
     if (sender == NULL) {
         return GUARD_DEFER;
+    }
+    if (header->is_legacy) {
+        sender->heard_ns = time->now_ns;
+        return reject_old_release(sender, packet);
     }
     if (!is_unseen(sender, time, header->counter)) {
         // Just after connecting, packets sent before the connection are expected. Drop them without
@@ -709,14 +671,8 @@ enum guard_verdict guard_receive(struct replay_guard *guard, const struct guard_
         bool is_early = time->now_ns - guard->up_ns < max_ns(2 * time->gap_ns, 2 * NS_PER_S);
         return is_early && header->counter < sender->floor ? GUARD_DEFER : GUARD_REPLAY;
     }
-    if (sender->is_legacy && time->now_ns - sender->heard_ns > 2 * time->gap_ns) {
-        settle_held(guard, sender->incarnation, UINT64_MAX); // drop its outdated buffered packets
-    }
     sender->heard_ns = time->now_ns;
     sender->has_departed = false;
-    if (sender->is_legacy) {
-        return receive_legacy(guard, sender, header, packet);
-    }
     if (sender->is_verified && is_timely(sender, time, header)) {
         return GUARD_ACCEPT;
     }
@@ -733,7 +689,6 @@ struct replay_guard *guard_new(const struct guard_config *config, const struct g
     if (guard != NULL) {
         guard->config = *config;
         guard->up_ns = time->now_ns;
-        guard->opened_s = time->wall_s;
         guard->first_counter = guard->next_counter = new_block(guard);
         guard->due_ns = NOT_DUE;
         TAILQ_INIT(&guard->held);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Replay protection for one encrypted group (rules K2 to K7): decides which authenticated
+// Replay protection for one encrypted group (rules K2 to K6): decides which authenticated
 // packets are new rather than replayed, and which handshakes to send. Time is an argument, and the
 // guard does no I/O.
 #ifndef LIB_SEAL_REPLAY_GUARD_H
@@ -22,7 +22,7 @@ struct guard_config {
 // The current time, and the group's current parameters.
 struct guard_time {
     int64_t now_ns; // monotonic
-    int64_t wall_s; // wall clock; must be correct only to interoperate with release 0.2.0
+    int64_t wall_s; // wall clock; need not be correct
     int64_t gap_ns, cycle_ns;
     // The base interval of handshake retries: the maximum message latency, or more on a slow link.
     int64_t pace_ns;
@@ -39,9 +39,10 @@ struct guard_packet {
 
 enum guard_verdict {
     GUARD_ACCEPT,
-    GUARD_DEFER,  // do not deliver now: the packet was buffered or silently dropped
-    GUARD_REPLAY, // drop: a duplicate, or sent before this node connected
-    GUARD_CLOCK,  // drop: sent by release 0.2.0, with a time stamp too far from this host's clock
+    GUARD_DEFER,      // do not deliver now: the packet was buffered or silently dropped
+    GUARD_REPLAY,     // drop: a duplicate, or sent before this node connected
+    GUARD_OLD_PACKET, // drop: sent by release 0.2.0, which is not supported
+    GUARD_OLD_SENDER, // the same, for the first packet that names its process: log a warning
 };
 
 // Describes a process that has not answered a challenge in time. Filled in by guard_expire().

@@ -24,7 +24,7 @@ _Static_assert(SEAL_OVERHEAD_BYTES == 1 + NONCE_BYTES + TAG_BYTES,
                "the overhead must equal the size of marker, nonce and tag");
 
 // A flag in the packet's incarnation field: the sender supports challenge-response handshakes.
-// Release 0.2.0 neither sets nor reads the flag.
+// A packet without it is from release 0.2.0, and is dropped (rule K1).
 #define HAS_HANDSHAKES (UINT64_C(1) << 63)
 
 struct seal {
