@@ -42,9 +42,7 @@ static bool on_frame(void *context, uint64_t from, uint8_t type, const uint8_t *
     case FRAME_RPC_RESPONSE:
         return leader_rpc_receive_response(&s->rpc, body, len);
     case FRAME_BOOTSTRAP_VOTE:
-        // Check only the length of a vote for forming a cluster. Only nodes of release 0.2.0 count
-        // these votes; they start the cluster themselves and then add this node.
-        return len == 8;
+        return len == 8; // a rejection would only make the sender reconnect
     case FRAME_BOOTSTRAP_REPORT:
         return bootstrap_driver_receive_report(&s->membership, from, body, len);
     case FRAME_HELLOS:

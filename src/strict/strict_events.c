@@ -117,8 +117,8 @@ static struct name_text name_of_member(const struct actor_strict *s, uint64_t id
 
 // Emits the periodic `ping` event, which tells the application the leader's name. The event is
 // postponed while the leader is disconnected or its name is unknown, so that the application does
-// not see a false change of leader. The name is unknown if a leader running release 0.2.0 connects
-// before its announcement arrives.
+// not see a false change of leader. The name is unknown if the leader's first Raft message
+// arrives before its announcement.
 static void emit_ping(struct actor_strict *s, int64_t now_ns)
 {
     if (!membership_has_leader(&s->membership)) {

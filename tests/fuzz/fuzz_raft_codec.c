@@ -35,13 +35,14 @@ static void check_message(const uint8_t *bytes, size_t len)
         struct buffer written = {0};
         assert(raft_codec_encode(&written, NULL, &m) && buffer_len(&written) == len);
         assert(raft_codec_decode(&again, &entries, &capacity, buffer_front(&written), len));
+        assert(!raft_codec_is_legacy(buffer_front(&written), len));
         assert(m.type == again.type && m.from == again.from && m.term == again.term &&
                m.index == again.index && m.index_term == again.index_term &&
                m.index_hint == again.index_hint && m.commit == again.commit &&
                m.round_ns == again.round_ns && m.round_ns >= 0 && m.ok == again.ok &&
                m.is_pre_vote == again.is_pre_vote && m.by_transfer == again.by_transfer &&
-               m.is_pair == again.is_pair && m.is_legacy == again.is_legacy &&
-               m.catch_up == again.catch_up && m.election_ns == again.election_ns);
+               m.is_pair == again.is_pair && m.catch_up == again.catch_up &&
+               m.election_ns == again.election_ns);
         buffer_free(&written);
     }
     free(entries);

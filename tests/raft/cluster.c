@@ -74,14 +74,6 @@ static struct parcel *copy_of(const struct parcel *parcel)
     return copy;
 }
 
-static void strip_to_legacy(struct raft_message *message)
-{
-    message->is_pair = false;
-    message->election_ns = 0;
-    message->catch_up = 0;
-    message->index_hint = message->type == RAFT_APPEND ? 0 : message->index_hint;
-}
-
 static bool is_guarded(const struct cluster *c, const struct member *m)
 {
     return c->config.guards_rollbacks && m->disk.is_rolled_back && !raft_is_catching_up(m->raft);
@@ -89,10 +81,6 @@ static bool is_guarded(const struct cluster *c, const struct member *m)
 
 static void leave(struct cluster *c, uint32_t node, struct parcel *parcel)
 {
-    if (c->members[node].is_legacy) {
-        strip_to_legacy(&parcel->message);
-        parcel->message.is_legacy = true;
-    }
     emit(c, (struct cluster_event){CLUSTER_EVENT_SEND, .node = node, .message = &parcel->message});
     if (prng_bernoulli(&c->prng, c->config.twice)) {
         post(c, copy_of(parcel));
@@ -376,9 +364,6 @@ static void receive(struct cluster *c, uint32_t node, struct parcel *parcel)
         }
         return;
     }
-    if (m->is_legacy) {
-        strip_to_legacy(&parcel->message);
-    }
     if (is_guarded(c, m) &&
         (parcel->message.type != RAFT_APPEND || parcel->message.index_hint <= raft_last(m->raft))) {
         return;
@@ -552,11 +537,6 @@ void cluster_set_election_timeout(struct cluster *c, uint32_t node, double share
 void cluster_set_election_ns(struct cluster *c, uint32_t node, int64_t election_ns)
 {
     c->members[node].election_ns = election_ns;
-}
-
-void cluster_set_legacy(struct cluster *c, uint32_t node)
-{
-    c->members[node].is_legacy = true;
 }
 
 void cluster_hang_disk(struct cluster *c, uint32_t node)

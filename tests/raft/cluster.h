@@ -86,8 +86,6 @@ void cluster_set_disk_latency(struct cluster *cluster, uint32_t node,
 void cluster_set_election_timeout(struct cluster *cluster, uint32_t node, double share);
 // Sets the node's T from its next start on.
 void cluster_set_election_ns(struct cluster *cluster, uint32_t node, int64_t election_ns);
-// Makes the node neither send nor see the message fields that release 0.2.0 lacks.
-void cluster_set_legacy(struct cluster *cluster, uint32_t node);
 
 void cluster_hang_disk(struct cluster *cluster, uint32_t node); // until resumed, or a kill
 void cluster_resume_disk(struct cluster *cluster, uint32_t node);

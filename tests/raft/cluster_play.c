@@ -15,7 +15,7 @@
 //   start N...     stop N...     kill N...     freeze N...     thaw N...     compact N...
 //   cut N... | N...     cut N > N...     heal     delay S N > N...
 //   flush S N...     patience SHARE N...     gone N (notifies all others)
-//   election S N... (from the next start)     legacy N... (messages as in release 0.2.0)
+//   election S N... (from the next start)
 //   hang N...     resume N...     copy N...     rollback N...     damage N... (of disks)
 //   call N     read N     change N ID voter|observer|none     transfer N ID     retain N
 //   expect leader N|tagged N|nobody tagged|done COUNT|seen COUNT|applied N INDEX
@@ -180,12 +180,12 @@ static bool do_to_each(struct play *p, const char *name, int first)
     static const struct {
         const char *name;
         node_action *action;
-    } actions[] = {{"start", cluster_start},        {"stop", cluster_stop},
-                   {"kill", cluster_kill},          {"freeze", cluster_freeze},
-                   {"thaw", cluster_thaw},          {"compact", cluster_compact},
-                   {"hang", cluster_hang_disk},     {"resume", cluster_resume_disk},
-                   {"copy", cluster_copy_disk},     {"rollback", cluster_roll_back_disk},
-                   {"damage", cluster_damage_disk}, {"legacy", cluster_set_legacy}};
+    } actions[] = {{"start", cluster_start},       {"stop", cluster_stop},
+                   {"kill", cluster_kill},         {"freeze", cluster_freeze},
+                   {"thaw", cluster_thaw},         {"compact", cluster_compact},
+                   {"hang", cluster_hang_disk},    {"resume", cluster_resume_disk},
+                   {"copy", cluster_copy_disk},    {"rollback", cluster_roll_back_disk},
+                   {"damage", cluster_damage_disk}};
     for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++) {
         if (strcmp(name, actions[i].name) == 0) {
             for (int j = first; j < p->lines.count; j++) {

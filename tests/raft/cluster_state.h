@@ -40,7 +40,6 @@ struct member {
     double patience; // see cluster_set_election_timeout()
 
     int64_t election_ns; // for the next start
-    bool is_legacy;
 
     struct disk disk, copy;
     bool is_hung, is_write_due; // is_write_due: the transaction ends when the disk resumes

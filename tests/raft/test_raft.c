@@ -259,6 +259,7 @@ static void agree(struct alone *a, struct raft_message *last, uint64_t id, int64
                                .is_pre_vote = m->is_pre_vote,
                                .ok = true,
                                .round_ns = m->round_ns,
+                               .election_ns = 1000,
                                .index = raft_last(a->raft)};
     go(a, last, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &yes});
 }
@@ -295,6 +296,7 @@ START_TEST(dead_voter_is_no_successor)
                                        .term = raft_term(a.raft),
                                        .ok = true,
                                        .round_ns = last[3].round_ns,
+                                       .election_ns = 1000,
                                        .index = raft_last(a.raft) - 1};
         go(&a, last,
            (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = now_ns, .message = &lagging});
@@ -427,7 +429,6 @@ static struct raft_message draw_message(struct prng *prng, const struct raft *ra
                              .by_transfer = prng_below(prng, 9) == 0,
                              .count = (uint32_t)prng_below(prng, 4),
                              .is_pair = prng_below(prng, 9) == 0,
-                             .is_legacy = prng_below(prng, 9) == 0,
                              .election_ns = (int64_t)prng_below(prng, 3000),
                              .catch_up = (uint32_t)prng_below(prng, 3),
                              .entries = entries};

@@ -3,7 +3,6 @@
 
 import contextlib
 import os
-import pathlib
 import select
 import shutil
 import socket
@@ -12,10 +11,10 @@ from typing import Any
 
 from case_strict import ELECTION, KEY, LONG_ELECTION, add, await_ready, leader, members
 from cases import case
-from clock import Failure, check, now
-from ctl import ask, await_socket, ctl, start_agent
+from clock import check, now
+from ctl import ask, ctl, start_agent
 from lan import Lan
-from processes import ACTORD, ROOT, Node, free_port
+from processes import ROOT, Node, free_port
 from world import World
 
 STARTS = int(os.environ.get("STARTS", "1"))
@@ -53,13 +52,13 @@ def await_one_cluster(world: World, nodes: list[Node]) -> None:
     )
 
 
-def start_together(world: World, names: str, program: pathlib.Path = ACTORD) -> list[Node]:
+def start_together(world: World, names: str) -> list[Node]:
     """Unlike members(), does not wait for one agent before starting the next."""
     nodes = []
     for name in names:
         api, store = world.dir / f"{name}.sock", world.dir / f"{name}.db"
         options = ["--listen", str(api), "--strict", str(store), "--strict-expect", "3"]
-        nodes.append(world.node(name, *options, program=program))
+        nodes.append(world.node(name, *options))
         nodes[-1].socket = api
     return nodes
 
@@ -249,76 +248,3 @@ def cluster_follows_addresses(world: World) -> None:
         )
     world.await_event("tag", 20, after=now())
     check(add(nodes[1]) == 2, "the group works at the new addresses")
-
-
-# --- With release 0.2.0, in the stage long_bootstrap ---
-
-
-def old_actord() -> pathlib.Path:
-    return ROOT / os.environ["OLD_BUILD"] / "actord"
-
-
-def count_stuck(world: World, names: str) -> int:
-    """Runs release 0.2.0, and returns how many stores have voted without joining a cluster."""
-    nodes = start_together(world, names, old_actord())
-    with contextlib.suppress(Failure):  # a stuck bootstrap shows only as the absence of a cluster
-        world.wait("cluster", 1, lambda: len(world.events("strict-ready")) == len(names))
-    stuck = 0
-    for node in nodes:
-        node.kill()
-        with contextlib.closing(sqlite3.connect(world.dir / f"{node.name}.db")) as database:
-            stuck += database.execute("SELECT promise AND NOT cluster FROM me").fetchone()[0]
-    return stuck
-
-
-def cluster_old_stuck_stores(world: World) -> None:
-    """Stores on which release 0.2.0 got stuck form one cluster."""
-    repaired = 0
-    for start in range(STARTS):
-        inner, names = world.inner(), "abcde"[: 4 + start % 2]
-        if count_stuck(inner, names) > 0:
-            await_one_cluster(inner, start_together(inner, names))
-            repaired += 1
-        inner.close()
-        if repaired == 10:
-            break
-    check(repaired > 0, "release 0.2.0 never got stuck")
-    world.note(f"{repaired} stuck groups")
-
-
-def cluster_old_and_new(world: World) -> None:
-    """A mixed group bootstraps, and is then upgraded member by member."""
-    for old, new in (("ab", "c"), ("a", "bc")):
-        inner = world.inner()
-        nodes = start_together(inner, old, old_actord()) + start_together(inner, new)
-        await_one_cluster(inner, nodes)
-        for number, name in enumerate(old):
-            nodes[number].terminate()
-            nodes[number].wait(10)
-            (nodes[number],) = start_together(inner, name)
-            await_socket(inner, nodes[number].socket)
-            await_one_cluster(inner, nodes)
-            check(add(nodes[number]) == number + 1, "a call was lost")
-        for node in nodes:
-            check(not status(node)["drops"], f"{node.name} has rejected connections")
-        inner.close()
-
-
-def cluster_old_node_is_refused(world: World) -> None:
-    """Q16: a node of release 0.2.0 is not added once the memory limit is in the log."""
-    nodes = start_together(world, "abc")
-    for node in nodes:
-        await_socket(world, node.socket)
-    await_one_cluster(world, nodes)
-    add(nodes[0])
-    start_together(world, "d", old_actord())
-    world.wait("refusal", 10, lambda: any(node.said("cannot add node d: .* upgrade") for node in nodes))
-    for node in nodes:
-        world.wait("refused add", 5, lambda at=node: "after 0.2.0" in ctl(at, "strict", "add", "d").stderr)
-        check(len(status(node)["members"]) == 3, "the old node is a member")
-
-
-if "OLD_BUILD" in os.environ:
-    case(seconds=10)(cluster_old_node_is_refused)
-    case(seconds=120)(cluster_old_stuck_stores)
-    case(seconds=20)(cluster_old_and_new)

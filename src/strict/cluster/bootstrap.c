@@ -65,7 +65,7 @@ static const struct bootstrap_report *report_of(const struct bootstrap *b,
 }
 
 // Counts the nodes that can take part in forming the cluster, and computes the quorum. Nodes of
-// release 0.2.0 do not take part in Paxos, so they do not increase the quorum.
+// release 0.2.0 never respond, but count as present: they might form a cluster of their own.
 struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct neighbours *others,
                                         int64_t now_ns)
 {
@@ -75,8 +75,8 @@ struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct 
         const struct neighbour *peer = others->list[i];
         const struct bootstrap_report *report = report_of(b, peer);
         if (bootstrap_is_candidate(b, others, peer, now_ns)) {
-            census.present += peer->hello.is_upgraded;
-            census.connected += peer->is_up;
+            census.present++;
+            census.connected += peer->is_up && peer->hello.is_upgraded;
         } else if (peer->hello.cluster != 0 && peer->last_hello_ns != 0 &&
                    !discovery_is_replaced(others, peer)) {
             census.founded = peer;
@@ -86,24 +86,6 @@ struct bootstrap_census bootstrap_count(const struct bootstrap *b, const struct 
     most = census.present > most ? census.present : most;
     census.quorum = most / 2 + 1 > b->expect ? most / 2 + 1 : b->expect;
     return census;
-}
-
-bool bootstrap_legacy_list(const struct bootstrap *b, const struct neighbours *others,
-                           int64_t now_ns, uint64_t list[RAFT_VOTERS_MAX])
-{
-    uint32_t count = 1;
-    bool has_legacy = false;
-    memset(list, 0, RAFT_VOTERS_MAX * sizeof *list);
-    list[0] = b->id;
-    for (uint32_t i = 0; i < others->count; i++) {
-        const struct neighbour *peer = others->list[i];
-        if (peer->is_up && bootstrap_is_candidate(b, others, peer, now_ns)) {
-            insert(list, b->expect, peer->hello.id);
-            has_legacy |= !peer->hello.is_upgraded;
-            count++;
-        }
-    }
-    return has_legacy && count == b->expect;
 }
 
 // --- Paxos ---------------------------------------------------------------------------------------

@@ -48,12 +48,6 @@ struct bootstrap_census bootstrap_count(const struct bootstrap *bootstrap,
 // Call it only when `state` is on disk and discovery has had time to find the other nodes.
 bool bootstrap_step(struct bootstrap *bootstrap, const struct neighbours *others, int64_t now_ns);
 
-// Lists a new cluster's voters the way release 0.2.0 does: the ids of this node and of the
-// connected nodes that could form the cluster, in ascending order. Returns false unless their
-// number is exactly the configured one (`expect`) and at least one of them runs release 0.2.0.
-bool bootstrap_legacy_list(const struct bootstrap *bootstrap, const struct neighbours *others,
-                           int64_t now_ns, uint64_t list[RAFT_VOTERS_MAX]);
-
 uint32_t bootstrap_list_len(const uint64_t list[RAFT_VOTERS_MAX]);
 // Hashes a sorted member list into a cluster id, which is never 0.
 uint64_t bootstrap_cluster_id(const uint64_t *list, uint32_t count);

@@ -3,16 +3,14 @@
 // with the other nodes. Can also create a single-member cluster.
 #include "bootstrap_driver.h"
 #include "strict/replica/raft_codec.h"
-#include "util/byte_order.h"
 #include "util/time_units.h"
 
 #include <sodium.h>
 #include <string.h>
 
 enum {
-    POLL_MS = 100,     // the interval at which Paxos is stepped and its state is resent
-    DISCOVERY_S = 1,   // how long to wait for other nodes to answer the first discovery request
-    LEGACY_WAIT_S = 3, // how long to wait for nodes of release 0.2.0 to form their cluster
+    POLL_MS = 100,   // the interval at which Paxos is stepped and its state is resent
+    DISCOVERY_S = 1, // how long to wait for other nodes to answer the first discovery request
 };
 
 static const char state_name[] = "bootstrap";
@@ -30,9 +28,9 @@ void bootstrap_driver_init(struct membership *m)
     }
 }
 
-static bool has_discovered(const struct membership *m, int64_t seconds, int64_t now_ns)
+static bool has_discovered(const struct membership *m, int64_t now_ns)
 {
-    return m->probe_count > 0 && now_ns >= m->first_probe_ns + seconds * NS_PER_S;
+    return m->probe_count > 0 && now_ns >= m->first_probe_ns + DISCOVERY_S * NS_PER_S;
 }
 
 bool bootstrap_driver_create_alone(struct membership *m, int64_t now_ns)
@@ -44,52 +42,13 @@ bool bootstrap_driver_create_alone(struct membership *m, int64_t now_ns)
         bootstrap_count(&m->bootstrap, &m->others, now_ns).founded != NULL) {
         return false;
     }
-    if (!has_discovered(m, DISCOVERY_S, now_ns)) {
+    if (!has_discovered(m, now_ns)) {
         replica_schedule_poll(replica, now_ns + POLL_MS * NS_PER_MS);
         return true;
     }
     randombytes_buf(&cluster, sizeof cluster);
     replica_bootstrap(replica, cluster | 1, &id, 1);
     return true;
-}
-
-// --- Release 0.2.0 -------------------------------------------------------------------------------
-
-// Takes part in forming a cluster with nodes that run release 0.2.0, which has no Paxos. In that
-// release, each node votes once for a list of voters, and the cluster starts when the configured
-// number of nodes has voted for the same list. This node only casts its vote; it joins the cluster
-// when the older nodes hold their first election.
-static void vote_with_legacy_nodes(struct membership *m, bool is_due, int64_t now_ns)
-{
-    struct replica *replica = m->config.replica;
-    uint64_t list[RAFT_VOTERS_MAX];
-    uint8_t bytes[8];
-    if (m->bootstrap.state.accepted.round != 0 ||
-        !bootstrap_legacy_list(&m->bootstrap, &m->others, now_ns, list)) {
-        return;
-    }
-    uint64_t cluster = bootstrap_cluster_id(list, m->config.expect);
-    if (replica_bootstrap_vote(replica) == 0 &&
-        bootstrap_count(&m->bootstrap, &m->others, now_ns).founded == NULL) {
-        replica_cast_bootstrap_vote(replica, cluster);
-        m->legacy_vote_ns = now_ns;
-    }
-    uv_buf_t body = uv_buf_init((char *)bytes, sizeof bytes);
-    be_store(bytes, cluster, sizeof bytes);
-    for (uint32_t i = 0; i < m->config.expect; i++) {
-        if (is_due && replica_is_bootstrap_vote_durable(replica, cluster)) {
-            mesh_send(replica_mesh(replica), list[i], FRAME_BOOTSTRAP_VOTE, &body, 1);
-        }
-    }
-}
-
-// Returns whether this node has voted to form a cluster with nodes of release 0.2.0 and must still
-// wait for that cluster. The cluster may never form, so the wait ends after LEGACY_WAIT_S.
-static bool awaits_legacy_cluster(const struct membership *m, int64_t now_ns)
-{
-    return replica_bootstrap_vote(m->config.replica) != 0 &&
-           !(has_discovered(m, LEGACY_WAIT_S, now_ns) &&
-             now_ns >= m->legacy_vote_ns + LEGACY_WAIT_S * NS_PER_S);
 }
 
 // --- Reports -------------------------------------------------------------------------------------
@@ -161,11 +120,7 @@ void bootstrap_driver_poll(struct membership *m, int64_t now_ns)
     bool is_due = now_ns >= m->report_ns;
     m->report_ns = is_due ? now_ns + POLL_MS * NS_PER_MS : m->report_ns;
     replica_schedule_poll(replica, m->report_ns);
-    if (!has_discovered(m, DISCOVERY_S, now_ns)) {
-        return;
-    }
-    vote_with_legacy_nodes(m, is_due, now_ns);
-    if (awaits_legacy_cluster(m, now_ns) || !replica_is_meta_durable(replica)) {
+    if (!has_discovered(m, now_ns) || !replica_is_meta_durable(replica)) {
         return;
     }
     send_report(m, is_due);

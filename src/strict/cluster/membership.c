@@ -90,7 +90,9 @@ uint64_t membership_id_to_remove(const struct membership *m, const char *name)
     return membership_id(m, name);
 }
 
-bool membership_is_upgraded(const struct membership *m, uint64_t id)
+// Returns whether a node is known to run a release after 0.2.0. Only such a node is admitted, or
+// sent FRAME_HELLOS, at which release 0.2.0 would reconnect again and again.
+static bool is_upgraded(const struct membership *m, uint64_t id)
 {
     const struct neighbour *peer = discovery_find(&m->others, id);
     return id == replica_id(replica_of(m)) || (peer != NULL && peer->hello.is_upgraded);
@@ -318,14 +320,29 @@ static void poll_hello(struct membership *m, int64_t now_ns)
     replica_schedule_poll(replica_of(m), m->hello_ns);
 }
 
+// Logs one warning when a node announces release 0.2.0 (rule Q19).
+static void note_release(const struct membership *m, struct neighbour *peer)
+{
+    if (!peer->hello.is_upgraded && !peer->is_unsupported) {
+        char text[256];
+        snprintf(text, sizeof text,
+                 "node %s runs release 0.2.0 or older, which is not supported, so it cannot vote "
+                 "or join with this node; upgrade or stop that node",
+                 peer->name);
+        m->config.log(m->config.context, LOG_WARNING, text);
+    }
+    peer->is_unsupported = !peer->hello.is_upgraded;
+}
+
 static void learn_hello(struct membership *m, const char *name, const struct hello *hello)
 {
     const struct mesh *mesh = replica_mesh(replica_of(m));
-    bool was_upgraded = membership_is_upgraded(m, hello->id);
+    bool was_upgraded = is_upgraded(m, hello->id);
     struct neighbour *peer = discovery_record_hello(&m->others, name, hello, replica_now_ns());
     if (peer == NULL) {
         return;
     }
+    note_release(m, peer);
     peer->is_up = mesh_is_up(mesh, hello->id);
     // Prefer the cluster id from the connection's handshake: the announcement may be out of date.
     if (mesh_cluster(mesh, hello->id) != 0) {
@@ -395,15 +412,13 @@ void membership_on_connection(struct membership *m, uint64_t id, uint64_t cluste
 // --- Removal -------------------------------------------------------------------------------------
 
 // Handles this node's removal from the cluster. The node later asks to rejoin, unless an operator
-// removed it. A leader of release 0.2.0 does not report who removed the node, so an operator is
-// assumed (rule Q21).
+// removed it (rule Q21).
 void membership_on_removed(struct membership *m)
 {
     if (m->is_removed) {
         return;
     }
     m->is_removed = true;
-    m->is_dismissed |= m->last_leader != 0 && !membership_is_upgraded(m, m->last_leader);
     m->rejoin_ns = replica_now_ns() + m->config.election_ns;
     m->config.log(m->config.context, LOG_NOTICE, "this node was removed from the cluster");
     schedule_hello(m, 0);
@@ -428,7 +443,7 @@ static void on_member_removed(struct membership *m, uint64_t id)
     if (id == replica_id(replica_of(m))) {
         m->is_dismissed |= is_by_operator;
         membership_on_removed(m);
-    } else if (is_by_operator && membership_is_upgraded(m, id)) {
+    } else if (is_by_operator) {
         mesh_send(replica_mesh(replica_of(m)), id, FRAME_DISMISSAL, NULL, 0);
     }
 }
@@ -500,25 +515,17 @@ static struct promotion_node describe(struct membership *m, const struct raft_me
     };
 }
 
-// Returns whether a node's software is new enough to join the cluster. Release 0.2.0 is refused
-// once a log entry has set the memory limit, because it would ignore that entry and fail to load
-// the snapshots (rule Q16).
-static bool is_compatible(const struct membership *m, uint64_t id)
-{
-    return membership_is_upgraded(m, id) || !replica_has_logged_limit(replica_of(m));
-}
-
 bool membership_admit(struct membership *m, uint64_t id)
 {
-    if (is_member(latest_members(m), id) || is_compatible(m, id)) {
+    if (is_member(latest_members(m), id) || is_upgraded(m, id)) {
         return true;
     }
     char text[256];
     const char *name = membership_name(m, id);
     if (name != NULL) {
         snprintf(text, sizeof text,
-                 "cannot add node %s: it runs release 0.2.0, which does not support a cluster-wide "
-                 "memory limit; upgrade the node",
+                 "cannot add node %s: it runs release 0.2.0 or older, which is not supported; "
+                 "upgrade the node",
                  name);
     } else {
         snprintf(text, sizeof text,
@@ -530,15 +537,9 @@ bool membership_admit(struct membership *m, uint64_t id)
     return false;
 }
 
-// Returns whether a node that asks to join may do so. A refusal is logged only once per node.
-static bool may_join(struct membership *m, struct neighbour *peer)
+static bool may_join(const struct membership *m, const struct neighbour *peer)
 {
-    if (!peer->is_up || !wants_to_join(m, peer)) {
-        return false;
-    }
-    peer->is_refused =
-        peer->is_refused ? !is_compatible(m, peer->hello.id) : !membership_admit(m, peer->hello.id);
-    return !peer->is_refused;
+    return peer->is_up && peer->hello.is_upgraded && wants_to_join(m, peer);
 }
 
 // Returns whether a majority of the voters is connected and has not restarted under a new id. A
@@ -628,8 +629,6 @@ static void recover_pair(struct membership *m, int64_t now_ns)
 
 void membership_poll(struct membership *m, int64_t now_ns)
 {
-    const struct raft *raft = replica_raft(replica_of(m));
-    m->last_leader = raft_leader(raft) != 0 ? raft_leader(raft) : m->last_leader;
     recover_pair(m, now_ns);
     poll_hello(m, now_ns);
     assign_roles(m, now_ns);

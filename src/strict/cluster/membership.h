@@ -33,13 +33,10 @@ struct membership {
     struct bootstrap bootstrap;
     struct pair pair;
     int64_t report_ns; // when this node next resends its Paxos state while forming a cluster
-    // When this process voted to form a cluster with nodes of release 0.2.0.
-    int64_t legacy_vote_ns;
     // After this node's removal: the time from which it asks to rejoin. It does not ask if it
     // learns that an operator removed it.
     int64_t rejoin_ns;
-    uint64_t evicted; // the member that this leader last removed automatically
-    uint64_t last_leader;
+    uint64_t evicted;           // the member that this leader last removed automatically
     uint64_t announced_cluster; // the cluster id that this node last announced
     int64_t started_ns, hello_ns, last_hello_ns, poll_ns;
     int64_t leaderless_ns; // since when this node has had no leader; 0: it has one
@@ -102,8 +99,6 @@ uint64_t membership_id(const struct membership *membership, const char *name);
 // Returns the member id to remove for a node name. Same as membership_id(), unless the node has
 // restarted with a new store and a new id: then returns its obsolete id.
 uint64_t membership_id_to_remove(const struct membership *membership, const char *name);
-// Returns whether a node is known to run a release after 0.2.0.
-bool membership_is_upgraded(const struct membership *membership, uint64_t id);
 // Returns whether the leader may give this node a role, and logs the cause if not.
 bool membership_admit(struct membership *membership, uint64_t id);
 // Returns whether `peer` is disconnected and a newer node, possibly this one, now uses its name.

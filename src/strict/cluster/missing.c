@@ -47,6 +47,9 @@ static const char *find_reason(const struct membership *m, uint64_t id, const ch
     const struct mesh *mesh = replica_mesh(m->config.replica);
     const struct neighbour *peer = discovery_find(&m->others, id);
     *address = peer != NULL ? peer->hello.endpoints[0] : "";
+    if (mesh_is_up(mesh, id) && peer != NULL && peer->is_unsupported) {
+        return "the node runs release 0.2.0 or older; upgrade it";
+    }
     if (mesh_is_up(mesh, id)) {
         return is_silent(m, id, now_ns) ? "connected, but not responding" : NULL;
     }
@@ -120,7 +123,7 @@ static void describe_neighbours(const struct membership *m, struct missing_repor
             snprintf(text, sizeof text, "the node expects %" PRIu32 " nodes, not %" PRIu32,
                      peer->hello.expect, m->config.expect);
             reason = text;
-        } else if (reason != NULL && strncmp(address, "127.", 4) == 0) {
+        } else if (reason != NULL && !peer->is_unsupported && strncmp(address, "127.", 4) == 0) {
             snprintf(text, sizeof text, "%s; nodes on different hosts need --strict-key", reason);
             reason = text;
         }
@@ -146,9 +149,7 @@ static void describe_bootstrap(const struct membership *m, char *text, size_t si
                  "the cluster cannot form: %" PRIu32 " of %" PRIu32 " required nodes connected",
                  census.connected, census.quorum);
     } else {
-        snprintf(
-            text, size,
-            "the cluster is forming; if this persists, upgrade any nodes that run release 0.2.0");
+        snprintf(text, size, "the cluster is forming");
     }
 }
 

@@ -4,11 +4,6 @@
 #include "configuration.h"
 #include "output.h"
 #include "term.h"
-#include "util/time_units.h"
-
-// The longest heartbeat interval that a leader running release 0.2.0 can have: 6 s, plus 0.1 s in
-// case its timer is late.
-#define LEGACY_INTERVAL_MAX_NS (61 * NS_PER_S / 10)
 
 void follower_init(struct raft *r)
 {
@@ -20,43 +15,21 @@ static void report_violation(struct raft_effects *fx, const char *text)
     output_effect(fx, RAFT_SAFETY_VIOLATION)->text = text;
 }
 
-// Measures the time between the leader's heartbeats, to estimate the election timeout of a leader
-// running release 0.2.0, which does not report it. Such a leader sends ten heartbeats per timeout.
-// An interval is trusted once two in a row are nearly equal (rule Q11).
-static void record_round(struct follower_state *f, const struct raft_message *m)
-{
-    if (m->round_ns <= f->round_ns) {
-        return;
-    }
-    int64_t interval_ns = m->round_ns - f->round_ns, change_ns = interval_ns - f->interval_ns;
-    bool is_regular = change_ns < interval_ns / 50 && -change_ns < interval_ns / 50;
-    if (m->is_legacy && is_regular && interval_ns <= LEGACY_INTERVAL_MAX_NS &&
-        10 * interval_ns > f->leader_election_ns) {
-        f->leader_election_ns = 10 * interval_ns;
-    }
-    f->interval_ns = interval_ns;
-    f->round_ns = m->round_ns;
-}
-
 // Records the sender of `m` as the current leader; returns false if the message must be ignored.
 // With a new leader, only the committed entries are assumed to match its log.
-//
-// While this member recovers from data loss, it ignores a leader that runs release 0.2.0: that
-// leader would wrongly count this member towards majorities (rule Q12).
 static bool accept_leader(struct raft *r, const struct raft_message *m, struct raft_effects *fx)
 {
     if (r->term.state == STATE_LEADER) {
         report_violation(fx, "two members are leader in the same term");
         return false;
     }
-    if (r->term.catch_up != 0 && m->is_legacy) {
-        return false;
-    }
     if (r->term.leader != m->from) {
         follower_init(r);
     }
-    record_round(&r->follower, m);
-    term_on_leader_contact(r, m->from, r->follower.leader_election_ns);
+    if (m->round_ns > r->follower.round_ns) {
+        r->follower.round_ns = m->round_ns;
+    }
+    term_on_leader_contact(r, m->from);
     return true;
 }
 

@@ -267,12 +267,11 @@ static void update_quorum_round(struct raft *r)
 
 // Records that the peer has acknowledged the heartbeat sent at `round_ns`. The peer then votes for
 // no one else for one election timeout, which lets the leader extend its lease. The shorter of the
-// peer's and the leader's timeout is used. Release 0.2.0 does not report its timeout, so for such a
-// peer the shortest timeout of any member is assumed (rule Q11).
+// peer's and the leader's timeout is used (rule Q11).
 static void on_round_acknowledged(struct raft *r, struct progress *peer, int64_t round_ns)
 {
-    int64_t election_ns = peer->election_ns != 0 ? peer->election_ns : r->leader.shortest_ns;
-    election_ns = election_ns < r->config.election_ns ? election_ns : r->config.election_ns;
+    int64_t election_ns =
+        peer->election_ns < r->config.election_ns ? peer->election_ns : r->config.election_ns;
     int64_t promised_ns = lease_end_ns(round_ns, election_ns);
     peer->promised_ns = promised_ns > peer->promised_ns ? promised_ns : peer->promised_ns;
     peer->round_ns = round_ns;
@@ -291,13 +290,7 @@ void leader_receive_append_response(struct raft *r, const struct raft_message *m
         peer->election_ns = m->election_ns;
         update_shortest(r);
     }
-    bool is_new_round = m->round_ns > peer->round_ns;
-    if (m->is_legacy && is_new_round && !m->ok && m->index <= peer->match) {
-        // The peer rejects an entry that it acknowledged earlier, so it has lost data:
-        // resynchronize its log. A peer running release 0.2.0 gives no other sign of such a loss.
-        forget_match(r, peer);
-    }
-    if (is_new_round && counts(r, peer)) {
+    if (m->round_ns > peer->round_ns && counts(r, peer)) {
         on_round_acknowledged(r, peer, m->round_ns);
     }
     if (m->ok) {

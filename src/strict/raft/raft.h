@@ -111,7 +111,6 @@ enum raft_message_type {
 };
 
 struct raft_message {
-    enum raft_message_type type;
     uint64_t from, to;
     uint64_t term; // the sender's term; in a pre-vote request, the term that the sender would start
     uint64_t index, index_term, index_hint;
@@ -119,6 +118,7 @@ struct raft_message {
     // The sender's clock at the start of the heartbeat round or vote request; the response echoes
     // the value. An append with 0 requests no response.
     int64_t round_ns;
+    enum raft_message_type type;
     bool ok;
     // The message belongs to a pre-vote: before starting a real election, a member asks whether the
     // others would vote for it. A pre-vote changes no term and no vote (rule Q2).
@@ -127,10 +127,7 @@ struct raft_message {
     // Set in a vote request if the cluster has only two voters and the candidate was the last
     // leader. The receiver may then vote even while it is recovering from data loss (rule Q12).
     bool is_pair;
-    // The sender runs release 0.2.0, which neither reports its election timeout nor detects data
-    // loss (rules Q11, Q12).
-    bool is_legacy;
-    // In an append response: the sender's election timeout; 0: unknown (rule Q11).
+    // In an append response: the sender's election timeout (rule Q11).
     int64_t election_ns;
     // A random id that a member picks when it starts to recover from data loss; 0: none (rule Q12).
     // The member sends the id in its append responses while it recovers. The leader sends the id
@@ -326,7 +323,7 @@ bool raft_progress(const struct raft *raft, uint64_t id, uint64_t *match, int64_
 
 // The leader's information about another member.
 struct raft_peer {
-    // The peer's election timeout; 0: no response yet, or a peer of release 0.2.0.
+    // The peer's election timeout; 0: no response yet.
     int64_t election_ns;
     bool is_catching_up; // the peer has lost stored data and is regaining it (rule Q12)
 };

@@ -121,10 +121,6 @@ struct follower_state {
     uint64_t matched;      // this member's log matches the leader's up to this log index
     uint64_t acknowledged; // the highest log index acknowledged to this leader
     int64_t round_ns;      // start time of the latest heartbeat round received from this leader
-    // The last measured interval between the leader's heartbeats, and the leader's election timeout
-    // as estimated from it; 0: unknown. Needed only if the leader runs release 0.2.0, which does
-    // not report its timeout (rule Q11).
-    int64_t interval_ns, leader_election_ns;
 };
 
 struct leader_state {

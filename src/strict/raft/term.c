@@ -94,11 +94,10 @@ void term_vote(struct raft *r, uint64_t id)
     campaign_after(r, r->now_ns + r->config.election_ns / 2, r->config.election_ns);
 }
 
-void term_on_leader_contact(struct raft *r, uint64_t leader, int64_t at_least_ns)
+void term_on_leader_contact(struct raft *r, uint64_t leader)
 {
     assert(r->term.state != STATE_LEADER);
-    int64_t until_ns =
-        r->now_ns + (at_least_ns > r->config.election_ns ? at_least_ns : r->config.election_ns);
+    int64_t until_ns = r->now_ns + r->config.election_ns;
     r->term.state = STATE_FOLLOWER;
     r->term.leader = leader;
     r->term.has_led_last = false;

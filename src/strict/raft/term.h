@@ -12,9 +12,9 @@ void term_init(struct raft *r, const struct raft_saved *saved);
 void term_begin(struct raft *r, uint64_t number);
 // Votes for another member. No vote may have been cast in this term.
 void term_vote(struct raft *r, uint64_t id);
-// Records contact with the leader. This member then votes for no other for one election timeout, or
-// for `at_least_ns` if that is longer (rule Q3).
-void term_on_leader_contact(struct raft *r, uint64_t leader, int64_t at_least_ns);
+// Records contact with the leader. This member then votes for no other for one election timeout
+// (rule Q3).
+void term_on_leader_contact(struct raft *r, uint64_t leader);
 // Becomes a pre-candidate, which asks whether it could win before it starts an election (rule Q2).
 void term_become_pre_candidate(struct raft *r);
 // Becomes a candidate in the next term.

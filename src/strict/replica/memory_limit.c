@@ -7,7 +7,8 @@
 #include <syslog.h>
 
 // Returns whether every member is known to understand the log entry that sets the memory limit.
-// Release 0.2.0 does not, and a member that has not responded yet might run that release.
+// A member that has not responded yet might run release 0.2.0, which would skip that entry and
+// keep a different state in its store.
 static bool is_understood_by_all(const struct replica *r)
 {
     bool is_committed;
@@ -20,12 +21,6 @@ static bool is_understood_by_all(const struct replica *r)
         }
     }
     return true;
-}
-
-bool replica_has_logged_limit(const struct replica *r)
-{
-    return objects_limit(r->objects) != 0 ||
-           (raft_is_leader(r->raft) && r->limit_term == raft_term(r->raft));
 }
 
 void memory_limit_poll(struct replica *r)

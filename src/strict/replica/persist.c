@@ -52,7 +52,6 @@ static void on_stored(void *context, int error)
         replica_fail(r, store_error(r->store));
         return;
     }
-    r->stored_bootstrap_vote = r->me.bootstrap_vote;
     if (r->mark_due_ns == 0) {
         r->mark_due_ns = clock_boottime_ns() + MARK_DELAY_MS * NS_PER_MS;
     }
@@ -167,7 +166,6 @@ void persist_save(struct replica *r)
     }
     r->is_metadata_dirty = false;
     r->values.changed = 0;
-    r->stored_bootstrap_vote = r->me.bootstrap_vote;
     finish_save(r);
 }
 
@@ -469,7 +467,6 @@ int persist_open(struct replica *r, char *errmsg, size_t errmsg_size)
     // also catches a restore that an earlier process did not finish.
     r->is_restored = r->me.id == 0 && r->me.cluster != 0;
     r->snapshots.store = r->store;
-    r->stored_bootstrap_vote = r->me.bootstrap_vote;
     if (r->me.id == 0) {
         randombytes_buf(&r->me.id, sizeof r->me.id);
         r->is_metadata_dirty = true;

@@ -10,16 +10,12 @@
 
 enum { HEAD_BYTES = 2 + 7 * 8 + 4 };
 
-// The flag bits of an encoded Raft message. Release 0.2.0 uses the first three and ignores the
-// rest.
-//
-// To stay compatible with that release, newer data travels in two fields that it ignores if they
-// are below RAFT_NUMBER_MAX: `index_hint` in an append, and `commit` in a response.
+// The flag bits of an encoded Raft message.
 enum {
     FLAG_OK = 1,
     FLAG_PRE = 2,
     FLAG_BY_TRANSFER = 4,
-    FLAG_NOT_LEGACY = 8,
+    FLAG_NOT_LEGACY = 8, // set by every release after 0.2.0
     FLAG_PAIR = 16,
     // In an append: the leader tells the receiver that its recovery from data loss is complete. The
     // `index_hint` field then holds the id of that recovery (`catch_up`).
@@ -41,10 +37,9 @@ static void write_head(uint8_t *to, const struct raft_message *m)
     const uint64_t numbers[] = {m->term, m->index, m->index_term,        hint,
                                 commit,  m->from,  (uint64_t)m->round_ns};
     to[0] = (uint8_t)m->type;
-    to[1] =
-        (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
-                  (m->by_transfer ? FLAG_BY_TRANSFER : 0) | (m->is_legacy ? 0 : FLAG_NOT_LEGACY) |
-                  (m->is_pair ? FLAG_PAIR : 0) | (is_caught_up ? FLAG_CAUGHT_UP : 0));
+    to[1] = (uint8_t)((m->ok ? FLAG_OK : 0) | (m->is_pre_vote ? FLAG_PRE : 0) |
+                      (m->by_transfer ? FLAG_BY_TRANSFER : 0) | FLAG_NOT_LEGACY |
+                      (m->is_pair ? FLAG_PAIR : 0) | (is_caught_up ? FLAG_CAUGHT_UP : 0));
     for (int i = 0; i < 7; i++) {
         be_store(to + 2 + 8 * i, numbers[i], 8);
     }
@@ -95,7 +90,6 @@ static void read_head(struct raft_message *m, const uint8_t *bytes)
         .ok = (bytes[1] & FLAG_OK) != 0,
         .is_pre_vote = (bytes[1] & FLAG_PRE) != 0,
         .by_transfer = (bytes[1] & FLAG_BY_TRANSFER) != 0,
-        .is_legacy = (bytes[1] & FLAG_NOT_LEGACY) == 0,
         .is_pair = (bytes[1] & FLAG_PAIR) != 0,
         .term = numbers[0],
         .index = numbers[1],
@@ -158,6 +152,11 @@ bool raft_codec_decode(struct raft_message *message, struct raft_entry **entries
     message->count = (uint32_t)count;
     message->entries = *entries;
     return len == 0;
+}
+
+bool raft_codec_is_legacy(const uint8_t *bytes, size_t len)
+{
+    return len >= HEAD_BYTES && (bytes[1] & FLAG_NOT_LEGACY) == 0;
 }
 
 size_t raft_codec_encode_members(const struct raft_members *members, uint8_t *bytes)

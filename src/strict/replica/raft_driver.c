@@ -85,7 +85,7 @@ static void store_catching_up(struct replica *r)
         r->config.context, r->is_catching_up ? LOG_WARNING : LOG_INFO,
         r->is_catching_up ? "the store lacks acknowledged entries (an old copy, or damage): this "
                             "member does not vote until it has caught up, which needs a majority "
-                            "of the others and a leader newer than release 0.2.0"
+                            "of the others"
                           : "this member has caught up");
 }
 

@@ -73,16 +73,12 @@ struct replica_flushes replica_flushes(const struct replica *replica);
 
 uint64_t replica_id(const struct replica *replica);
 uint64_t replica_cluster(const struct replica *replica); // returns the cluster id; 0: none yet
-// Returns the id of the cluster that this member voted to form with nodes of release 0.2.0; 0:
-// none.
+// Returns the id of the cluster that this member voted to form under an earlier release; 0: none.
 uint64_t replica_bootstrap_vote(const struct replica *replica);
 const struct raft *replica_raft(const struct replica *replica);
 struct objects *replica_objects(struct replica *replica);
 struct mesh *replica_mesh(struct replica *replica);
 uint64_t replica_applied(const struct replica *replica);
-// Returns whether a log entry has set the memory limit for the replicated objects, or this leader
-// has proposed such an entry (rule Q16).
-bool replica_has_logged_limit(const struct replica *replica);
 int64_t replica_now_ns(void);
 
 // Appends a command to the log if this member leads. On success, `*index` is the command's log
@@ -93,11 +89,6 @@ enum raft_result replica_propose(struct replica *replica, const uint8_t *command
 // or the reason for the refusal.
 enum raft_result replica_input(struct replica *replica, struct raft_input input);
 
-// Records this member's vote for forming a new cluster with the id `cluster`; nodes of release
-// 0.2.0 need such votes. A member may vote only once per store. The vote is written to disk
-// asynchronously; see replica_is_bootstrap_vote_durable().
-void replica_cast_bootstrap_vote(struct replica *replica, uint64_t cluster);
-bool replica_is_bootstrap_vote_durable(const struct replica *replica, uint64_t cluster);
 // Bootstraps a cluster with these voters, which include this member. The member must not have a
 // cluster yet. Returns false if the store is busy; retry in a later loop iteration.
 bool replica_bootstrap(struct replica *replica, uint64_t cluster, const uint64_t *ids,

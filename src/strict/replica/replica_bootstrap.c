@@ -25,18 +25,6 @@ uint64_t replica_bootstrap_vote(const struct replica *r)
     return r->me.bootstrap_vote;
 }
 
-void replica_cast_bootstrap_vote(struct replica *r, uint64_t cluster)
-{
-    r->me.bootstrap_vote = cluster;
-    r->is_metadata_dirty = true;
-    replica_wake(r);
-}
-
-bool replica_is_bootstrap_vote_durable(const struct replica *r, uint64_t cluster)
-{
-    return r->stored_bootstrap_vote == cluster;
-}
-
 // Starts a new cluster, whose id the caller has put in r->me.cluster. Raft is reinitialized, and
 // the objects' current state becomes the cluster's first snapshot. Unless `is_new`, the member
 // waits as after a restart before it campaigns.

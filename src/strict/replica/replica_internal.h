@@ -74,7 +74,7 @@ struct replica {
     bool is_replaying;
     char errmsg[256]; // the failure message; "" once reported
     struct raft_save save;
-    uint64_t stored_seq, stored_bootstrap_vote;
+    uint64_t stored_seq;
     // The member's identity, term or vote (`me`) has changes that are not yet stored.
     bool is_metadata_dirty;
     uint64_t stored_snapshot; // the last log index that the snapshot in the store covers
