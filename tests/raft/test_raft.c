@@ -475,6 +475,25 @@ START_TEST(nothing_that_is_heard_ends_a_member)
 }
 END_TEST
 
+START_TEST(entries_of_term_0_are_ignored)
+{
+    static struct alone a;
+    const struct raft_entry entries[2] = {{.type = RAFT_COMMAND}, {.type = RAFT_COMMAND}};
+    const struct raft_message m = {.type = RAFT_APPEND,
+                                   .from = 2,
+                                   .to = 1,
+                                   .term = 1,
+                                   .commit = 2,
+                                   .count = 2,
+                                   .entries = entries};
+    setup(&a);
+    begin(&a, 3);
+    step(&a, (struct raft_input){.type = RAFT_IN_MESSAGE, .now_ns = 1, .message = &m});
+    ck_assert_uint_eq(raft_leader(a.raft), 0);
+    teardown(&a);
+}
+END_TEST
+
 static void add_case(Suite *suite, const char *name, const TTest *test)
 {
     TCase *one = tcase_create(name);
@@ -494,6 +513,7 @@ int main(void)
              lone_voter_leads_once_its_vote_is_durable);
     add_case(suite, "whoever_stores_last_hears_at_once_what_is_committed",
              whoever_stores_last_hears_at_once_what_is_committed);
+    add_case(suite, "entries_of_term_0_are_ignored", entries_of_term_0_are_ignored);
     add_case(suite, "dead_voter_is_no_successor", dead_voter_is_no_successor);
     add_case(suite, "Q5: last extension", cut_off_leader_reports_its_last_extension_in_time);
     add_case(suite, "Q26: disabled leader",

@@ -27,6 +27,10 @@ static bool is_valid_append(const struct raft_message *m)
     uint64_t term = m->index_term;
     for (uint32_t i = 0; i < m->count; i++) {
         const struct raft_entry *entry = &m->entries[i];
+        // No entry has term 0, which stands for a missing entry in the log.
+        if (entry->term == 0) {
+            return false;
+        }
         if (entry->term < term || entry->term > m->term || entry->len > RAFT_ENTRY_MAX ||
             (entry->type == RAFT_MEMBERS &&
              !configuration_decode(&members, entry->data, entry->len))) {
