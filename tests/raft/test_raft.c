@@ -453,7 +453,8 @@ START_TEST(nothing_that_is_heard_ends_a_member)
     setup(&a);
     begin(&a, 3);
     int64_t now_ns = 0;
-    for (int i = 0; i < 100000; i++) {
+    // Random messages rarely elect the member, so the run goes on until they have.
+    for (int i = 0; i < 100000 || (leads == 0 && i < 1000000); i++) {
         now_ns++;
         for (size_t j = 0; j < sizeof data; j++) {
             data[j] = (uint8_t)(j % 9 == 7 ? 1 + prng_below(&a.prng, 4) : j % 9 == 8);
