@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FAILURE = 125 };
+enum { LINE_SIZE = 256, FAILURE = 125 };
 
 // Returns false if the thread has ended.
-static bool read_line(int fd, char line[SURVEY_LINE_SIZE])
+static bool read_line(int fd, char line[LINE_SIZE])
 {
-    const ssize_t length = pread(fd, line, SURVEY_LINE_SIZE - 1, 0);
+    const ssize_t length = pread(fd, line, LINE_SIZE - 1, 0);
     if (length < 0 && errno != ESRCH) {
         err(FAILURE, "cannot read the state of a thread in /proc");
     }
@@ -24,7 +24,7 @@ static bool read_line(int fd, char line[SURVEY_LINE_SIZE])
 // Returns -1 if there is no such thread.
 static int open_thread_file(int id, const char *name)
 {
-    char path[SURVEY_LINE_SIZE];
+    char path[LINE_SIZE];
     snprintf(path, sizeof path, "/proc/%d/task/%d/%s", id, id, name);
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT && errno != ESRCH) {
@@ -36,14 +36,32 @@ static int open_thread_file(int id, const char *name)
 // The last field of /proc/loadavg is the ID that this namespace has given out last.
 static int newest_id(const struct survey *survey)
 {
-    char line[SURVEY_LINE_SIZE];
+    char line[LINE_SIZE];
     read_line(survey->loadavg_fd, line);
     return (int)strtol(strrchr(line, ' '), NULL, 10);
 }
 
+// Returns 0 if there is no such thread.
+static int process_of(int id)
+{
+    static const char key[] = "\nTgid:";
+    char text[LINE_SIZE] = "";
+    const int fd = open_thread_file(id, "status");
+    if (fd >= 0) {
+        read_line(fd, text);
+        close(fd);
+    }
+    const char *found = strstr(text, key);
+    return found == NULL ? 0 : (int)strtol(found + strlen(key), NULL, 10);
+}
+
 static void add_thread(struct survey *survey, int id)
 {
-    struct surveyed_thread thread = {.id = id, .stat_fd = open_thread_file(id, "stat")};
+    struct surveyed_thread thread = {.id = id, .process_id = process_of(id)};
+    if (thread.process_id == 0 || clock_getcpuclockid(thread.process_id, &thread.cpu_clock) != 0) {
+        return;
+    }
+    thread.stat_fd = open_thread_file(id, "stat");
     if (thread.stat_fd < 0) {
         return;
     }
@@ -55,7 +73,7 @@ static void add_thread(struct survey *survey, int id)
     if (survey->count == SURVEY_THREADS_MAX) {
         errx(FAILURE, "the test has more than %d threads", SURVEY_THREADS_MAX);
     }
-    thread.is_main = clock_getcpuclockid(id, &thread.cpu_clock) == 0;
+    survey->has_run[thread.process_id] = true;
     survey->clock->threads[id].start_ns = survey->clock->now_ns;
     survey->threads[survey->count++] = thread;
 }
@@ -95,13 +113,14 @@ static bool read_cpu_clocks(struct survey *survey)
     for (int i = 0; i < survey->count; i++) {
         struct surveyed_thread *thread = &survey->threads[i];
         struct timespec used;
-        if (!thread->is_main) {
+        if (thread->id != thread->process_id) {
             continue;
         }
         if (clock_gettime(thread->cpu_clock, &used) != 0) {
             has_changed = true;
         } else if (ns_of(&used) != thread->cpu_ns) {
             has_changed = true;
+            survey->has_run[thread->id] = true;
             survey->cpu_ns += ns_of(&used) - thread->cpu_ns;
             thread->cpu_ns = ns_of(&used);
         }
@@ -116,43 +135,33 @@ static bool is_runnable(const char *syscall_line)
     return syscall_line[0] == 'r';
 }
 
-// For a thread that sleeps in the given system call.
-static enum activity kind_of_sleep(struct surveyed_thread *thread, const char *syscall_line)
+// For a thread that has left the run queue.
+static enum activity kind_of_sleep(const struct surveyed_thread *thread)
 {
-    char line[SURVEY_LINE_SIZE];
-    // Reading `stat` is slow, and most threads wait in the same call as before.
-    if (strcmp(syscall_line, thread->event_wait) == 0) {
-        return ACTIVITY_NONE;
-    }
+    char line[LINE_SIZE];
     if (!read_line(thread->stat_fd, line)) {
         return ACTIVITY_RUNNABLE;
     }
-    switch (strrchr(line, ')')[2]) { // the line begins "ID (NAME) STATE"
-    case 'R':
+    const char state = strrchr(line, ')')[2]; // the line begins "ID (NAME) STATE"
+    if (state == 'R') {
         return ACTIVITY_RUNNABLE;
-    case 'D':
-        return ACTIVITY_IN_KERNEL;
-    case 'S':
-        snprintf(thread->event_wait, sizeof thread->event_wait, "%s", syscall_line);
-        return ACTIVITY_NONE;
-    default: // stopped, or a zombie
-        return ACTIVITY_NONE;
     }
+    return state == 'D' ? ACTIVITY_IN_KERNEL : ACTIVITY_NONE;
 }
 
 static enum activity scan_threads(struct survey *survey)
 {
     bool has_removed = false;
     for (int i = survey->count - 1; i >= 0; i--) {
-        char line[SURVEY_LINE_SIZE];
+        char line[LINE_SIZE];
         enum activity activity = ACTIVITY_NONE;
         if (!read_line(survey->threads[i].syscall_fd, line)) {
             remove_thread(survey, i);
             has_removed = true;
         } else if (is_runnable(line)) {
             activity = ACTIVITY_RUNNABLE;
-        } else {
-            activity = kind_of_sleep(&survey->threads[i], line);
+        } else if (survey->has_run[survey->threads[i].process_id]) { // else it sleeps as before
+            activity = kind_of_sleep(&survey->threads[i]);
         }
         if (activity != ACTIVITY_NONE) {
             survey->busy = i;
@@ -174,7 +183,7 @@ void survey_open(struct survey *survey, struct shared_clock *clock)
 
 enum activity survey_take(struct survey *survey)
 {
-    char line[SURVEY_LINE_SIZE];
+    char line[LINE_SIZE];
     if (survey->busy < survey->count && read_line(survey->threads[survey->busy].syscall_fd, line) &&
         is_runnable(line)) {
         return ACTIVITY_RUNNABLE;
@@ -192,6 +201,9 @@ enum activity survey_take(struct survey *survey)
         return ACTIVITY_RUNNABLE;
     }
     survey->complete_id = newest;
+    for (int i = 0; i < survey->count; i++) {
+        survey->has_run[survey->threads[i].process_id] = false;
+    }
     return ACTIVITY_NONE;
 }
 
@@ -205,8 +217,8 @@ void survey_print(const struct survey *survey)
 {
     for (int i = 0; i < survey->count; i++) {
         const struct surveyed_thread *thread = &survey->threads[i];
-        char line[SURVEY_LINE_SIZE];
-        if (thread->is_main && read_line(thread->stat_fd, line)) {
+        char line[LINE_SIZE];
+        if (thread->id == thread->process_id && read_line(thread->stat_fd, line)) {
             const int length = (int)(strrchr(line, ')') - line) + 3;
             fprintf(stderr, "  %.*s, %.1f s of CPU time\n", length, line,
                     (double)thread->cpu_ns / (double)NS_PER_S);

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-enum { SURVEY_THREADS_MAX = 8192, SURVEY_LINE_SIZE = 96 };
+enum { SURVEY_THREADS_MAX = 8192 };
 
 enum activity {
     ACTIVITY_RUNNABLE,  // a thread runs, waits for a CPU, or has run during the survey
@@ -16,11 +16,9 @@ enum activity {
 };
 
 struct surveyed_thread {
-    int id;
-    int syscall_fd, stat_fd;           // its files in /proc
-    char event_wait[SURVEY_LINE_SIZE]; // the last system call in which it waited for an event
-    bool is_main;                      // of its process; only such a thread has the next two fields
-    clockid_t cpu_clock;
+    int id, process_id;
+    int syscall_fd, stat_fd; // its files in /proc
+    clockid_t cpu_clock;     // of the process; only its main thread has this and the next field
     int64_t cpu_ns;
 };
 
@@ -29,8 +27,9 @@ struct survey {
     int loadavg_fd;
     int complete_id; // the table has all living threads up to this ID
     int count;
-    int busy;       // the index of the thread that was last found active
-    int64_t cpu_ns; // of all processes, as far as they were seen
+    int busy;                 // the index of the thread that was last found active
+    int64_t cpu_ns;           // of all processes, as far as they were seen
+    bool has_run[THREAD_IDS]; // by process ID: since the last survey that found no activity
     struct surveyed_thread threads[SURVEY_THREADS_MAX];
 };
 
