@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """One Python node and two of ours over Serf, each at an agent of its own."""
-from cases import case
+from cases import SERF, case
 from mixed import python_ring, ring
 from mixed_serf import MixedOverSerf
 from world import TURN, World
@@ -8,7 +8,7 @@ from world import TURN, World
 CYCLES = 15
 
 
-@case(seconds=105)
+@case(seconds=105, real_clock=SERF)
 def one_python_over_serf(world: World) -> None:
     """One Python node and two of ours that come to it: 15 cycles without two tagged, all had turns,
     nobody ended."""

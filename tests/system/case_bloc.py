@@ -13,7 +13,7 @@ from typing import Optional, Sequence
 
 from bloc import HEADER, Balancer, Client, ask, check_exclusive, right_indexes
 from case_roster import place, settled_max
-from cases import case
+from cases import LOOP_NOT_BLOCKED, SERF, case
 from clock import ALLOWANCE, Skip, check, check_duration, now, wait_until
 from processes import Node, free_port
 from proxy import Proxy
@@ -190,7 +190,7 @@ def bloc_frozen(world: World) -> None:
     check_exclusive(service.clients + service.gone)
 
 
-@case(seconds=20, long_lease=True)
+@case(seconds=20, long_lease=True, real_clock=SERF)
 def bloc_serf(world: World) -> None:
     """On three Serf agents, whose packets are short and MessagePack: places for 60 clients."""
     world.timing = Timing(2.0, 0.5)
@@ -386,7 +386,7 @@ def bloc_few_descriptors(world: World) -> None:
 SLOW, SLOW_ENDS = 4200, 66
 
 
-@case(seconds=75, long_lease=True)
+@case(seconds=75, long_lease=True, real_clock=LOOP_NOT_BLOCKED)
 def bloc_slow(world: World) -> None:
     """4,200 connections that say a byte every 5 s: another client is answered within half a second each
     time, and each slow one is ended within 66 s."""

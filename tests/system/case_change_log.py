@@ -38,7 +38,7 @@ def log_of_repeats(world: World) -> None:
     check(runs.read_text() == "\n" * 8 and sum("status 3" in line for line in node.log) == 3, f"{node.log}")
 
 
-@case(seconds=4, long_lease=True)
+@case(seconds=4, long_lease=True, real_clock="the conductor cannot follow a nested PID namespace")
 def orphans_are_reaped(world: World) -> None:
     """As process 1 the agent reaps what its health check leaves behind, and still gets the check's status."""
     unshare = ("unshare", "--pid", "--kill-child", *(("--map-root-user",) if os.geteuid() else ()))

@@ -10,7 +10,7 @@ import referee
 from case_udp import start_lan
 from cases import case
 from clock import Skip, check_duration, now
-from processes import Event, Node
+from processes import Event, Node, preloading
 from world import NAMED, Timing, World
 
 PPM = 1e-6
@@ -38,7 +38,7 @@ def start_skewed(world: World, skews: Sequence[float]) -> list[Node]:
     nodes = []
     for name, skew in zip("abcdefgh", skews):
         rate = 1 + skew
-        shift = ["env", f"LD_PRELOAD={shim}", f"CLOCK_RATE={rate!r}", f"CLOCK_BASE={base!r}"]
+        shift = ["env", preloading(shim), f"CLOCK_RATE={rate!r}", f"CLOCK_BASE={base!r}"]
         nodes.append(world.node(
             name, prefix=shift, true_time=lambda stamp, rate=rate: base + (stamp - base) / rate))
     return nodes

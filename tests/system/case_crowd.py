@@ -6,7 +6,7 @@ import os
 import subprocess
 from typing import Optional
 
-from cases import case
+from cases import LOOP_NOT_BLOCKED, case
 from clock import longest_stall, now
 from processes import ACTORD
 from world import World
@@ -60,7 +60,7 @@ def prefer_broker(world: World) -> None:
         os.setpriority(os.PRIO_PROCESS, world.broker.process.pid, PRIORITY)
 
 
-@case(seconds=40, long_lease=True)
+@case(seconds=40, long_lease=True, real_clock=LOOP_NOT_BLOCKED)
 def crowd(world: World) -> None:
     """Agents that start at once have a leader, and an index each; when their broker has been
     restarted there is a leader again."""

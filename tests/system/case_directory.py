@@ -17,7 +17,7 @@ from typing import Any, Callable, Optional
 import cbor
 from api import ask
 from case_serf import OVER_SERF
-from cases import case
+from cases import FLOOD, SERF, case
 from clock import ALLOWANCE, Failure, Skip, check, check_duration, deadline, now, wait_until
 from lan import Host, Lan
 from processes import Node, Process, free_port
@@ -211,7 +211,7 @@ def directory_udp(world: World) -> None:
     follow_changes(world, lan, "abcde", TOLD, move_way_to_group)
 
 
-@case(seconds=50, long_lease=True)
+@case(seconds=50, long_lease=True, real_clock=SERF)
 def directory_serf(world: World) -> None:
     """The same with an agent on each host, within three seconds."""
     world.timing = OVER_SERF
@@ -407,7 +407,7 @@ class Reader:
         return self.count
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=15, long_lease=True, real_clock=FLOOD)
 def directory_whole(world: World) -> None:
     """Readers of the file and of the Redis never see a part while 300 members change 1,000 times."""
     world.start_broker()

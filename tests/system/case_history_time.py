@@ -12,6 +12,7 @@ from case_incidents import await_entry, pair, stored
 from cases import case
 from clock import check
 from ctl import ask
+from processes import preloading
 from world import STEADY, Timing, World
 
 HOUR = 3600
@@ -21,7 +22,7 @@ FAR_MS = 253402300000000
 def clock_of(world: World, shift: int = 0, rate: int = 1) -> tuple[str, ...]:
     shim = world.dir / "skew.so" if (world.dir / "skew.so").exists() else build_shim(world)
     sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"
-    return f"LD_PRELOAD={shim}", sanitizer, f"CLOCK_RATE={rate}", "CLOCK_BASE=0", f"CLOCK_WALL_SHIFT={shift}"
+    return preloading(shim), sanitizer, f"CLOCK_RATE={rate}", "CLOCK_BASE=0", f"CLOCK_WALL_SHIFT={shift}"
 
 
 def stored_life(world: World, name: str) -> int:
@@ -48,7 +49,7 @@ def history_dates_a_power_cut(world: World) -> None:
         check(abs(began - cut) < 60 and 0 < entry["outage"] - 5 * HOUR < 120, entry)
 
 
-@case(seconds=20, timing=Timing(300.0, 30.0))
+@case(seconds=20, timing=Timing(300.0, 30.0), slack=0.001)
 def history_stores_its_life_rarely(world: World) -> None:
     """An idle leader, whose clock runs 60 times too fast, stores a new time after ten of its minutes."""
     node = stored(world, "a", "--on=steady=true", under=clock_of(world, rate=60))

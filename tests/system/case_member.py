@@ -6,7 +6,7 @@ import os
 import manual
 from case_presence import await_said
 from case_serf import start_agents
-from cases import case
+from cases import SERF, case
 from clock import check, check_duration, now, wait_until
 from lan import Lan
 from member_program import start_member
@@ -61,7 +61,7 @@ def member_of_readme(world: World) -> None:
     await_lines(world, program, "join: a", "leave: a")
 
 
-@case(seconds=35)
+@case(seconds=35, real_clock=SERF)
 def member_crashes_on_serf(world: World) -> None:
     """With default settings, programs that are killed leave within 15 s: the steady leader, a follower, and one that
     has only just joined. A successor leads when the lease has ended."""

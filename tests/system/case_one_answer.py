@@ -6,7 +6,7 @@ import json
 
 import api
 from case_serf import start_agents
-from cases import case
+from cases import SERF, case
 from clock import check
 from fleet_emulator import Fleet
 from follow_program import Follower, calls_of, start_observer
@@ -128,7 +128,7 @@ def outputs_agree_under_minimal(world: World) -> None:
     compare_outputs(world, "--stations", "--profile", "minimal", words=["minimal"], timeout=140)
 
 
-@case(seconds=70, partitioned=True)
+@case(seconds=70, partitioned=True, real_clock=SERF)
 def outputs_agree_on_serf(world: World) -> None:
     """The same for members on Serf, whose agents publish through `events-to`."""
     broker = world.start_broker()

@@ -131,7 +131,7 @@ def hung_program_leaves(world: World) -> None:
     check(device.wait(3) == 0 and device.said("has not called actor_alive"), device.log)
 
 
-@case(seconds=25, timing=TIMING, long_lease=True)
+@case(seconds=25, timing=TIMING, long_lease=True, real_clock="a time namespace shifts the kernel's clock")
 def return_explains_the_absence(world: World) -> None:
     """The topic, the alert and both agents' outages tell a reboot, a restart and a cut link apart."""
     unshare = ("unshare", "--time", "--kill-child", *(("--map-root-user",) if os.geteuid() else ()))

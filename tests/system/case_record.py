@@ -8,7 +8,7 @@ from typing import Any
 import case_serf
 from api import ask
 from case_presence import await_said
-from cases import case
+from cases import SERF, case
 from clock import Skip, check, check_duration, deadline
 from processes import ACTORD, Node
 from world import NAMED, World
@@ -82,7 +82,7 @@ def record_of_a_take_over(world: World) -> None:
               f"a changed record: status {played.returncode}, {played.stdout[-500:]}")
 
 
-@case(seconds=25, long_lease=True)
+@case(seconds=25, long_lease=True, real_clock=SERF)
 def record_over_serf(world: World) -> None:
     """The same where packets come as MessagePack."""
     if not SIMULATOR.exists():

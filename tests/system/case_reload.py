@@ -186,7 +186,8 @@ def reload_keeps_bloc(world: World) -> None:
 def reload_tags(world: World) -> None:
     """Another member learns of changed and removed tags, and the role stays."""
     world.start_broker()
-    agent = Agent(world, {"tag": quoted("site=north")})
+    # An announcement with neither an address nor a tag changes no entry, and the test's network may have no address.
+    agent = Agent(world, {"tag": quoted("site=north"), "address": '"192.0.2.1"'})
     since, epoch = agent.await_lead(), agent.group()["epoch"]
     other = Agent(world, {"disabled": "true"}, "b")
 

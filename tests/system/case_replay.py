@@ -9,10 +9,10 @@ from collections.abc import Sequence
 
 from case_clocks import build_shim
 from case_serf import start_agents
-from cases import case
+from cases import SERF, case
 from clock import check, now
 from mqtt import Heard, Tap
-from processes import Node
+from processes import Node, preloading
 from reloading import Agent, quoted
 from world import NAMED, World
 
@@ -87,7 +87,7 @@ def sealed_replay(world: World) -> None:
 
     def start_shifted(name: str) -> Node:
         clock = ("CLOCK_RATE=1", "CLOCK_BASE=0", f"CLOCK_WALL_SHIFT={shifts[name]}")
-        return start(world, name, prefix=("env", f"LD_PRELOAD={shim}", *clock))
+        return start(world, name, prefix=("env", preloading(shim), *clock))
 
     nodes = [start_shifted(name) for name in "abc"]
     await_formed(world, nodes)
@@ -135,7 +135,7 @@ def sealed_local(world: World) -> None:
     check_forms_and_misses(world)
 
 
-@case(seconds=15, long_lease=True)
+@case(seconds=15, long_lease=True, real_clock=SERF)
 def sealed_serf(world: World) -> None:
     """The same in MessagePack, with small packets and with echoes."""
     start_agents(world, "ab")

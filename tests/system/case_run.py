@@ -125,7 +125,7 @@ def live_through(world: World, number: int, end: End, is_at_once: bool) -> float
     return alive - until
 
 
-@case(seconds=45, timing=STEADY)
+@case(seconds=45, timing=STEADY, real_clock="it measures how soon the kernel ends processes")
 def run_ends(world: World) -> None:
     """Whoever is killed or frozen, the broker as well: no process of a command that ignores TERM is alive
     100 ms after the role. Root has control groups for it; every other round is somebody else's."""

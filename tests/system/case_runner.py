@@ -107,7 +107,7 @@ def runner_lease_lapses(world: World) -> None:
     check(notices[0] <= world.timing.gap / 4 + 0.001, notices)
 
 
-@case(seconds=5)
+@case(seconds=5, real_clock="it measures how soon the kernel ends processes")
 def runner_without_cgroup(world: World) -> None:
     """An ordinary user's runner, whose supervisor is frozen, finds a hidden child at gap 0.12."""
     world.timing = Timing(1.0, 0.12)
@@ -162,7 +162,7 @@ def runner_cannot_kill(world: World) -> None:
     check(b"CANNOT KILL process" in said, said)
 
 
-@case(seconds=3)
+@case(seconds=3, real_clock="a time namespace shifts the kernel's clock")
 def runner_other_clock(world: World) -> None:
     """An agent in another time namespace is refused."""
     shift = ["unshare", "--time", "--boottime", "1000"]

@@ -7,7 +7,7 @@ import case_turns
 import referee
 from case_presence import await_said, check_said
 from case_udp import await_own_turns, check_ended_by_link, check_one_rotation
-from cases import case
+from cases import SERF, case
 from clock import ALLOWANCE, check, check_duration, now, wait_until
 from lan import Host, Lan
 from processes import Node
@@ -41,7 +41,7 @@ def start_tap(world: World, cluster: Cluster, name: str, types: str = "user:acto
 # --- Left in peace -----------------------------------------------------------------------------
 
 
-@case(seconds=205, long_lease=True)
+@case(seconds=205, long_lease=True, real_clock=SERF)
 def turns_serf(world: World) -> None:
     """Three agents, 60 cycles: never two tagged at once, every node had a turn
     within 12 slots, at most 1.1 beacons a slot, and nothing is told about tags."""
@@ -58,7 +58,7 @@ def turns_serf(world: World) -> None:
     world.check_turns(turns[0].mono, turns[-1].mono)
 
 
-@case(seconds=45, long_lease=True)
+@case(seconds=45, long_lease=True, real_clock=SERF)
 def one_agent_serf(world: World) -> None:
     """Three actords at two agents, in two groups: each group elects, and all lead."""
     start_agents(world, "ab")
@@ -72,7 +72,7 @@ def one_agent_serf(world: World) -> None:
 # --- Nodes -------------------------------------------------------------------------------------
 
 
-@case(seconds=65)
+@case(seconds=65, real_clock=SERF)
 def kill_holder_serf(world: World) -> None:
     """Holder killed with -9: the next tag within cycle + 2.6 gap, three times of three."""
     start_agents(world, "abc")
@@ -110,7 +110,7 @@ def bring_back(world: World, name: str, after: float) -> Node:
     return back
 
 
-@case(seconds=50, long_lease=True)
+@case(seconds=50, long_lease=True, real_clock=SERF)
 def members_serf(world: World) -> None:
     """Tags tell what each node is, at each agent. Of one that is killed while its agent lives the tag
     stays until somebody removes it: then it is lost. One that ends has left, and its tag goes. Both
@@ -138,7 +138,7 @@ def members_serf(world: World) -> None:
     check_said(world, [nodes[2]], "b", 0, "new", "lost", "returned")
 
 
-@case(seconds=60, long_lease=True)
+@case(seconds=60, long_lease=True, real_clock=SERF)
 def lost_agent_serf(world: World) -> None:
     """The holder's agent is killed with -9, long before the cycle is over: when the other agents
     have noticed, the holder is lost, and another one leads within 2 gap; when the agent is back, it
@@ -186,7 +186,7 @@ def check_returns(world: World, node: Node, at: float) -> None:
     world.note(f"link-up {max(0.0, up.mono - at):.2f} s after the agent")
 
 
-@case(seconds=60, long_lease=True)
+@case(seconds=60, long_lease=True, real_clock=SERF)
 def kill_agent_serf(world: World) -> None:
     """The holder's agent is killed with -9: it says link-down within 2 s and gives up, the others
     go on; when the agent is back it is up within 2 s, and has turns."""
@@ -206,7 +206,7 @@ def kill_agent_serf(world: World) -> None:
     check_returns(world, holder, at)
 
 
-@case(seconds=45, long_lease=True)
+@case(seconds=45, long_lease=True, real_clock=SERF)
 def freeze_agent_serf(world: World) -> None:
     """The holder's agent is frozen: the holder gives up by the lease (J3) or as its link is down,
     the others go on; it comes back with the agent."""
@@ -230,7 +230,7 @@ def freeze_agent_serf(world: World) -> None:
 # --- The network between them ------------------------------------------------------------------
 
 
-@case(seconds=90, long_lease=True, partitioned=True)
+@case(seconds=90, long_lease=True, partitioned=True, real_clock=SERF)
 def split_serf(world: World) -> None:
     """Four hosts with an agent each, two and two of which are apart for five cycles: each side has
     its turns; when the agents have met again both report it, and share one rotation."""

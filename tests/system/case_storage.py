@@ -10,7 +10,7 @@ import time
 from typing import Any
 
 import api
-from cases import case
+from cases import FLOOD, case
 from clock import check
 from ctl import ask, ctl, start_agent
 from processes import Node, free_port
@@ -200,7 +200,7 @@ def slow_link(stack: contextlib.ExitStack) -> list[str]:
     return ["--strict-listen", f"127.0.0.1:{port}", "--strict-address", proxy.url.removeprefix("mqtt://")]
 
 
-@case(seconds=15)
+@case(seconds=15, real_clock=FLOOD)
 def storage_snapshot_under_load(world: World) -> None:
     """A member continues with the log after its snapshot, although calls outpace the transfer."""
     done = threading.Event()

@@ -8,12 +8,14 @@ import subprocess
 from cases import case
 from clock import Skip, check
 from ctl import ACTORCTL, ctl, start_agent
-from processes import ACTORD, ROOT, Node
+from processes import ACTORD, ROOT, Node, preloading
 from site_of_hosts import COMMAND, kill_family
 from world import STEADY, World
 
-HOST = """for folder in /run /var/lib /sys/class /sys/module /dev; do mount -n -t tmpfs none $folder; done
-mknod -m 666 /dev/null c 1 3; mknod -m 666 /dev/urandom c 1 9; : >/dev/watchdog77
+# The virtual clock needs /dev/shm.
+HOST = """for folder in /run /var/lib /sys/class /sys/module; do mount -n -t tmpfs none $folder; done
+mkdir /run/dev; mount -n -t tmpfs none /run/dev; cd /run/dev; mkdir shm; mount -n --bind /dev/shm shm
+mknod -m 666 null c 1 3; mknod -m 666 urandom c 1 9; : >watchdog77; cd - >/dev/null; mount -n --rbind /run/dev /dev
 mkdir /sys/class/watchdog /sys/module/$(cat "$0/module"); ln -s "$0" /sys/class/watchdog/watchdog77; exec "$@"
 """
 ATTRIBUTES = {"dev": "250:77", "nowayout": "0", "state": "inactive", "timeout": "2", "limit": "600", "module": "mock"}
@@ -47,7 +49,7 @@ def serve(world: World, timeout: int, **attributes: str) -> tuple[Node, Node]:
     subprocess.run([os.environ.get("CC", "cc"), "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", driver, source], check=True)
     agent = start_agent(world, "a", "-c", conf, prefix=prefix)
     sanitizer = f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"
-    command = [*prefix, "env", f"LD_PRELOAD={driver}", sanitizer, str(ACTORCTL), "-s", str(agent.socket)]
+    command = [*prefix, "env", preloading(driver), sanitizer, str(ACTORCTL), "-s", str(agent.socket)]
     server = world.spawn("serve", [*command, "serve", "-c", conf])
     world.stack.callback(kill_family, server)
     return agent, server

@@ -12,6 +12,9 @@ FACTOR = float(os.environ.get("FACTOR", "3"))
 # With BOUNDS=exact, the cases measure: allowed() gives the expected figure and no more.
 IS_MEASURING = os.environ.get("BOUNDS") == "exact"
 
+# Whether this process runs on the virtual clock of tests/clock, which stands while the machine stalls.
+IS_VIRTUAL = "/virtual-clock/" in os.environ.get("LD_PRELOAD", "")
+
 # Seconds that are added to a computed duration, because each process must be scheduled before it acts.
 ALLOWANCE = 0.1
 
@@ -32,6 +35,11 @@ class Skip(Exception):
 
 def now() -> float:
     return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+def require_virtual_clock() -> None:
+    if not IS_VIRTUAL:
+        raise Skip("it would take too long on the real clock")
 
 
 def deadline(seconds: float) -> float:
@@ -75,7 +83,7 @@ class StallProbe:
         return [length for start, end in stalls.items() if (length := min(end, before) - max(start, after)) > 0]
 
 
-PROBES = [StallProbe(cpu) for cpu in sorted(os.sched_getaffinity(0))[:8]]  # more would load the runner
+PROBES = [] if IS_VIRTUAL else [StallProbe(cpu) for cpu in sorted(os.sched_getaffinity(0))[:8]]  # more are a load
 
 
 def longest_stall(after: float, before: float = math.inf) -> float:
@@ -84,6 +92,8 @@ def longest_stall(after: float, before: float = math.inf) -> float:
 
 def verdict(why: str, stall: float, needed: float) -> Failure:
     """The exception for a failed check that a stall of `needed` seconds would explain."""
+    if IS_VIRTUAL:
+        return Failure(why)
     if stall >= needed:
         return Inconclusive(f"{why}; the machine stalled for {stall:.3f} s")
     return Failure(f"{why}; the machine stalled for {stall:.3f} s, which does not explain it")
@@ -97,7 +107,8 @@ def check_unless_stalled(holds: object, why: object, needed: float, after: float
 
 def overdue(why: object, took: float, expected: float) -> Failure:
     """The exception for something that has just taken too long. Stalls explain it only if they add up to the excess."""
-    return verdict(str(why), max(sum(probe.lengths(now() - took, math.inf)) for probe in PROBES), took - expected)
+    stall = max((sum(probe.lengths(now() - took, math.inf)) for probe in PROBES), default=0.0)
+    return verdict(str(why), stall, took - expected)
 
 
 def expired(why: str, seconds: float) -> Failure:

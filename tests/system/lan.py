@@ -16,7 +16,7 @@ import shutil
 import subprocess
 from typing import Callable, Iterable
 
-from clock import Failure, Skip, check, deadline
+from clock import IS_VIRTUAL, Failure, Skip, check, deadline
 from processes import Process
 
 PROGRAMS = "ip nft nsenter setpriv unshare".split()
@@ -108,6 +108,9 @@ class Host(Namespace):
 
     def up(self) -> None:
         self.ip("link set eth0 up", "route add default dev eth0")
+        if IS_VIRTUAL:  # delayed acknowledgements and pacing would wait for the real clock
+            self.ip(f"route replace 10.77.0.0/24 dev eth0 proto kernel src {self.address} quickack 1 congctl reno",
+                    "route replace local 127.0.0.1 dev lo table local src 127.0.0.1 quickack 1 congctl reno")
 
     def deafen(self) -> None:
         """A firewall lets out what this host says, and lets no datagram in."""

@@ -165,6 +165,11 @@ def redirected(where: str) -> list[str]:
     return ["sh", "-c", f'exec "$@" {where}', "sh"]
 
 
+def preloading(library: pathlib.Path) -> str:
+    """An argument for env(1) that puts a library before the virtual clock's."""
+    return f"LD_PRELOAD={library} {os.environ.get('LD_PRELOAD', '')}".rstrip()
+
+
 @dataclasses.dataclass
 class Event:
     """One line of --events."""

@@ -15,7 +15,7 @@ import time
 from typing import Any, Callable, Optional, Sequence
 
 import messagepack
-from clock import Failure, Skip, deadline, now
+from clock import IS_VIRTUAL, Failure, Skip, deadline, now
 from lan import Host
 from mqtt import Heard
 from processes import Process, free_port
@@ -33,6 +33,8 @@ class Agent(Process):
 
     def __init__(self, name: str, directory: pathlib.Path, host: Optional[Host] = None) -> None:
         super().__init__(f"the agent {name}")
+        if IS_VIRTUAL:
+            raise Failure("Serf cannot follow the virtual clock: give the case real_clock=SERF")
         self.program = shutil.which("serf", path=os.environ["PATH"] + ":/usr/sbin")
         if self.program is None:
             raise Skip("serf is not installed")

@@ -3,12 +3,11 @@
 // CLOCK_BOOTTIME, which is CLOCK_MONOTONIC's too on a host that never slept), CLOCK_BOOTTIME and
 // CLOCK_MONOTONIC run CLOCK_RATE times as fast as they should, and timerfds follow them.
 // CLOCK_WALL_SHIFT, if set, adds that many seconds to CLOCK_REALTIME.
+#include <dlfcn.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <time.h>
-#include <unistd.h>
 
 static const double NS_PER_S = 1e9;
 
@@ -47,9 +46,12 @@ static bool is_skewed(clockid_t clock)
     return clock == CLOCK_BOOTTIME || clock == CLOCK_MONOTONIC;
 }
 
+// The next definition may be that of the virtual clock.
 int clock_gettime(clockid_t clock, struct timespec *time)
 {
-    int status = (int)syscall(SYS_clock_gettime, clock, time);
+    int (*next)(clockid_t, struct timespec *) = NULL;
+    *(void **)&next = dlsym(RTLD_NEXT, "clock_gettime");
+    int status = next(clock, time);
     if (status == 0 && is_skewed(clock)) {
         *time = timespec_of(base_ns() + (ns_of(time) - base_ns()) * rate());
     } else if (status == 0 && clock == CLOCK_REALTIME && getenv("CLOCK_WALL_SHIFT") != NULL) {
@@ -75,5 +77,7 @@ int timerfd_settime(int fd, int flags, const struct itimerspec *wanted, struct i
         .it_value = true_time(&wanted->it_value, (flags & TFD_TIMER_ABSTIME) != 0),
         .it_interval = true_time(&wanted->it_interval, false),
     };
-    return (int)syscall(SYS_timerfd_settime, fd, flags, &set, before);
+    int (*next)(int, int, const struct itimerspec *, struct itimerspec *) = NULL;
+    *(void **)&next = dlsym(RTLD_NEXT, "timerfd_settime");
+    return next(fd, flags, &set, before);
 }

@@ -9,12 +9,15 @@ import pathlib
 import re
 import signal
 import subprocess
+import sys
 import tempfile
 import threading
+import time
 from typing import Any, Callable, Optional, Sequence, Union
 
 import referee
-from clock import ALLOWANCE, Failure, Inconclusive, Skip, check, check_duration, check_unless_stalled, deadline, expired, now
+from clock import (ALLOWANCE, IS_VIRTUAL, Failure, Inconclusive, Skip, check, check_duration, check_unless_stalled,
+                   deadline, expired, now)
 from mqtt import Tap
 from processes import ACTORD, LOG, Broker, Event, Node
 
@@ -22,6 +25,20 @@ TURN = ("tag", "renew")
 TRACE_LINES = 40
 CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
 SANITIZER_REPORT = r"(ERROR|WARNING|SUMMARY): \w+Sanitizer|: runtime error: "
+
+
+class Requests(threading.local):
+    """On the virtual clock, counts the programs that a thread starts and the connections that it makes."""
+    count = 0
+
+    def audit(self, event: str, _: tuple) -> None:
+        if event in ("subprocess.Popen", "socket.connect"):
+            self.count += 1
+
+
+REQUESTS = Requests()
+if IS_VIRTUAL:
+    sys.addaudithook(REQUESTS.audit)
 
 
 def moves_until(event: Event) -> bool:
@@ -51,6 +68,7 @@ class Timing:
 
 NAMED = Timing(2.0, 0.3)  # of the figures that are promised
 QUICK = Timing(1.0, 0.15)
+DEFAULTS = Timing(10.0, 1.5)
 TOLERANT = Timing(1.8, 0.3)  # for cases that a dropped turn (J4) disturbs: a saturated virtual machine stalls for 0.1 s
 STEADY = Timing(3.5, 1.0)  # for cases of the steady role: the default lease, 2 s, outlasts the stalls of a busy machine
 
@@ -157,8 +175,10 @@ class World:
 
     def wait(self, what: str, seconds: float, condition: Callable[[], Any]) -> Any:
         """Until the condition holds; returns what it returned. Nobody may end meanwhile."""
-        end = now() + deadline(seconds)
+        begin = now()
+        end = begin + deadline(seconds)
         while True:
+            requests = REQUESTS.count
             result = condition()
             if result:
                 return result
@@ -166,8 +186,13 @@ class World:
             left = end - now()
             if left <= 0:
                 raise expired(f"no {what}", seconds)
+            backoff = min((now() - begin) / 10, self.timing.gap) if IS_VIRTUAL else 0
+            pause = min(left, 0.05 + backoff)
+            if REQUESTS.count != requests:  # they take no virtual time, but would take most of the case's CPU time
+                time.sleep(pause)
+                continue
             with self.news:
-                self.news.wait(min(left, 0.05))
+                self.news.wait(pause)
 
     def await_word(self, node: Node, pattern: str) -> None:
         """A line of its log matches; lines are read a little later than they are written."""
