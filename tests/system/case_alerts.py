@@ -10,12 +10,12 @@ import manual
 from case_serf import start_agents
 from case_station_register import await_cause, report, start_keeper
 from case_udp import start_lan
-from cases import case
+from cases import SERF, case
 from clock import check
 from ctl import ctl
 from subscriber import stored_agent
 from webhook_server import Webhook, serve
-from world import STEADY, TOLERANT, World
+from world import DEFAULTS, STEADY, TOLERANT, World
 
 SOON = "--alert-wait=1", "--alert-interval=1"
 
@@ -75,7 +75,7 @@ def report_a_stopped_agent(world):
     check(not everything.exists(), "* includes alert")
 
 
-@case(seconds=15, timing=STEADY, long_lease=True, partitioned=True)
+@case(seconds=15, timing=STEADY, long_lease=True, partitioned=True, real_clock=SERF)
 def alert_on_serf(world: World) -> None:
     """A stopped agent is missing until it is forgotten."""
     start_agents(world, "ab")
@@ -116,7 +116,7 @@ class Smtp(socketserver.StreamRequestHandler):
             self.wfile.write(b"250 ok\r\n")
 
 
-@case(seconds=15, timing=TOLERANT, long_lease=True)
+@case(seconds=60, timing=DEFAULTS, slack=0.05)
 def manual_alert_receivers(world: World) -> None:
     """The hooks of doc/alerts.md get a test and an alert. A refused one is in the verdict until it is delivered."""
     world.start_broker()
@@ -140,20 +140,20 @@ def manual_alert_receivers(world: World) -> None:
         (world.dir / name).write_text(text)
         return world.dir / name
 
-    agent = stored_agent(world, "a", "-c", str(install("conf")), *SOON)
+    agent = stored_agent(world, "a", "-c", str(install("conf")))
     install("ntfy.headers", manual.block("alert-headers"))
     install("mail-alert", manual.block("alert-mail-script")).chmod(0o755)
     phones = manual.block("alert-phone"), manual.block("alert-token")
     install("conf", *phones, manual.block("alert-chat"), manual.block("alert-mail"))
     reload, test = (line.split()[1:] for line in manual.block("alert-try").splitlines())
     check(ctl(agent, *reload).returncode == 0, "the reload is refused")
-    await_cause(world, agent, "an alert was not delivered to hook 3")
+    await_cause(world, agent, "an alert was not delivered to hook 3", 120)
     done = ctl(agent, *test)
     check(done.returncode == 1 and "hook 3 (alert): responded with status 400" in done.stderr, done)
     chat.status = 200
     done = ctl(agent, *test)
     check(done.returncode == 0 and done.stdout.count("(alert): delivered") == 4, done)
     texts = {"g: nobody is missing.", "Test from a. g: nobody is missing."}
-    world.wait("the alerts", 15, lambda: all({b["text"] for b in s.taken} >= texts for s in (phone, private, chat)))
-    world.wait("the mails", 15, lambda: {mail.splitlines()[-1] for mail in smtp.mails} >= texts)
+    world.wait("the alerts", 120, lambda: all({b["text"] for b in s.taken} >= texts for s in (phone, private, chat)))
+    world.wait("the mails", 120, lambda: {mail.splitlines()[-1] for mail in smtp.mails} >= texts)
     world.wait("the cause's end", 20, lambda: "notification-failing" not in ctl(agent, "check").stdout)

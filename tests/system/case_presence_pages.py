@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The pages that set up presence, from their first command to their last. Only the waiting times are shorter."""
+"""The pages that set up presence, from their first command to their last. The agents have the default times."""
 
 import re
 import shutil
@@ -7,14 +7,14 @@ import subprocess
 import sys
 
 import manual
-from cases import case
+from cases import SERF, case
 from clock import Skip, check, deadline
 from processes import ROOT, Broker, free_port
 from typed_host import TypedHost, broker_places
 from webhook_server import Webhook
-from world import World
+from world import DEFAULTS, World
 
-SOON = "--alert-wait=1 --alert-interval=1 --leave-after=1"
+LEAVE_AFTER, ALERT_INTERVAL = 30, 360
 
 
 def make_hosts(world, phone, *names):
@@ -26,7 +26,7 @@ def make_hosts(world, phone, *names):
 
 
 def await_output(host, command, text):
-    host.world.wait(f'"{text}" from {command}', 20, lambda: text in host.attempt(command).stdout)
+    host.world.wait(f'"{text}" from {command}', 20 + LEAVE_AFTER, lambda: text in host.attempt(command).stdout)
 
 
 def await_line(world, node, pattern):
@@ -34,10 +34,10 @@ def await_line(world, node, pattern):
 
 
 def await_message(world, phone, text):
-    world.wait(text, 30, lambda: any(text in body["text"] and "test" not in body for body in phone.taken))
+    world.wait(text, ALERT_INTERVAL, lambda: any(text in body["text"] and "test" not in body for body in phone.taken))
 
 
-@case(seconds=25)
+@case(seconds=25, timing=DEFAULTS, slack=0.05)
 def page_of_fleet(world: World) -> None:
     """doc/fleet.md ends with the message that it prints."""
     world.start_broker()
@@ -46,7 +46,7 @@ def page_of_fleet(world: World) -> None:
     subscriber = device.start(manual.block("fleet-subscribe"))
     for host in agents:
         host.run(manual.block("fleet-agent"))
-        host.start_actord(SOON)
+        host.start_actord()
     for host in agents:
         await_output(host, "actorctl check", "OK")
     device.run(manual.block("fleet-station"))
@@ -64,7 +64,7 @@ def page_of_fleet(world: World) -> None:
     await_message(world, phone, "field: all 3 are there. Forgotten: pump1.")
 
 
-@case(seconds=30)
+@case(seconds=30, timing=DEFAULTS, slack=0.05)
 def page_of_production(world: World) -> None:
     """doc/production.md follows a device over TLS, refuses what it should, and its check notices a dead agent."""
     broker = world.broker = Broker(world.dir)
@@ -77,7 +77,7 @@ def page_of_production(world: World) -> None:
     broker.start()
     server.run(f"cp ca.pem agent.password {host.dir}; cp ca.pem pump1.password {device.dir}")
     host.run(manual.block("production-agent"))
-    agent = host.start_actord(SOON)
+    agent = host.start_actord()
     await_output(host, "actorctl check", "OK")
     outside = server.start(manual.block("production-check"))
     outside.may_end = True
@@ -102,7 +102,7 @@ def page_of_production(world: World) -> None:
     check(done.returncode == 1 and "Timed out" in done.stderr, done)
 
 
-@case(seconds=20)
+@case(seconds=20, real_clock=SERF)
 def page_of_serf(world: World) -> None:
     """doc/serf.md gives a topic and callbacks. Our packets run a handler without a filter, but not the page's."""
     if shutil.which("serf") is None:
@@ -143,7 +143,7 @@ def page_of_serf(world: World) -> None:
     check(first.run("sort -u filtered") == "deploy\n", "the filter lets our packets pass")
 
 
-@case(seconds=15)
+@case(seconds=15, timing=DEFAULTS, slack=0.05)
 def hooks_of_readme_and_manual(world: World) -> None:
     """The README's group reports a stopped host by its alert, and by the program of doc/hooks.md."""
     check(manual.block("readme-watch") == "build/" + manual.block("devices-auto"), "case_watch.py runs another command")
@@ -153,7 +153,7 @@ def hooks_of_readme_and_manual(world: World) -> None:
     for host in hosts:
         host.run(manual.block("readme-start"))
         host.write("etc/actord/actord.conf", manual.block("readme-alert") + manual.block("hook-program"))
-    agents = [host.start_actord(SOON) for host in hosts]
+    agents = [host.start_actord() for host in hosts]
     await_output(hosts[0], "cat /var/lib/actord/changes", "join h2")
     agents[1].terminate()
     await_output(hosts[0], "cat /var/lib/actord/changes", "leave h2")

@@ -8,7 +8,7 @@ import re
 import shutil
 
 import api
-from cases import case
+from cases import LOOP_NOT_BLOCKED, case
 from clock import check, now
 from fleet_emulator import Fleet
 from mqtt import packet, text
@@ -34,8 +34,9 @@ def stations(agent, query=""):
     return api.ask(agent.socket, "/v1/groups/g/stations" + query)[1]
 
 
-def await_cause(world, agent, code):
-    world.wait(f"the cause {code}", 20, lambda: code in json.dumps(api.ask(agent.socket, "/v1/groups/g")[1]["verdict"]))
+def await_cause(world, agent, code, seconds=20):
+    world.wait(f"the cause {code}", seconds,
+               lambda: code in json.dumps(api.ask(agent.socket, "/v1/groups/g")[1]["verdict"]))
 
 
 @case(seconds=60, timing=TOLERANT, long_lease=True, partitioned=True)
@@ -190,7 +191,7 @@ def register_limits_and_duplicates(world: World) -> None:
     topic.expect_nothing()
 
 
-@case(seconds=30, timing=STEADY)
+@case(seconds=30, timing=STEADY, real_clock=LOOP_NOT_BLOCKED)
 def flood_of_reports_costs_no_lease(world: World) -> None:
     """A flood of new names costs no lease, and a slow hook still gets every join."""
     world.start_broker()

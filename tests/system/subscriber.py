@@ -27,9 +27,9 @@ def read_state(world, name, state):
 class Subscriber:
     """Drops repeated identifiers. Each expect() accounts for all events since the last one."""
 
-    def __init__(self, world, stations=False):
-        self.world, self.stations = world, stations
-        self.tap, self.read = world.tap("actor/g/event"), 0
+    def __init__(self, world, stations=False, group="g"):
+        self.world, self.stations, self.topic = world, stations, f"actor/{group}/event"
+        self.tap, self.read = world.tap(self.topic), 0
         self.ids, self.waiting = set(), []
 
     def collect(self):
@@ -53,7 +53,7 @@ class Subscriber:
         check(not self.collect(), f"the topic also has {self.waiting[:5]}")
 
     @contextlib.contextmanager
-    def broker_restart(self, agents):
+    def broker_restart(self, agents, reconnecting=15):
         """The broker sends all wills as it stops. The agents return only after this subscriber."""
         stopped = self.world.broker.terminate()
         self.world.broker.wait(10)
@@ -64,8 +64,8 @@ class Subscriber:
         for agent in agents:
             agent.freeze()
         self.world.broker.start()
-        self.tap, self.read = self.world.tap("actor/g/event"), 0
+        self.tap, self.read = self.world.tap(self.topic), 0
         for agent in agents:
             agent.thaw()
         for agent in agents:
-            self.world.await_event("link-up", 15, stopped, node=agent)
+            self.world.await_event("link-up", reconnecting, stopped, node=agent)

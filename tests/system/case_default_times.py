@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: MIT
+"""The manual's members and fleet at the default times, held to the times that the manual gives.
+
+Only the virtual clock makes these cases short. In the environment, FLEET_HOURS is the length of `fleet_over_hours`."""
+
+import os
+import re
+
+import manual
+from case_presence_pages import make_hosts
+from cases import case
+from clock import check, now, require_virtual_clock, wait_until
+from ctl import ask, await_socket, ctl
+from processes import ACTORD, ROOT
+from subscriber import Subscriber
+from webhook_server import Webhook
+from world import DEFAULTS, World
+
+MINUTE, HOUR = 60, 3600
+HOURS = int(os.environ.get("FLEET_HOURS", "2"))
+AT_ONCE = 2
+SWEEP = 7  # mosquitto looks for expired keepalives only this often
+LEAVE_AFTER, ALERT_WAIT, ALERT_INTERVAL = 30, 30, 6 * MINUTE
+RECONNECTING = 35  # doc/events.md: after a restart of the broker, the topic waits for about half a minute
+ASKING = 43  # doc/alerts.md: an agent that did not send the last message first asks the others
+
+
+def start(host):
+    """The agent as its unit starts it, and with its events for the referee."""
+    state, conf = host.dir / "var/lib/actord", host.dir / "etc/actord/actord.conf"
+    options = ["-c", conf, "--name", host.name, "--listen", host.socket, "--events"]
+    host.agent = host.world.spawn(host.name, ["env", f"STATE_DIRECTORY={state}", ACTORD, *options])
+    host.agent.socket = host.socket
+    await_socket(host.world, host.socket)
+
+
+def stop(host):
+    host.agent.terminate()
+    check(host.agent.wait(10) == 0, f"{host.name} has not stopped in order")
+
+
+def expect_within(subscriber, kind, hosts, since, earliest, latest):
+    """These events and no others, in that span of seconds."""
+    wait_until(since + earliest)
+    if earliest:
+        subscriber.expect_nothing()
+    events = subscriber.expect(kind, [host.name for host in hosts], latest)
+    check(now() - since <= latest, f"the {kind} took {now() - since:.1f} s, and the manual allows {latest} s")
+    return events
+
+
+def time_after_broker_restart(profile):
+    table = (ROOT / "doc/beacons.md").read_text()
+    return max(RECONNECTING, int(re.search(rf"^\| `?{profile}`? \| (\d+) s \|", table, re.MULTILINE)[1]))
+
+
+def play_members(world, profile, keepalive, *blocks):
+    require_virtual_clock()
+    world.start_broker()
+    topic = Subscriber(world, group="office")
+    hosts = make_hosts(world, Webhook(world), "h1", "h2", "h3", "h4", "h5")
+    for host in hosts:
+        host.run("".join(map(manual.block, blocks)))
+        start(host)
+    topic.expect("join", [host.name for host in hosts], 30)
+    wait_until(now() + 3 * MINUTE)
+    _, stopped, crashed, unplugged, unnoticed = hosts
+
+    for host, fault, latest, reasons in (
+        (stopped, stopped.agent.terminate, AT_ONCE, {"left"}),
+        (crashed, crashed.agent.kill, AT_ONCE, {"lost"}),
+        (unplugged, unplugged.agent.freeze, 1.5 * keepalive + SWEEP, {"lost", "expired"}),
+    ):
+        (leave,) = expect_within(topic, "leave", [host], fault(), 0, latest)
+        check(leave["reason"] in reasons, leave)
+        wait_until(now() + MINUTE)
+        host.agent.remove()
+        start(host)
+        topic.expect("join", [host.name], 30)
+        wait_until(now() + MINUTE)
+
+    with topic.broker_restart([host.agent for host in hosts[:-1]], keepalive):
+        unnoticed.agent.kill()
+    (leave,) = expect_within(topic, "leave", [unnoticed], now(), 0, time_after_broker_restart(profile))
+    check(leave["reason"] == "expired", leave)
+    wait_until(now() + 5 * MINUTE)
+    topic.expect_nothing()
+
+
+@case(seconds=60, timing=DEFAULTS, slack=0.05)
+def members_at_default_times(world: World) -> None:
+    """Five members of doc/beacons.md: a stop, a crash, a loss of power, and a death during the broker's restart."""
+    play_members(world, "defaults", 5, "beacons-start")
+
+
+@case(seconds=60, timing=DEFAULTS, slack=0.05)
+def minimal_members_at_default_times(world: World) -> None:
+    """The same under the profile `minimal`."""
+    play_members(world, "minimal", 120, "beacons-start", "beacons-minimal")
+
+
+class Fleet:
+    """doc/fleet.md, with three stations at the site south and one at another. Each step accounts for all events."""
+
+    def __init__(self, world):
+        world.start_broker()
+        self.world, self.phone, self.read = world, Webhook(world), 0
+        self.topic = Subscriber(world, stations=True, group="field")
+        self.agents = make_hosts(world, self.phone, "agent1", "agent2")
+        self.stations = make_hosts(world, self.phone, "pump1", "pump2", "pump3", "pump4")
+        for host in self.agents:
+            host.run(manual.block("fleet-agent"))
+            start(host)
+            host.run(manual.block("fleet-phone"))
+        for host, site in zip(self.stations, ("south", "south", "south", "north"), strict=True):
+            host.run(manual.block("fleet-station").replace("pump1", host.name).replace("south", site))
+            start(host)
+        self.topic.expect("join", [host.name for host in self.stations], 30)
+        self.await_message("field: ", 2 * MINUTE)
+
+    def messages(self):
+        return [body for body in self.phone.taken[self.read :] if "test" not in body]
+
+    def await_message(self, text, latest):
+        """Returns the messages since the last call, of which the last has the text."""
+        since = now()
+        self.world.wait(f'message with "{text}"', latest, lambda: any(text in m["text"] for m in self.messages()[-1:]))
+        check(now() - since <= latest, f'"{text}" took {now() - since:.0f} s, and the manual allows {latest} s')
+        messages, self.read = self.messages(), len(self.phone.taken)
+        return messages
+
+    def rest_until(self, moment):
+        """A healthy fleet is silent, and both agents say that it is healthy."""
+        check(now() < moment, f"the step has taken {now() - moment:.0f} s more than its share of the hour")
+        wait_until(moment)
+        self.topic.expect_nothing()
+        check(not self.messages(), f"the phone got {self.messages()}")
+        for host in self.agents:
+            counts = ask(host.agent, "stations")["counts"]
+            check(counts["online"] == len(self.stations) and not counts["offline"], f"{host.name} counts {counts}")
+            verdict = ctl(host.agent, "check")
+            check(verdict.returncode == 0, f"{host.name}: {verdict.stdout}")
+
+    def restart_agents(self):
+        for host in self.agents:
+            stop(host)
+            start(host)
+            wait_until(now() + MINUTE)
+
+    def lose_broker(self):
+        """The agents say that they cannot tell, and then that all are there. Nobody is called missing."""
+        with self.topic.broker_restart([host.agent for host in self.agents]):
+            wait_until(now() + 3 * MINUTE)
+        messages = self.await_message("all 6 are there", ALERT_INTERVAL + ASKING)
+        check(messages[0].get("blind") and not any(message["missing"] for message in messages), messages)
+
+    def bring_back(self, hosts, since, noticing):
+        for host in hosts:
+            host.agent.remove()
+            start(host)
+        for join in expect_within(self.topic, "join", hosts, now(), 0, 10):
+            check(abs(join["absent"] - (now() - since)) <= noticing, f"away for {now() - since:.0f} s: {join}")
+            check(join["cause"] == "restarted", join)
+        self.await_message("all 6 are there", ALERT_INTERVAL + ASKING)
+
+    def crash_station(self):
+        host = self.stations[-1]
+        since = host.agent.kill()
+        (leave,) = expect_within(self.topic, "leave", [host], since, LEAVE_AFTER - 1, LEAVE_AFTER + AT_ONCE)
+        check(leave["reason"] == "lost", leave)
+        messages = self.await_message("1 of 6 is missing. New: pump4.", ALERT_WAIT + ASKING)
+        check(len(messages) == 1, messages)
+        self.bring_back([host], since, AT_ONCE)
+
+    def cut_power(self):
+        site, since = self.stations[:3], now()
+        for host in site:
+            host.agent.freeze()
+        expect_within(self.topic, "leave", site, since, LEAVE_AFTER, 1.5 * 120 + SWEEP + LEAVE_AFTER)
+        self.await_message("3 of 6 are missing", ALERT_INTERVAL + ALERT_WAIT + ASKING)
+        self.bring_back(site, since, 1.5 * 120 + SWEEP)
+
+
+@case(seconds=300, timing=DEFAULTS, slack=0.1, cpu_limit=150 * HOURS)
+def fleet_over_hours(world: World) -> None:
+    """Every two hours: the agents restart, the broker is away, a station crashes, and a site loses power."""
+    require_virtual_clock()
+    begin, fleet = now(), Fleet(world)
+    steps = (fleet.restart_agents, fleet.crash_station, fleet.lose_broker, fleet.cut_power)
+    for number in range(2 * HOURS):
+        fleet.rest_until(begin + number * HOUR / 2 + 8 * MINUTE)
+        steps[number % len(steps)]()
+    fleet.rest_until(begin + HOURS * HOUR)
+    world.note(f"{len(fleet.phone.taken)} messages")
