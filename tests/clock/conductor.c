@@ -58,6 +58,15 @@ static int64_t parse_seconds(const char *text)
     return (int64_t)(seconds * (double)NS_PER_S);
 }
 
+static void record_jump(struct shared_clock *clock)
+{
+    if (clock->jump_count == JUMPS_MAX) {
+        errx(LIMIT_REACHED, "the clock has jumped %d times: raise CLOCK_SLACK", JUMPS_MAX);
+    }
+    clock->jumps[clock->jump_count] = (struct jump){read_clock(CLOCK_REALTIME), clock->now_ns};
+    clock->jump_count++;
+}
+
 static struct shared_clock *create_clock(void)
 {
     const int fd = open(CLOCK_STATE_PATH, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0);
@@ -73,6 +82,7 @@ static struct shared_clock *create_clock(void)
     close(fd);
     clock->now_ns = read_clock(CLOCK_BOOTTIME);
     clock->wall_offset_ns = read_clock(CLOCK_REALTIME) - clock->now_ns;
+    record_jump(clock);
     return clock;
 }
 
@@ -166,6 +176,7 @@ static bool advance(const struct conductor *c)
         return false;
     }
     if (earliest_ns + c->slack_ns > c->clock->now_ns) {
+        record_jump(c->clock);
         c->clock->now_ns = earliest_ns + c->slack_ns;
     }
     fire_deadlines(c, c->clock->now_ns);

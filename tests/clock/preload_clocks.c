@@ -6,8 +6,6 @@
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -106,39 +104,4 @@ time_t time(time_t *result)
         *result = now;
     }
     return now;
-}
-
-// Returns a stream with the line of `stat`, whose field 22 has the virtual start of this process.
-static FILE *with_virtual_start(FILE *stat)
-{
-    enum { NAME_FIELD = 2, START_FIELD = 22, LINE_SIZE = 2048 };
-    char line[LINE_SIZE / 2];
-    line[fread(line, 1, sizeof line - 1, stat)] = '\0';
-    fclose(stat);
-    const char *field = strrchr(line, ')');
-    for (int i = NAME_FIELD; i < START_FIELD; i++) {
-        field = strchr(field + 1, ' ');
-    }
-    int64_t start_ns = shared_clock()->threads[getpid()].start_ns;
-    if (start_ns == 0) { // the clock has stood since the start
-        start_ns = virtual_now_ns();
-    }
-    FILE *changed = fmemopen(NULL, LINE_SIZE, "w+");
-    if (changed != NULL) {
-        fprintf(changed, "%.*s %" PRId64 "%s", (int)(field - line), line,
-                start_ns / (NS_PER_S / sysconf(_SC_CLK_TCK)), strchr(field + 1, ' '));
-        rewind(changed);
-    }
-    return changed;
-}
-
-// A process subtracts its start from the clock to learn its age.
-DECLARE_REAL(fopen);
-FILE *fopen(const char *restrict path, const char *restrict mode)
-{
-    FILE *file = REAL(fopen)(path, mode);
-    if (file != NULL && strcmp(path, "/proc/self/stat") == 0) {
-        return with_virtual_start(file);
-    }
-    return file;
 }

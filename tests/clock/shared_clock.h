@@ -25,6 +25,7 @@ enum {
     WAKE_SIGNAL = SIGURG,
     THREAD_IDS = 1 << 22, // the kernel's limit; only the pages in use take memory
     TIMERS_MAX = 1 << 20,
+    JUMPS_MAX = 1 << 24,
 };
 
 // All times are nanoseconds of the virtual CLOCK_BOOTTIME. The conductor clears a deadline when it
@@ -35,10 +36,16 @@ struct thread_times {
     _Atomic int64_t start_ns; // 0 until the conductor has found the thread
 };
 
+struct jump {
+    int64_t real_ns; // of the kernel's CLOCK_REALTIME
+    int64_t from_ns;
+};
+
 struct shared_clock {
     _Atomic int64_t now_ns;
     int64_t wall_offset_ns; // CLOCK_REALTIME minus now_ns
-    _Atomic int timer_count;
+    _Atomic int timer_count, jump_count;
+    struct jump jumps[JUMPS_MAX];            // the first is the start of the test
     _Atomic int64_t timers_ns[TIMERS_MAX];   // one for each call of timerfd_create()
     struct thread_times threads[THREAD_IDS]; // by thread ID
 };
