@@ -17,9 +17,9 @@ class Case:
     timing: Timing
     long_lease: bool
     partitioned: bool
-    real_clock: str
-    cpu_limit: float
-    slack: float
+    real_clock: str = ""
+    cpu_limit: float = 120
+    slack: float = 0
 
 
 CASES: list[Case] = []

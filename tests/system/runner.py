@@ -124,10 +124,14 @@ def refuse_process(event: str, _: tuple) -> None:
 
 def load(directory: pathlib.Path) -> None:
     """Its case_*.py put themselves on the list."""
-    for path in sorted(directory.glob("case_*.py")):
-        importlib.import_module(path.stem)
+    own = [path.stem for path in sorted(directory.glob("case_*.py"))]
+    for module in own:
+        importlib.import_module(module)
         for case in CASES:
-            MODULES.setdefault(case.name, path.stem)
+            MODULES.setdefault(case.name, module)
+    # Importing a helper from another directory also lists the cases beside it.
+    CASES[:] = [case for case in CASES
+                if case.function.__module__ in own or not case.function.__module__.startswith("case_")]
 
 
 def arguments(description: str) -> argparse.Namespace:

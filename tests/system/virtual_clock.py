@@ -64,7 +64,7 @@ def play(module: str, name: str, on_broker: str, *path: str) -> int:
     sys.path[:] = path
     importlib.import_module(module)
     one = runner.Runner(bool(on_broker))
-    one.run(next(case for case in CASES if case.name == name), may_rerun=False)
+    one.run(next(case for case in reversed(CASES) if case.name == name), may_rerun=False)
     return PASSED if one.passed else SKIPPED if one.skipped else FAILED
 
 
