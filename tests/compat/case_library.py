@@ -63,6 +63,8 @@ def abi_functions(world: World, release: Release) -> None:
     frozen = release.dir / "libasyncactor.abi"
     status, report = compare(frozen)
     check(not status & (ABI_CHANGE | ABI_INCOMPATIBLE), f"the ABI differs from {release.version}:\n{report}")
+    if release != RELEASES[-1]:
+        return
     planted = world.dir / "planted.abi"
     planted.write_text(frozen.read_text().replace("actor_hand_over", "actor_removed"))
     check(compare(planted)[0] & ABI_INCOMPATIBLE, "abidiff does not report a removed function")
